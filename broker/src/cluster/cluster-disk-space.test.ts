@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
-import { FakeFileSystem } from '../testing/fake-file-system.ts'
-import { LinkedRequests } from '../testing/linked-requests.ts'
+import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
 import { ManualClock } from '../testing/manual-clock.ts'
-import { rawIdentity } from '../testing/raw-peer.ts'
+import { LinkedRequests } from '../testing/network/linked-requests.ts'
+import { rawIdentity } from '../testing/network/raw-peer.ts'
 import { ClusterDiskSpace } from './cluster-disk-space.ts'
 
 const GIB = 1024 ** 3

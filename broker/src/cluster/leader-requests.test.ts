@@ -5,7 +5,7 @@ import { EMPTY_IMAGE } from '../metadata/metadata-image.ts'
 import { PeerRequests } from '../peer/peer-requests.ts'
 import type { ReplicaRegistry } from '../replicas/replica-registry.ts'
 import { ManualClock } from '../testing/manual-clock.ts'
-import { rawIdentity } from '../testing/raw-peer.ts'
+import { rawIdentity } from '../testing/network/raw-peer.ts'
 import { LeaderRequests } from './leader-requests.ts'
 
 const TOPIC_ID = '00112233445566778899aabbccddeeff'

@@ -6,7 +6,7 @@ import { noPeers } from '../peer/no-peers.ts'
 import type { PeerAddress, Peers } from '../peer/peer-port.ts'
 import { PeerRequests } from '../peer/peer-requests.ts'
 import { ManualClock, settled } from '../testing/manual-clock.ts'
-import { rawIdentity } from '../testing/raw-peer.ts'
+import { rawIdentity } from '../testing/network/raw-peer.ts'
 import type { Registration } from './peer-requests.ts'
 import { RegistrationClient } from './registration.ts'
 

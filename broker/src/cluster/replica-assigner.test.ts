@@ -3,9 +3,9 @@ import { test } from 'node:test'
 import { StratalogError, withResolvers } from '@stratalog/proto'
 import { BrokerCore } from '../testing/broker-core.ts'
 import { clientBatch } from '../testing/client-batches.ts'
-import { FakeFileSystem } from '../testing/fake-file-system.ts'
+import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
+import { MemoryStore } from '../testing/disk/memory-store.ts'
 import { ManualClock, settled } from '../testing/manual-clock.ts'
-import { MemoryStore } from '../testing/memory-store.ts'
 
 /** A broker whose disk blocks the creation of partition directories for `topic` until `release`. */
 async function holding(topic: string) {

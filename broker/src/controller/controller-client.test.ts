@@ -3,9 +3,9 @@ import { test } from 'node:test'
 import { isStratalogError } from '@stratalog/proto'
 import { BrokerCore } from '../testing/broker-core.ts'
 import { ControllerCluster } from '../testing/controller-cluster.ts'
-import { FakeFileSystem } from '../testing/fake-file-system.ts'
+import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
+import { MemoryStore } from '../testing/disk/memory-store.ts'
 import { ManualClock, settled } from '../testing/manual-clock.ts'
-import { MemoryStore } from '../testing/memory-store.ts'
 
 const command = (name: string, partitionCount = 1, replicationFactor = 1, configs: Record<string, string> = {}) => ({
   name,

@@ -4,8 +4,8 @@ import { isStratalogError } from '@stratalog/proto'
 import { decodeBatchSync, iterateBatches } from '@stratalog/proto/records'
 import * as fc from '@stratalog/test-support/fast-check'
 import { ControllerCluster, identityOf, registrationOf } from '../testing/controller-cluster.ts'
+import { MemoryStore } from '../testing/disk/memory-store.ts'
 import { settled } from '../testing/manual-clock.ts'
-import { MemoryStore } from '../testing/memory-store.ts'
 import { CONTROLLER, commandFor } from './peer-requests.ts'
 
 const topic = (name: string, partitionCount = 1, replicationFactor = 1) => {

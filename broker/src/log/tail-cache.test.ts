@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { toOffset } from '@stratalog/proto'
 import { adoptMemory, releaseMemory } from '../runtime/frame-memory.ts'
 import { dataBatch } from '../testing/batches.ts'
-import { inOwnMemory } from '../testing/sim-wire.ts'
+import { inOwnMemory } from '../testing/network/sim-wire.ts'
 import { TailCache, TailCacheBudget } from './tail-cache.ts'
 
 const SIZE = dataBatch({ baseOffset: 0 }).length

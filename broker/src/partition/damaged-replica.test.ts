@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { clientBatch } from '../testing/client-batches.ts'
-import type { FakeFileSystem } from '../testing/fake-file-system.ts'
-import { MemoryStore } from '../testing/memory-store.ts'
+import type { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
+import { MemoryStore } from '../testing/disk/memory-store.ts'
 import { REPLICA_DIRECTORY, type ReplicaHost, ReplicaSet } from '../testing/replica-set.ts'
 import { labelsIn } from '../testing/set-workload.ts'
 

@@ -9,10 +9,10 @@ import { test } from 'node:test'
 import { decodeBatchSync, iterateBatches, type LogRecord } from '@stratalog/proto/records'
 import { BrokerCore } from '../testing/broker-core.ts'
 import { clientBatch } from '../testing/client-batches.ts'
-import type { CrashLoss } from '../testing/fake-disk.ts'
-import { FakeFileSystem } from '../testing/fake-file-system.ts'
+import type { CrashLoss } from '../testing/disk/fake-disk.ts'
+import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
+import { MemoryStore } from '../testing/disk/memory-store.ts'
 import { ManualClock, settled } from '../testing/manual-clock.ts'
-import { MemoryStore } from '../testing/memory-store.ts'
 
 const BATCH_COUNT = 20
 const IN_FLIGHT_MAX = 5

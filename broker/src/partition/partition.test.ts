@@ -5,9 +5,9 @@ import { decodeBatchSync, encodeLeaderChange, iterateBatches } from '@stratalog/
 import { resolveTopicConfig } from '../config/topic-config.ts'
 import { BrokerCore, type BrokerCoreOptions } from '../testing/broker-core.ts'
 import { clientBatch } from '../testing/client-batches.ts'
-import { FakeFileSystem } from '../testing/fake-file-system.ts'
+import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
+import { MemoryStore } from '../testing/disk/memory-store.ts'
 import { ManualClock, settled } from '../testing/manual-clock.ts'
-import { MemoryStore } from '../testing/memory-store.ts'
 import type { Partition } from './partition.ts'
 import type { ProduceOutcome } from './produce-outcome.ts'
 

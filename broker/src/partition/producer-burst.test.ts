@@ -10,10 +10,10 @@ import { test } from 'node:test'
 import { fixedSeeds } from '@stratalog/test-support'
 import { BrokerCore } from '../testing/broker-core.ts'
 import { clientBatch } from '../testing/client-batches.ts'
-import { seededRandom } from '../testing/fake-disk.ts'
-import { FakeFileSystem } from '../testing/fake-file-system.ts'
+import { seededRandom } from '../testing/disk/fake-disk.ts'
+import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
+import { MemoryStore } from '../testing/disk/memory-store.ts'
 import { ManualClock } from '../testing/manual-clock.ts'
-import { MemoryStore } from '../testing/memory-store.ts'
 import type { ProduceOutcome } from './produce-outcome.ts'
 
 const OPTIONS = { acks: 'all', timeoutMs: 1e6 } as const

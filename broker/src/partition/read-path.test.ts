@@ -8,7 +8,7 @@ import { OpenFileCache } from '../log/open-file-cache.ts'
 import { PartitionLog } from '../log/partition-log.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import { dataBatch, leaderChangeBatch } from '../testing/batches.ts'
-import { FakeFileSystem } from '../testing/fake-file-system.ts'
+import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
 import { ManualClock } from '../testing/manual-clock.ts'
 import { readData } from './read-path.ts'
 

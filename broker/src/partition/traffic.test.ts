@@ -2,9 +2,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { BrokerCore } from '../testing/broker-core.ts'
 import { clientBatch } from '../testing/client-batches.ts'
-import { FakeFileSystem } from '../testing/fake-file-system.ts'
+import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
+import { MemoryStore } from '../testing/disk/memory-store.ts'
 import { ManualClock } from '../testing/manual-clock.ts'
-import { MemoryStore } from '../testing/memory-store.ts'
 
 test('batches of clients are counted by partition and in total, repeats, refusals and internal topics are not', async () => {
   const core = await BrokerCore.start({

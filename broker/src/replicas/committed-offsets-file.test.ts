@@ -4,9 +4,9 @@ import { COMMITTED_OFFSETS_FILE, type CommittedOffsets, decodeCommittedOffsets }
 import type { CommittedReplica } from '../partition/partition-types.ts'
 import { BrokerCore } from '../testing/broker-core.ts'
 import { clientBatch } from '../testing/client-batches.ts'
-import { FakeFileSystem } from '../testing/fake-file-system.ts'
+import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
+import { MemoryStore } from '../testing/disk/memory-store.ts'
 import { ManualClock, turn } from '../testing/manual-clock.ts'
-import { MemoryStore } from '../testing/memory-store.ts'
 import { COMMITTED_OFFSETS_INTERVAL_MS, CommittedOffsetsFile } from './committed-offsets-file.ts'
 
 const PATH = `/data/${COMMITTED_OFFSETS_FILE}`

@@ -3,9 +3,9 @@ import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
 import { BrokerCore, type BrokerCoreOptions } from '../testing/broker-core.ts'
 import { clientBatch } from '../testing/client-batches.ts'
-import { FakeFileSystem } from '../testing/fake-file-system.ts'
+import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
+import { MemoryStore } from '../testing/disk/memory-store.ts'
 import { ManualClock, settled } from '../testing/manual-clock.ts'
-import { MemoryStore } from '../testing/memory-store.ts'
 
 interface World extends BrokerCoreOptions {
   readonly fileSystem: FakeFileSystem

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { confStateOf } from 'raft-ts'
-import { MemoryStore } from '../testing/memory-store.ts'
+import { MemoryStore } from '../testing/disk/memory-store.ts'
 import { type GroupStateRow, RaftGroupStateStore, raftGroupKey } from './raft-group-state-store.ts'
 
 function state(term: number, vote: number | null = 1): GroupStateRow {

@@ -3,8 +3,8 @@ import { createPrivateKey } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import { type TestContext, test } from 'node:test'
 import { CertificateFolder, newAuthority, newServerCertificate } from '../testing/certificates.ts'
+import { waitFor } from '../testing/clients/wire-client.ts'
 import { ManualClock } from '../testing/manual-clock.ts'
-import { waitFor } from '../testing/wire-client.ts'
 import { CertificateFiles } from './certificate-files.ts'
 
 const DAY_MS = 86_400_000

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { FakeFileSystem } from '../testing/fake-file-system.ts'
-import { FaultyFileSystem } from '../testing/faulty-file-system.ts'
-import { fileSystemConformance } from '../testing/file-system-conformance.ts'
+import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
+import { FaultyFileSystem } from '../testing/disk/faulty-file-system.ts'
+import { fileSystemConformance } from '../testing/disk/file-system-conformance.ts'
 import type { FileSystem } from './file-system.ts'
 import { RetryingFileSystem } from './retrying-file-system.ts'
 

@@ -15,9 +15,9 @@ import {
 import { RecordBatchBuilder } from '@stratalog/proto/records'
 import { STREAM_WINDOW_BYTES } from '../server/grpc/http2-options.ts'
 import { BufferMeter } from '../testing/buffer-meter.ts'
-import { FakeFileSystem } from '../testing/fake-file-system.ts'
+import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
+import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
 import { KeptRecords } from '../testing/kept-records.ts'
-import { WireClient, waitFor } from '../testing/wire-client.ts'
 
 const MIB = 1024 * 1024
 const CONNECTION_COUNT = 1000

@@ -6,10 +6,10 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { AdminService, MetadataService, ProduceService } from '@stratalog/proto'
 import { StartupError, type StartupErrorCode } from '../runtime/startup-error.ts'
-import { FakeFileSystem } from '../testing/fake-file-system.ts'
+import { waitFor } from '../testing/clients/wire-client.ts'
+import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
 import { KeptRecords, readUpTo } from '../testing/kept-records.ts'
 import { startTestBroker, type TestBrokerOptions } from '../testing/test-broker.ts'
-import { waitFor } from '../testing/wire-client.ts'
 
 /** A user id that is unprivileged on every system. */
 const NOBODY = 65_534

@@ -11,9 +11,9 @@ import {
   stratalog,
 } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
+import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker, type TestBrokerOptions } from '../testing/index.ts'
 import { readUpTo, valuesOf } from '../testing/kept-records.ts'
-import { WireClient, waitFor } from '../testing/wire-client.ts'
 
 const { OffsetAnchor, Durability, ConfigSource } = stratalog.v1
 

@@ -4,8 +4,8 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { AdminService, ProduceService } from '@stratalog/proto'
+import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
 import { startTestBroker, startTestCluster } from '../testing/index.ts'
-import { WireClient, waitFor } from '../testing/wire-client.ts'
 
 const HOUR_MS = 3_600_000
 const CONFIGS = { 'cleanup.policy': 'compact', 'min.cleanable.dirty.ratio': '1' }

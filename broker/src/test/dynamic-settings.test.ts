@@ -3,11 +3,11 @@ import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { AlterConfigs, CreateTopics, DescribeConfigs, IncrementalAlterConfigs, KAFKA_ERRORS } from '@stratalog/kafka'
 import { AdminService, fromErrorDetail, ProduceService, stratalog } from '@stratalog/proto'
-import { requestHttp } from '../testing/http-request.ts'
-import { KafkaWireClient } from '../testing/kafka-wire-client.ts'
+import { requestHttp } from '../testing/clients/http-request.ts'
+import { KafkaWireClient } from '../testing/clients/kafka-wire-client.ts'
+import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
 import type { TestBroker } from '../testing/test-broker.ts'
 import { startTestCluster } from '../testing/test-cluster.ts'
-import { WireClient, waitFor } from '../testing/wire-client.ts'
 
 const BROKER = 4
 const [SET, DELETE] = [0, 1] as const

@@ -6,9 +6,9 @@ import { test } from 'node:test'
 import { AdminService, MetadataService } from '@stratalog/proto'
 import { FEATURE_LEVEL_MAX, releaseFor } from '../config/feature-levels.ts'
 import type { PeerFrame } from '../peer/frame-codec.ts'
-import { RawPeer, rawHello, rawIdentity } from '../testing/raw-peer.ts'
+import { WireClient } from '../testing/clients/wire-client.ts'
+import { RawPeer, rawHello, rawIdentity } from '../testing/network/raw-peer.ts'
 import { startTestBroker } from '../testing/test-broker.ts'
-import { WireClient } from '../testing/wire-client.ts'
 
 async function freePort(): Promise<number> {
   const server = createServer().listen(0, '127.0.0.1')

@@ -12,8 +12,8 @@ import {
   type stratalog,
 } from '@stratalog/proto'
 import { clientBatch } from '../testing/client-batches.ts'
+import { waitFor } from '../testing/clients/wire-client.ts'
 import { startServedCore } from '../testing/served-core.ts'
-import { waitFor } from '../testing/wire-client.ts'
 
 type Responses = readonly stratalog.v1.FetchResponse.$Properties[]
 

@@ -4,9 +4,9 @@ import { test } from 'node:test'
 import { Produce } from '@stratalog/kafka'
 import { FetchService } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
-import { KafkaWireClient } from '../testing/kafka-wire-client.ts'
+import { KafkaWireClient } from '../testing/clients/kafka-wire-client.ts'
+import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
 import { startTestCluster, type TestCluster } from '../testing/test-cluster.ts'
-import { WireClient, waitFor } from '../testing/wire-client.ts'
 
 const KIB = 1024
 const PARTITIONS = [0, 1, 2]

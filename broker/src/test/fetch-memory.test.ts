@@ -9,10 +9,10 @@ import { RecordBatchBuilder } from '@stratalog/proto/records'
 import { CONCURRENT_LOOKUPS_MAX } from '../partition/read-path.ts'
 import type { FileHandle, OpenOptions } from '../storage/file-system.ts'
 import { NodeFileSystem } from '../storage/node-file-system.ts'
-import { KafkaWireClient } from '../testing/kafka-wire-client.ts'
-import { PROTOCOL_READERS, type ReadTarget } from '../testing/protocol-readers.ts'
+import { KafkaWireClient } from '../testing/clients/kafka-wire-client.ts'
+import { PROTOCOL_READERS, type ReadTarget } from '../testing/clients/protocol-readers.ts'
+import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker } from '../testing/test-broker.ts'
-import { WireClient, waitFor } from '../testing/wire-client.ts'
 
 const KIB = 1024
 const MIB = 1024 * KIB

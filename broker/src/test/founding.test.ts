@@ -7,10 +7,10 @@ import { test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
 import { MetadataService } from '@stratalog/proto'
 import type { BrokerDependencies } from '../broker.ts'
-import { CutPeers } from '../testing/cut-peers.ts'
+import { WireClient } from '../testing/clients/wire-client.ts'
+import { CutPeers } from '../testing/network/cut-peers.ts'
 import { startTestBroker, type TestBroker } from '../testing/test-broker.ts'
 import { freePort } from '../testing/test-cluster.ts'
-import { WireClient } from '../testing/wire-client.ts'
 
 const FOUNDED_TWICE = /cluster production was founded twice/
 const DEADLINE_MS = 60_000

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { AdminService, GroupsService, type stratalog } from '@stratalog/proto'
+import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
 import { startTestBroker } from '../testing/index.ts'
-import { WireClient, waitFor } from '../testing/wire-client.ts'
 
 const PLACE = { topic: 'orders', partition: 0 }
 

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { AdminService, GroupsService, MetadataService, ProduceService, stratalog } from '@stratalog/proto'
 import { completes, NEVER_MS } from '@stratalog/test-support'
+import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker, type TestBrokerOptions } from '../testing/index.ts'
-import { WireClient, waitFor } from '../testing/wire-client.ts'
 
 type Beat = stratalog.v1.GroupHeartbeatRequest.$Properties
 type BeatAnswer = stratalog.v1.GroupHeartbeatResponse

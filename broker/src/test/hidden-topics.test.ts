@@ -5,9 +5,9 @@ import { ConsumerGroupDescribe, ConsumerGroupHeartbeat, DescribeGroups, KAFKA_ER
 import { GroupsService, type stratalog } from '@stratalog/proto'
 import { testRandom } from '@stratalog/test-support'
 import type { Operation, ResourceType } from '../metadata/security-image.ts'
+import { waitFor } from '../testing/clients/wire-client.ts'
 import { GROUP, NEW_TOPIC as HIDDEN, TOPIC } from '../testing/rights/right-rows.ts'
 import { RightsCluster } from '../testing/rights/rights-cluster.ts'
-import { waitFor } from '../testing/wire-client.ts'
 
 const random = testRandom('hidden-topics')
 

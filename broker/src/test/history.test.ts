@@ -13,9 +13,9 @@ import {
   StratalogError,
   stratalog,
 } from '@stratalog/proto'
+import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker, type TestBrokerOptions } from '../testing/index.ts'
 import { readUpTo, valuesOf } from '../testing/kept-records.ts'
-import { WireClient, waitFor } from '../testing/wire-client.ts'
 
 const TOPIC = 'orders'
 

@@ -5,9 +5,9 @@ import { type TestContext, test } from 'node:test'
 import { Metadata } from '@stratalog/kafka'
 import { AdminService, FetchService, MetadataService } from '@stratalog/proto'
 import type { HostPort } from '../config/host-port.ts'
-import { KafkaWireClient } from '../testing/kafka-wire-client.ts'
+import { KafkaWireClient } from '../testing/clients/kafka-wire-client.ts'
+import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker } from '../testing/test-broker.ts'
-import { WireClient, waitFor } from '../testing/wire-client.ts'
 
 const EXTERNAL = 'external=127.0.0.1:0@localhost:0'
 

@@ -10,7 +10,7 @@ import { toOffset } from '@stratalog/proto'
 import { lastOffsetOf, maxTimestampOf } from '@stratalog/proto/records'
 import * as fc from '@stratalog/test-support/fast-check'
 import { dataBatch, leaderChangeBatch } from '../testing/batches.ts'
-import { FakeFileSystem } from '../testing/fake-file-system.ts'
+import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
 import { assertHolds, endOf, LogModel } from '../testing/log-model.ts'
 import { CRASH_CONFIG, type LogUnderTest, openLog } from './crash/log-workload.ts'
 

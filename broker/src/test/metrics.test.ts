@@ -8,9 +8,9 @@ import { test } from 'node:test'
 import { AdminService, GroupsService } from '@stratalog/proto'
 import { missingTool } from '@stratalog/test-support'
 import { ALL_METRICS } from '../service/metrics/metric-table.ts'
-import { basicLogin, requestHttp } from '../testing/http-request.ts'
+import { basicLogin, requestHttp } from '../testing/clients/http-request.ts'
+import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
 import { startTestBroker } from '../testing/test-broker.ts'
-import { WireClient, waitFor } from '../testing/wire-client.ts'
 
 /** Need what this broker does not have: other brokers, certificates, errors, access control. */
 const ABSENT = /_peer_|certificate|_errors_|_metadata_age_/

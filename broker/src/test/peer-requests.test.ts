@@ -4,7 +4,7 @@ import { globSync, readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { noPeers } from '../peer/no-peers.ts'
 import { BYTES_BODY, PeerRequests } from '../peer/peer-requests.ts'
-import { rawIdentity } from '../testing/raw-peer.ts'
+import { rawIdentity } from '../testing/network/raw-peer.ts'
 
 const SOURCES = new URL('../', import.meta.url)
 const docs = readFileSync(new URL('../../../docs/peer-protocol.md', import.meta.url), 'utf8')

@@ -4,8 +4,8 @@ import { type TestContext, test } from 'node:test'
 import { AdminService, FetchService, ProduceService, StratalogError, stratalog } from '@stratalog/proto'
 import { type CompressionName, crc32c, RecordBatchBuilder } from '@stratalog/proto/records'
 import { completes, NEVER_MS } from '@stratalog/test-support'
+import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker } from '../testing/test-broker.ts'
-import { WireClient, waitFor } from '../testing/wire-client.ts'
 
 type Part = stratalog.v1.PartitionRecords.$Properties
 type Query = stratalog.v1.RecordQuery.$Properties

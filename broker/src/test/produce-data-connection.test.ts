@@ -4,9 +4,9 @@ import { connect } from 'node:net'
 import { type TestContext, test } from 'node:test'
 import { DATA_CONNECTION_START, isStratalogError, ProduceService, produceFrame } from '@stratalog/proto'
 import { clientBatch } from '../testing/client-batches.ts'
+import { waitFor } from '../testing/clients/wire-client.ts'
 import { settled } from '../testing/manual-clock.ts'
 import { startServedCore } from '../testing/served-core.ts'
-import { waitFor } from '../testing/wire-client.ts'
 
 const BATCH = clientBatch('a', { valueBytes: 70_000 })
 

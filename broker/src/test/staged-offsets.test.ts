@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { KAFKA_ERRORS, OffsetFetch } from '@stratalog/kafka'
 import { AdminService, GroupsService } from '@stratalog/proto'
+import { KafkaWireClient } from '../testing/clients/kafka-wire-client.ts'
+import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
 import { startTestBroker } from '../testing/index.ts'
-import { KafkaWireClient } from '../testing/kafka-wire-client.ts'
-import { WireClient, waitFor } from '../testing/wire-client.ts'
 
 const groupId = 'billing'
 const PLACE = { topic: 'orders', partition: 0 }

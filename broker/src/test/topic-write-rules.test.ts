@@ -12,9 +12,9 @@ import {
   type RecordInput,
   verifyBatchCrc,
 } from '@stratalog/proto/records'
+import { KafkaWireClient } from '../testing/clients/kafka-wire-client.ts'
+import { WireClient, waitFor } from '../testing/clients/wire-client.ts'
 import { startTestBroker, type TestBroker } from '../testing/index.ts'
-import { KafkaWireClient } from '../testing/kafka-wire-client.ts'
-import { WireClient, waitFor } from '../testing/wire-client.ts'
 
 const HOUR_MS = 3_600_000
 const CODECS: readonly CompressionName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']

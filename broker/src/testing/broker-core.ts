@@ -19,7 +19,7 @@ import type { ClientServices, ClientSettings } from '../service/client-services.
 import type { FileSystem } from '../storage/file-system.ts'
 import { newIncarnation } from '../storage/incarnations.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
-import { seededRandom } from './fake-disk.ts'
+import { seededRandom } from './disk/fake-disk.ts'
 import { TEST_GROUPS, testClients } from './group-settings.ts'
 
 export interface BrokerCoreOptions {

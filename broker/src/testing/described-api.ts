@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { type Schema, validate } from '@cfworker/json-schema'
-import { type HttpAnswer, type HttpRequest, requestHttp } from './http-request.ts'
+import { type HttpAnswer, type HttpRequest, requestHttp } from './clients/http-request.ts'
 
 interface Response {
   readonly $ref?: string

@@ -15,15 +15,26 @@ export {
   newServerCertificate,
 } from './certificates.ts'
 export { clientBatch } from './client-batches.ts'
-export { type DistantBroker, startDistantBroker } from './distant-broker.ts'
-export { seededRandom } from './fake-disk.ts'
-export { type DiskFaults, FaultyFileSystem } from './faulty-file-system.ts'
-export { type FoundCoordinator, GroupsClient } from './groups-client.ts'
-export { basicLogin, type HttpAnswer, type HttpRequest, requestHttp } from './http-request.ts'
-export { KafkaWireClient } from './kafka-wire-client.ts'
+export { type FoundCoordinator, GroupsClient } from './clients/groups-client.ts'
+export { basicLogin, type HttpAnswer, type HttpRequest, requestHttp } from './clients/http-request.ts'
+export { KafkaWireClient } from './clients/kafka-wire-client.ts'
+export { type ServerEvent, serverEvents } from './clients/server-events.ts'
+export { WireClient } from './clients/wire-client.ts'
+export { seededRandom } from './disk/fake-disk.ts'
+export { type DiskFaults, FaultyFileSystem } from './disk/faulty-file-system.ts'
+export { LossyFileSystem, type PowerLossReport } from './disk/lossy-file-system.ts'
+export {
+  mountSmallDisk,
+  rootSeenBy,
+  spawnOnSmallDisk,
+  spawnWithSmallDisks,
+  unmountSmallDisk,
+  whyNoSmallDisks,
+} from './disk/small-disk.ts'
 export { openLogins } from './logins.ts'
-export { LossyFileSystem, type PowerLossReport } from './lossy-file-system.ts'
-export { startBrokerBehindHost } from './middle-host.ts'
+export { type DistantBroker, startDistantBroker } from './network/distant-broker.ts'
+export { startBrokerBehindHost } from './network/middle-host.ts'
+export { SlowLine, type SlowLineOptions } from './network/slow-link.ts'
 export { KAFKA_ROWS } from './rights/kafka-rows.ts'
 export {
   expectedRefusal,
@@ -34,18 +45,7 @@ export {
   type RightName,
   TOPIC,
 } from './rights/right-rows.ts'
-export { type ServerEvent, serverEvents } from './server-events.ts'
-export { SlowLine, type SlowLineOptions } from './slow-link.ts'
-export {
-  mountSmallDisk,
-  rootSeenBy,
-  spawnOnSmallDisk,
-  spawnWithSmallDisks,
-  unmountSmallDisk,
-  whyNoSmallDisks,
-} from './small-disk.ts'
 export { runInThread } from './suite-thread.ts'
 export { startTestBroker, type TestBroker, type TestBrokerOptions } from './test-broker.ts'
 export { startTestCluster, type TestCluster, type TestClusterOptions } from './test-cluster.ts'
 export { TokenIssuer } from './token-issuer.ts'
-export { WireClient } from './wire-client.ts'

@@ -6,8 +6,8 @@ import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 import { AdminService, FetchService, MetadataService, ProduceService, type stratalog } from '@stratalog/proto'
 import { decodeBatchSync, iterateBatches } from '@stratalog/proto/records'
+import { WireClient } from './clients/wire-client.ts'
 import { startTestBroker, type TestBroker, type TestBrokerOptions } from './test-broker.ts'
-import { WireClient } from './wire-client.ts'
 
 /** Values of the records in fetched data, in order. */
 export function valuesOf(data: readonly stratalog.v1.FetchData.$Properties[]): string[] {

@@ -9,10 +9,10 @@ import { type TopicCatalog, topicsOf } from '../coordinator/consumer-groups/topi
 import type { ActiveCoordinator } from '../coordinator/group-host/active-coordinator.ts'
 import { CoordinatorPartition } from '../coordinator/group-host/coordinator-partition.ts'
 import { GroupRecordStore } from '../coordinator/group-host/group-record-store.ts'
+import { MemoryStore } from './disk/memory-store.ts'
 import { TEST_GROUPS } from './group-settings.ts'
 import { ManualClock, settled } from './manual-clock.ts'
 import { MemoryLogCluster, type MemoryReplicatedLog } from './memory-replicated-log.ts'
-import { MemoryStore } from './memory-store.ts'
 
 export const TOPIC_ID: string = 'a'.repeat(32)
 export const OFFSETS_TOPIC_ID: string = 'b'.repeat(32)

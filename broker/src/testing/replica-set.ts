@@ -28,10 +28,10 @@ import { RaftMeters } from '../replication/raft-meters.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import { TickLoop } from '../runtime/tick-loop.ts'
 import { TokenBucket } from '../runtime/token-bucket.ts'
-import { type CrashLoss, seededRandom } from './fake-disk.ts'
-import { FakeFileSystem } from './fake-file-system.ts'
+import { type CrashLoss, seededRandom } from './disk/fake-disk.ts'
+import { FakeFileSystem } from './disk/fake-file-system.ts'
+import { MemoryStore } from './disk/memory-store.ts'
 import { ManualClock, turn } from './manual-clock.ts'
-import { MemoryStore } from './memory-store.ts'
 import { quietConfig } from './quiet-config.ts'
 
 /** The topic id of the only partition. */

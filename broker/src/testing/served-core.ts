@@ -14,11 +14,11 @@ import { Newcomers } from '../server/port/newcomers.ts'
 import type { ClientTls } from '../server/port/tls-handshakes.ts'
 import type { ClientSettings } from '../service/client-services.ts'
 import { BrokerCore } from './broker-core.ts'
-import { FakeFileSystem } from './fake-file-system.ts'
-import { KafkaWireClient } from './kafka-wire-client.ts'
+import { KafkaWireClient } from './clients/kafka-wire-client.ts'
+import { WireClient } from './clients/wire-client.ts'
+import { FakeFileSystem } from './disk/fake-file-system.ts'
+import { MemoryStore } from './disk/memory-store.ts'
 import { ManualClock } from './manual-clock.ts'
-import { MemoryStore } from './memory-store.ts'
-import { WireClient } from './wire-client.ts'
 
 export interface ServedCoreOptions {
   readonly clients?: Partial<ClientSettings>

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { checkOptions, type OptionNames, StratalogError } from '@stratalog/proto'
 import { checkInitialTopics, type InitialTopic } from '../startup/initial-topics.ts'
-import { CutPeers } from './cut-peers.ts'
+import { CutPeers } from './network/cut-peers.ts'
 import { startTestBroker, type TestBroker, type TestBrokerOptions } from './test-broker.ts'
 
 export interface TestClusterOptions {

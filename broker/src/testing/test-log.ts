@@ -6,7 +6,7 @@ import { OpenFileCache } from '../log/open-file-cache.ts'
 import { PartitionLog } from '../log/partition-log.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import { dataBatch } from './batches.ts'
-import { FakeFileSystem } from './fake-file-system.ts'
+import { FakeFileSystem } from './disk/fake-file-system.ts'
 
 export const DIRECTORY = '/data/t-0'
 export const LOG_FILE: string = `${DIRECTORY}/00000000000000000000.log`

@@ -1,9 +1,9 @@
 /** Jobs that are to be put later, on the replicas of the groups' log: through checkpoints, trimming and changes meanwhile. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { MemoryStore } from '../../testing/disk/memory-store.ts'
 import { ManualClock, settled } from '../../testing/manual-clock.ts'
 import { MemoryLogCluster } from '../../testing/memory-replicated-log.ts'
-import type { MemoryStore } from '../../testing/memory-store.ts'
 import { active, CHECKPOINT_BYTES, OFFSETS_TOPIC_ID, openReplica } from '../../testing/offsets-partition.ts'
 import type { DelayedRecord } from '../consumer-groups/group-records.ts'
 import { GroupRecordStore } from './group-record-store.ts'

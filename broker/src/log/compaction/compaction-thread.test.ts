@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { iterateBatches } from '@stratalog/proto/records'
 import { COMPACTED_DIRECTORY, CompactedLog } from '../../testing/compacted-log.ts'
-import { FakeFileSystem } from '../../testing/fake-file-system.ts'
+import { FakeFileSystem } from '../../testing/disk/fake-file-system.ts'
 import { readAll } from '../../testing/log-model.ts'
 import { CompactionThread } from './compaction-thread.ts'
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
-import { bytesOf, open, REPLAY } from '../../testing/fetch-stream.ts'
+import { bytesOf, open, REPLAY } from '../../testing/clients/fetch-stream.ts'
 import { TestAcls } from '../../testing/open-access.ts'
 
 test('a start is answered at once with the bounds, then with data up to the credit', async () => {

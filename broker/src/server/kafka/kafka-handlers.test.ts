@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { TOPIC_CONFIG_KEYS } from '../../config/topic-config.ts'
 import { BrokerCore } from '../../testing/broker-core.ts'
-import { FakeFileSystem } from '../../testing/fake-file-system.ts'
+import { FakeFileSystem } from '../../testing/disk/fake-file-system.ts'
+import { MemoryStore } from '../../testing/disk/memory-store.ts'
 import { ManualClock } from '../../testing/manual-clock.ts'
-import { MemoryStore } from '../../testing/memory-store.ts'
 import { kafkaHandlers } from './kafka-handlers.ts'
 
 const PAGE = readFileSync(new URL('../../../../docs/kafka.md', import.meta.url), 'utf8')

@@ -13,8 +13,8 @@ import {
   newClientCertificate,
   newServerCertificate,
 } from '../../testing/certificates.ts'
+import { waitFor } from '../../testing/clients/wire-client.ts'
 import { ManualClock } from '../../testing/manual-clock.ts'
-import { waitFor } from '../../testing/wire-client.ts'
 import { ClientPort } from './client-port.ts'
 import type { ClientTls } from './tls-handshakes.ts'
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { open } from '../../testing/fetch-stream.ts'
+import { open } from '../../testing/clients/fetch-stream.ts'
 import { memoryContext } from '../../testing/memory-stream-call.ts'
 
 test('a search whose client has gone before it begins keeps nothing of the budget', async () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { bytesOf, open, REPLAY } from '../../testing/fetch-stream.ts'
+import { bytesOf, open, REPLAY } from '../../testing/clients/fetch-stream.ts'
 
 test('a replay is sent in small pieces, and no faster than the limit', async () => {
   const { partition, request, settle, passTime } = open({ replayBytesPerSecond: 1_000_000 })

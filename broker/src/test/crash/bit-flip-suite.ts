@@ -8,7 +8,7 @@ import { iterateBatches, RECORD_BATCH_OVERHEAD_BYTES } from '@stratalog/proto/re
 import { LogError, LogSegmentCorruptError } from '../../log/log-errors.ts'
 import type { PartitionLog } from '../../log/partition-log.ts'
 import { dataBatch, leaderChangeBatch } from '../../testing/batches.ts'
-import { FakeFileSystem } from '../../testing/fake-file-system.ts'
+import { FakeFileSystem } from '../../testing/disk/fake-file-system.ts'
 import { type LogModel, readAll } from '../../testing/log-model.ts'
 import { LogWorkload, openLog } from './log-workload.ts'
 

@@ -6,8 +6,8 @@ import assert from 'node:assert/strict'
 import { verifySegment } from '../../log/segment-verify.ts'
 import { COMPACTED_DIRECTORY, CompactedLog } from '../../testing/compacted-log.ts'
 import { CompactedModel } from '../../testing/compacted-model.ts'
-import { type CrashLoss, seededRandom } from '../../testing/fake-disk.ts'
-import { FakeFileSystem } from '../../testing/fake-file-system.ts'
+import { type CrashLoss, seededRandom } from '../../testing/disk/fake-disk.ts'
+import { FakeFileSystem } from '../../testing/disk/fake-file-system.ts'
 import { readAll } from '../../testing/log-model.ts'
 
 /** The state that must be found after a crash. */

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict'
 import { verifySegment } from '../../log/segment-verify.ts'
 import { dataBatch } from '../../testing/batches.ts'
-import { type CrashLoss, seededRandom } from '../../testing/fake-disk.ts'
-import { FakeFileSystem } from '../../testing/fake-file-system.ts'
+import { type CrashLoss, seededRandom } from '../../testing/disk/fake-disk.ts'
+import { FakeFileSystem } from '../../testing/disk/fake-file-system.ts'
 import { assertHolds, LogModel } from '../../testing/log-model.ts'
 import { DIRECTORY, LogWorkload, openLog } from './log-workload.ts'
 

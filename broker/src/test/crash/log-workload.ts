@@ -11,8 +11,8 @@ import { PartitionLog } from '../../log/partition-log.ts'
 import { SYSTEM_CLOCK } from '../../runtime/clock.ts'
 import { Semaphore } from '../../runtime/semaphore.ts'
 import { dataBatch, leaderChangeBatch, markerBatch } from '../../testing/batches.ts'
-import { seededRandom } from '../../testing/fake-disk.ts'
-import type { FakeFileSystem } from '../../testing/fake-file-system.ts'
+import { seededRandom } from '../../testing/disk/fake-disk.ts'
+import type { FakeFileSystem } from '../../testing/disk/fake-file-system.ts'
 import { LogModel, RecentBatches } from '../../testing/log-model.ts'
 
 /** Directory of the partition in the fake file system. */

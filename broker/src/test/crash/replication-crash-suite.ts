@@ -4,9 +4,9 @@
  */
 import assert from 'node:assert/strict'
 import type { ReplicaId } from '../../replication/raft-ids.ts'
-import type { CrashLoss } from '../../testing/fake-disk.ts'
-import { FakeFileSystem } from '../../testing/fake-file-system.ts'
-import { MemoryStore } from '../../testing/memory-store.ts'
+import type { CrashLoss } from '../../testing/disk/fake-disk.ts'
+import { FakeFileSystem } from '../../testing/disk/fake-file-system.ts'
+import { MemoryStore } from '../../testing/disk/memory-store.ts'
 import { ReplicaSet } from '../../testing/replica-set.ts'
 import { SetWorkload } from '../../testing/set-workload.ts'
 

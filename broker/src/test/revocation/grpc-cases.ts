@@ -17,7 +17,7 @@ import {
   TransactionsService,
 } from '@stratalog/proto'
 import { clientBatch } from '../../testing/client-batches.ts'
-import { WireStream, waitFor } from '../../testing/wire-client.ts'
+import { WireStream, waitFor } from '../../testing/clients/wire-client.ts'
 import { ADMIN, LONG_WAIT_MS, nameOf, outcomeOf, type Resource, type RevocationCase, type Scene } from './scene.ts'
 
 type ErrorDetail = stratalog.v1.ErrorDetail.$Properties | null | undefined

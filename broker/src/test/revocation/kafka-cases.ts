@@ -9,8 +9,8 @@ import {
   ShareFetch,
   SyncGroup,
 } from '@stratalog/kafka'
-import type { KafkaWireClient } from '../../testing/kafka-wire-client.ts'
-import { waitFor } from '../../testing/wire-client.ts'
+import type { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
+import { waitFor } from '../../testing/clients/wire-client.ts'
 import { ADMIN_CREDENTIALS, LONG_WAIT_MS, type Opened, type RevocationCase, type Scene } from './scene.ts'
 
 const BYTES = 1_000_000

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { HealthService, MetadataService } from '@stratalog/proto'
-import { ApiClient } from '../../testing/api-client.ts'
-import { basicLogin } from '../../testing/http-request.ts'
+import { ApiClient } from '../../testing/clients/api-client.ts'
+import { basicLogin } from '../../testing/clients/http-request.ts'
+import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
 import { startTestBroker } from '../../testing/test-broker.ts'
-import { WireClient, waitFor } from '../../testing/wire-client.ts'
 import { ADMIN, ISSUER, securedSettings } from './scene.ts'
 
 const SESSION_MS = 600_000

@@ -15,8 +15,8 @@ import {
 } from '@stratalog/proto'
 import type { FuzzTarget } from '@stratalog/proto/fuzzing'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
+import { WireClient } from '../clients/wire-client.ts'
 import { startTestBroker, type TestBroker } from '../test-broker.ts'
-import { WireClient } from '../wire-client.ts'
 
 type AnyMethod = RpcMethod<Fields, Fields, never, unknown>
 type Fields = Record<string, unknown>

@@ -14,7 +14,7 @@ import { ProducerStateUpdater } from '../../partition/producer-state-updater.ts'
 import { SYSTEM_CLOCK } from '../../runtime/clock.ts'
 import { Semaphore } from '../../runtime/semaphore.ts'
 import { dataBatch, leaderChangeBatch } from '../batches.ts'
-import { FakeFileSystem } from '../fake-file-system.ts'
+import { FakeFileSystem } from '../disk/fake-file-system.ts'
 import { readAll } from '../log-model.ts'
 
 const DIRECTORY = '/data/orders-0'

@@ -3,7 +3,7 @@
  */
 import type { RpcMethod } from '@stratalog/proto'
 import type { Operation, ResourceType } from '../../metadata/security-image.ts'
-import type { KafkaCall } from '../kafka-calls.ts'
+import type { KafkaCall } from '../clients/kafka-calls.ts'
 
 /** The topic and group that the requests refer to. Both exist before each request. */
 export const TOPIC = 'orders'

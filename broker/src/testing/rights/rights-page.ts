@@ -67,7 +67,7 @@ client may not see.
 Kafka requests need the same permissions as in Apache Kafka 4.4.0, with [three exceptions](kafka.md#differences-from-kafka).
 
 This page is generated from the tables in \`broker/src/testing/rights\`, which every request is tested against. To update it, run
-\`broker/src/test/rights.test.ts\` with \`UPDATE=1\`.
+\`broker/src/test/security/rights.test.ts\` with \`UPDATE=1\`.
 `
 
 /** The authorization error code of each resource type. */

@@ -16,7 +16,7 @@ import {
   RECORD_BATCH_OVERHEAD_BYTES,
   sizeOf,
 } from '@stratalog/proto/records'
-import type { FakeFileSystem } from '../fake-file-system.ts'
+import type { FakeFileSystem } from '../disk/fake-file-system.ts'
 
 export const COMPACTED_TOPIC = 'compacted'
 const KEY_COUNT = 6

@@ -17,8 +17,8 @@ import {
   recordCountOf,
   sizeOf,
 } from '@stratalog/proto/records'
-import type { FakeInode } from '../fake-disk.ts'
-import type { FakeFileSystem } from '../fake-file-system.ts'
+import type { FakeInode } from '../disk/fake-disk.ts'
+import type { FakeFileSystem } from '../disk/fake-file-system.ts'
 
 /** The batch fields that the checks need. */
 export interface SeenBatch {

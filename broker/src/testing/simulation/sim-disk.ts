@@ -5,9 +5,9 @@
  */
 import type { Random } from 'raft-ts/testing'
 import type { SyncQueueOptions } from '../../storage/sync-queue.ts'
-import type { CrashLoss } from '../fake-disk.ts'
-import { type DiskOperation, FakeFileSystem } from '../fake-file-system.ts'
-import { MemoryStore, type StoreStep } from '../memory-store.ts'
+import type { CrashLoss } from '../disk/fake-disk.ts'
+import { type DiskOperation, FakeFileSystem } from '../disk/fake-file-system.ts'
+import { MemoryStore, type StoreStep } from '../disk/memory-store.ts'
 import type { SimProcess } from './sim-process.ts'
 import type { World } from './world.ts'
 

@@ -13,9 +13,9 @@ import type {
   PeerNetwork,
   PeerRoute,
 } from '../../peer/peer-port.ts'
-import { SimPeerNetwork } from '../sim-peer-network.ts'
-import type { SimNetworkFaults } from '../sim-peer-types.ts'
-import type { SimPeers } from '../sim-peers.ts'
+import { SimPeerNetwork } from '../network/sim-peer-network.ts'
+import type { SimNetworkFaults } from '../network/sim-peer-types.ts'
+import type { SimPeers } from '../network/sim-peers.ts'
 import type { ObservedBroker, Observer } from './observer.ts'
 import type { PeerLink } from './options.ts'
 import { START_MS } from './sim-clock.ts'

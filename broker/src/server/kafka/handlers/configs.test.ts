@@ -9,10 +9,10 @@ import {
 } from '@stratalog/kafka'
 import { fixedSetting } from '../../../config/broker-settings.ts'
 import { BrokerCore } from '../../../testing/broker-core.ts'
-import { FakeFileSystem } from '../../../testing/fake-file-system.ts'
-import { type KafkaCall, kafkaCalls } from '../../../testing/kafka-calls.ts'
+import { type KafkaCall, kafkaCalls } from '../../../testing/clients/kafka-calls.ts'
+import { FakeFileSystem } from '../../../testing/disk/fake-file-system.ts'
+import { MemoryStore } from '../../../testing/disk/memory-store.ts'
 import { ManualClock } from '../../../testing/manual-clock.ts'
-import { MemoryStore } from '../../../testing/memory-store.ts'
 import { configHandlers } from './configs.ts'
 
 const TOPIC = 2

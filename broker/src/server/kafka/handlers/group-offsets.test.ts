@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { KAFKA_ERRORS, OffsetFetch } from '@stratalog/kafka'
 import { StratalogError } from '@stratalog/proto'
 import type { GroupApi } from '../../../service/groups/group-api.ts'
-import { kafkaCalls } from '../../../testing/kafka-calls.ts'
+import { kafkaCalls } from '../../../testing/clients/kafka-calls.ts'
 import { groupOffsetHandlers } from './group-offsets.ts'
 
 const { NOT_COORDINATOR, UNKNOWN_MEMBER_ID, UNSTABLE_OFFSET_COMMIT } = KAFKA_ERRORS

@@ -10,10 +10,10 @@ import {
 } from '@stratalog/kafka'
 import { withResolvers } from '@stratalog/proto'
 import { BrokerCore } from '../../../testing/broker-core.ts'
-import { FakeFileSystem } from '../../../testing/fake-file-system.ts'
-import { type KafkaCall, kafkaCalls } from '../../../testing/kafka-calls.ts'
+import { type KafkaCall, kafkaCalls } from '../../../testing/clients/kafka-calls.ts'
+import { FakeFileSystem } from '../../../testing/disk/fake-file-system.ts'
+import { MemoryStore } from '../../../testing/disk/memory-store.ts'
 import { ManualClock, settled } from '../../../testing/manual-clock.ts'
-import { MemoryStore } from '../../../testing/memory-store.ts'
 import { metadataHandlers } from './metadata.ts'
 
 async function started(createsTopics = true): Promise<{ core: BrokerCore; call: KafkaCall }> {

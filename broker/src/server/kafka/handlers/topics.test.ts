@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { CreatePartitions, CreateTopics, DeleteTopics, KAFKA_ERRORS, NO_UUID } from '@stratalog/kafka'
 import { BrokerCore } from '../../../testing/broker-core.ts'
-import { FakeFileSystem } from '../../../testing/fake-file-system.ts'
-import { type KafkaCall, kafkaCalls } from '../../../testing/kafka-calls.ts'
+import { type KafkaCall, kafkaCalls } from '../../../testing/clients/kafka-calls.ts'
+import { FakeFileSystem } from '../../../testing/disk/fake-file-system.ts'
+import { MemoryStore } from '../../../testing/disk/memory-store.ts'
 import { ManualClock } from '../../../testing/manual-clock.ts'
-import { MemoryStore } from '../../../testing/memory-store.ts'
 import { topicHandlers } from './topics.ts'
 
 async function started(): Promise<{ core: BrokerCore; call: KafkaCall }> {

@@ -1,0 +1,99 @@
+/** A broker's guarantees on any full disk: writes are rejected, everything else continues, and space can be freed. */
+import assert from 'node:assert/strict'
+import { AdminService, MetadataService, ProduceService } from '@stratalog/proto'
+import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
+import { readUpTo } from '../../testing/kept-records.ts'
+import type { TestBroker } from '../../testing/test-broker.ts'
+
+const MEBIBYTE = 1024 * 1024
+const VALUE_BYTES = 128 * 1024
+const CONFIGS = { 'segment.bytes': String(2 * MEBIBYTE) }
+
+/** Plays it through. @param diskBytes size of the disk, some tens of MiB. */
+export async function playFullDisk(broker: TestBroker, diskBytes: number): Promise<void> {
+  const story = new Story(broker, diskBytes)
+  await story.create('kept')
+  for (let count = 0; count < 3; count++) await story.write('kept')
+  for (const makeRoom of [deleteRecords, lowerRetention, deleteTopic]) {
+    await story.create('large')
+    const end = await story.fill('large')
+    await story.goesOn(`made-before-${makeRoom.name}`)
+    await makeRoom(story.client, end)
+    await waitFor(async () => (await story.write('kept')) === null, `room after ${makeRoom.name}`)
+    if (makeRoom !== deleteTopic) await deleteTopic(story.client)
+  }
+  story.client[Symbol.dispose]()
+  await broker.restart()
+  const again = new Story(broker, diskBytes)
+  await again.holds('kept', story.written.get('kept') ?? 0)
+  assert.equal(await again.write('kept'), null)
+  again.client[Symbol.dispose]()
+}
+
+async function deleteRecords(client: WireClient, end: number): Promise<void> {
+  await client.call(AdminService.deleteRecords, { topic: 'large', partition: 0, beforeOffset: Math.floor(end / 2) })
+}
+
+async function lowerRetention(client: WireClient): Promise<void> {
+  const set = { 'retention.bytes': String(4 * MEBIBYTE) }
+  await client.call(AdminService.alterTopicConfig, { name: 'large', set })
+}
+
+async function deleteTopic(client: WireClient): Promise<void> {
+  await client.call(AdminService.deleteTopic, { name: 'large' })
+}
+
+class Story {
+  readonly client: WireClient
+  /** Acknowledged records by topic. */
+  readonly written = new Map<string, number>()
+  readonly #diskBytes: number
+
+  constructor({ bootstrap }: TestBroker, diskBytes: number) {
+    this.client = new WireClient(bootstrap)
+    this.#diskBytes = diskBytes
+  }
+
+  async create(name: string): Promise<void> {
+    await this.client.call(AdminService.createTopic, { name, configs: CONFIGS })
+    this.written.set(name, 0)
+  }
+
+  /** Writes a record. @returns the reason why not, or null. */
+  async write(topic: string): Promise<string | null> {
+    const records = [{ value: Buffer.alloc(VALUE_BYTES, this.written.get(topic)) }]
+    const { acks } = await this.client.call(ProduceService.produceRecords, { topic, records, timeoutMs: 5000 })
+    const reason = acks[0]?.error?.reason ?? null
+    if (reason === null) this.written.set(topic, (this.written.get(topic) ?? 0) + 1)
+    return reason
+  }
+
+  /** Writes until the disk takes no more. @returns the number of records. */
+  async fill(topic: string): Promise<number> {
+    let reason: string | null = null
+    while (reason === null) {
+      reason = await this.write(topic)
+      assert.ok(this.written.get(topic)! * VALUE_BYTES < this.#diskBytes, 'the disk takes more than it has')
+    }
+    assert.equal(reason, 'DISK_FULL')
+    return this.written.get(topic)!
+  }
+
+  /** Checks that on a full disk the problem is reported, records can be read, and topics can be created. */
+  async goesOn(newTopic: string): Promise<void> {
+    const { brokers, problems } = await this.client.call(MetadataService.describeCluster, {})
+    assert.match(problems.join('\n'), /its disk has \d+ of \d+ MiB free, \d+ MiB of them in reserve: it rejects writes/)
+    const { diskFreeBytes, diskBytes } = brokers[0]!
+    assert.equal(diskBytes, this.#diskBytes)
+    assert.ok(diskFreeBytes! > 0 && diskFreeBytes! < diskBytes! / 3)
+    await this.holds('kept', this.written.get('kept')!)
+    await this.create(newTopic)
+    assert.equal(await this.write(newTopic), 'DISK_FULL')
+  }
+
+  async holds(topic: string, count: number): Promise<void> {
+    assert.ok(count > 0)
+    const values = await readUpTo(this.client, topic, count)
+    assert.ok(values.length >= count, `${topic} has ${values.length} of ${count} records`)
+  }
+}

@@ -1,0 +1,144 @@
+/**
+ * Calls every HTTP operation without credentials, without permissions, with only its documented permissions, and with
+ * all others.
+ */
+import assert from 'node:assert/strict'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { after, before, test } from 'node:test'
+import { ERRORS, type ErrorName, GroupsService } from '@stratalog/proto'
+import { basicLogin, type HttpAnswer, requestHttp } from '../../testing/clients/http-request.ts'
+import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
+import { type HttpRow, type HttpTarget, httpRows } from '../../testing/rights/http-rows.ts'
+import {
+  actualRefusal,
+  expectedRefusal,
+  GROUP,
+  RIGHTS,
+  type RightName,
+  TOPIC,
+} from '../../testing/rights/right-rows.ts'
+import { startTestBroker, type TestBroker } from '../../testing/test-broker.ts'
+
+const ADMIN = basicLogin('admin', 'secret')
+const ALICE = basicLogin('alice', 'a')
+
+const rows = httpRows()
+let broker: TestBroker
+let folder: string
+
+function ask(
+  method: string,
+  path: string,
+  body: unknown,
+  headers: Readonly<Record<string, string>>,
+): Promise<HttpAnswer> {
+  return requestHttp(broker.bootstrap, path, { method, headers, ...(body === undefined ? {} : { body }) })
+}
+
+async function asAdmin(method: string, path: string, body?: unknown): Promise<HttpAnswer> {
+  const answer = await ask(method, path, body, ADMIN)
+  assert.ok(answer.status < 300, `${method} ${path}: ${answer.text}`)
+  return answer
+}
+
+const target: HttpTarget = {
+  http: async (method, path, body) => {
+    const { json, status } = await ask(method, path, body, ALICE)
+    const error = json?.['error'] as { readonly code: ErrorName; readonly message: string } | undefined
+    assert.ok(status !== 500, `${method} ${path}: ${error?.message}`)
+    return error === undefined ? json : { code: ERRORS[error.code].code, message: error.message }
+  },
+}
+
+/** Grants alice exactly these permissions. */
+async function grant(rights: readonly RightName[]): Promise<void> {
+  const { json } = await asAdmin('GET', '/v1/acls')
+  await asAdmin('DELETE', '/v1/acls', { acls: json?.['acls'] })
+  const acls = rights.map((right) => {
+    const [operation, resourceType] = right.split(' ')
+    const resourceName = resourceType === 'cluster' ? 'kafka-cluster' : '*'
+    const who = { principal: 'User:alice', host: '*', permission: 'allow', pattern: 'literal' }
+    return { ...who, operation, resourceType, resourceName }
+  })
+  await asAdmin('POST', '/v1/acls', { acls })
+}
+
+/** @returns the rows that are answered differently from the table. */
+async function differences(wanted: readonly HttpRow[], granted: readonly RightName[]): Promise<string[]> {
+  await grant(granted)
+  const found: string[] = []
+  for (const row of wanted) {
+    const expected = expectedRefusal(row, granted)
+    const actual = await actualRefusal(row, target)
+    if (actual !== expected) found.push(`${row.operationId} ${row.remark}: ${actual}, not ${expected}`)
+  }
+  return found
+}
+
+before(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'stratalog-rights-'))
+  const file = join(folder, 'password')
+  await writeFile(file, 'secret')
+  const settings = { auth: 'required', rights: 'on', 'super.users': 'User:admin', 'super.password.file': file }
+  broker = await startTestBroker({ settings })
+  await asAdmin('PUT', '/v1/users/alice', { password: 'a' })
+  await asAdmin('POST', '/v1/topics', { name: TOPIC })
+  await asAdmin('POST', '/v1/queues/jobs', 'for the list of queues')
+  using client = new WireClient(broker.bootstrap)
+  const commit = { groupId: GROUP, memberEpoch: -1, offsets: [{ topic: TOPIC, partition: 0, offset: 0 }] }
+  await client.call(GroupsService.findCoordinator, { groupId: GROUP }, ADMIN)
+  await waitFor(async () => {
+    const answer = await client.call(GroupsService.commitOffsets, commit, ADMIN).catch(() => null)
+    return answer !== null && (answer.offsets[0]?.error ?? null) === null
+  }, 'a committed offset')
+})
+after(async () => {
+  await broker[Symbol.asyncDispose]()
+  await rm(folder, { recursive: true })
+})
+
+test('without a login, only what is open to all is answered', async () => {
+  const found: string[] = []
+  for (const row of rows) {
+    let status = 0
+    const send = async (method: string, path: string, body: unknown): Promise<unknown> => {
+      status = (await ask(method, path, body, {})).status
+      return null
+    }
+    await row.send({ http: send })
+    // A wrong password is refused, too.
+    const isRefused = status === 401 && row.operationId !== 'logIn'
+    if (isRefused === row.isOpen) found.push(`${row.operationId}: ${status}`)
+  }
+  assert.deepEqual(found, [])
+})
+
+test('without any right, all that needs one is refused or left out', async () => {
+  assert.deepEqual(await differences(rows, []), [])
+})
+
+test('each operation succeeds with only the permissions that it needs', async () => {
+  const byRights = new Map<string, HttpRow[]>()
+  for (const row of rows) {
+    const key = JSON.stringify(row.needs.map(({ anyOf }) => anyOf[0]))
+    byRights.set(key, [...(byRights.get(key) ?? []), row])
+  }
+  const found: string[] = []
+  for (const [key, group] of byRights) found.push(...(await differences(group, JSON.parse(key) as RightName[])))
+  assert.deepEqual(found, [])
+})
+
+test('each operation is denied with all permissions except those that it needs', async () => {
+  const needed = new Set(rows.flatMap(({ needs }) => needs.map(({ anyOf }) => JSON.stringify(anyOf))))
+  const found: string[] = []
+  for (const key of needed) {
+    const anyOf = JSON.parse(key) as RightName[]
+    const enough = (right: RightName): boolean => expectedRefusal({ needs: [{ anyOf, refusal: 29 }] }, [right]) === null
+    const others = RIGHTS.filter((right) => !enough(right))
+    const group = rows.filter(({ needs }) => needs.some((need) => JSON.stringify(need.anyOf) === key))
+    found.push(...(await differences(group, others)))
+  }
+  assert.deepEqual(found, [])
+})

@@ -1,0 +1,133 @@
+/** Tests behaviour common to all HTTP requests: caller identity, rejections and termination. */
+import assert from 'node:assert/strict'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { connect } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { test } from 'node:test'
+import { completes, NEVER_MS } from '@stratalog/test-support'
+import { basicLogin, type HttpAnswer, requestHttp } from '../../testing/clients/http-request.ts'
+import { startTestBroker } from '../../testing/test-broker.ts'
+
+function errorOf({ json }: HttpAnswer): Readonly<Record<string, unknown>> {
+  return (json?.['error'] ?? {}) as Readonly<Record<string, unknown>>
+}
+
+test('the client port serves HTTP alongside its other protocols', async () => {
+  await using broker = await startTestBroker()
+  const { bootstrap } = broker
+  for (const path of ['/livez', '/readyz']) {
+    const answer = await requestHttp(bootstrap, path)
+    assert.deepEqual([answer.status, answer.json], [200, { status: 'ok' }])
+    assert.equal(answer.headers['x-content-type-options'], 'nosniff')
+  }
+  const head = await requestHttp(bootstrap, '/livez', { method: 'HEAD' })
+  assert.deepEqual([head.status, head.text, head.headers['content-length']], [200, '', '16'])
+  const description = await requestHttp(bootstrap, '/v1/openapi.json')
+  assert.equal(description.json?.['openapi'], '3.1.0')
+  const missing = await requestHttp(bootstrap, '/v1/nothing')
+  assert.deepEqual([missing.status, errorOf(missing)['code']], [404, 'RESOURCE_NOT_FOUND'])
+})
+
+test('a bad request is refused with the field and its limit', async () => {
+  await using broker = await startTestBroker()
+  const upgrade = (body: unknown, query = '') =>
+    requestHttp(broker.bootstrap, `/v1/cluster/upgrade${query}`, { method: 'POST', body })
+  const refusals: [HttpAnswer, string, RegExp][] = [
+    [await upgrade({ featureLevel: 'x' }), 'featureLevel', /Expected "integer"/],
+    [await upgrade({ featureLevel: 0 }), 'featureLevel', /0 is less than 1/],
+    [await upgrade({ level: 1 }), 'level', /no such field/],
+    [await upgrade('{'), 'body', /not JSON/],
+    [await upgrade([]), '', /Expected "object"/],
+    [await upgrade({}, '?dryrun=true'), 'dryrun', /did you mean dryRun/],
+    [await upgrade({}, '?dryRun=yes'), 'dryRun', /Expected "boolean"/],
+    [await upgrade({}, '?dryRun=true&dryRun=false'), 'dryRun', /twice/],
+  ]
+  for (const [answer, field, message] of refusals) {
+    const { code, details, message: text } = errorOf(answer)
+    assert.deepEqual([answer.status, code], [400, 'INVALID_REQUEST'], answer.text)
+    assert.equal((details as { field: string }).field, field)
+    assert.match(String(text), message)
+  }
+  const large = await upgrade(`{"featureLevel": ${' '.repeat(9 * 1024 * 1024)}1}`)
+  assert.deepEqual([large.status, errorOf(large)['code']], [413, 'MESSAGE_TOO_LARGE'])
+  assert.equal((await upgrade({}, '?dryRun=true')).status, 200)
+})
+
+test('web pages of others change nothing', async () => {
+  await using broker = await startTestBroker({
+    settings: { 'http.origins': 'https://console.example,http://localhost:3000' },
+  })
+  const upgrade = (headers: Readonly<Record<string, string>>) =>
+    requestHttp(broker.bootstrap, '/v1/cluster/upgrade', { method: 'POST', body: {}, headers })
+  const own = `http://${broker.bootstrap}`
+  assert.equal((await upgrade({ origin: own, 'sec-fetch-site': 'same-origin' })).status, 200)
+  assert.equal((await upgrade({ origin: 'http://localhost:3000' })).status, 200)
+  // Behind a proxy on the broker's host: who looks at the page may be anywhere.
+  const proxied = await upgrade({ origin: 'https://console.example', host: 'console.example' })
+  assert.equal(proxied.status, 403)
+  assert.match(String(errorOf(proxied)['message']), /log in to make changes/)
+  assert.equal((await upgrade({ origin: 'https://evil.example', 'sec-fetch-site': 'cross-site' })).status, 403)
+  assert.equal((await upgrade({ origin: 'null' })).status, 403)
+  const shownTo = async (origin: string) =>
+    (await requestHttp(broker.bootstrap, '/livez', { headers: { origin } })).headers['access-control-allow-origin']
+  assert.equal(await shownTo('http://localhost:3000'), 'http://localhost:3000')
+  assert.equal(await shownTo('https://evil.example'), undefined)
+  assert.equal((await upgrade({ host: 'evil.example' })).status, 421)
+  assert.equal((await requestHttp(broker.bootstrap, '/livez', { headers: { host: 'evil.example' } })).status, 421)
+})
+
+test('requests act for who logs in, by header or by the cookie of a session', async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'stratalog-http-'))
+  t.after(() => rm(folder, { recursive: true }))
+  const file = join(folder, 'password')
+  await writeFile(file, 'secret')
+  const settings = { auth: 'required', 'super.users': 'User:admin', 'super.password.file': file }
+  await using broker = await startTestBroker({ settings })
+  const { bootstrap } = broker
+  const quorum = (headers: Readonly<Record<string, string>> = {}) =>
+    requestHttp(bootstrap, '/v1/cluster/quorum', { headers })
+  assert.equal((await requestHttp(bootstrap, '/livez')).status, 200)
+  const stranger = await quorum()
+  const bearer = 'Bearer realm="stratalog"'
+  assert.equal(stranger.status, 401)
+  assert.equal(stranger.headers['www-authenticate'], `Basic realm="stratalog", charset="UTF-8", ${bearer}`)
+  // A browser would answer a Basic challenge with its own password dialog.
+  for (const browser of [{ 'sec-fetch-site': 'same-origin' }, { 'x-requested-with': 'stratalog-console' }]) {
+    assert.equal((await quorum(browser)).headers['www-authenticate'], bearer)
+  }
+  assert.equal((await quorum(basicLogin('admin', 'wrong'))).status, 401)
+  assert.equal((await quorum(basicLogin('admin', 'secret'))).status, 200)
+
+  const session = await requestHttp(bootstrap, '/v1/session')
+  assert.deepEqual(
+    [session.json?.['user'], session.json?.['mustLogIn'], session.json?.['canLogIn']],
+    [null, true, true],
+  )
+  const logIn = (password: string) =>
+    requestHttp(bootstrap, '/v1/session', { method: 'POST', body: { user: 'admin', password } })
+  assert.equal((await logIn('wrong')).status, 401)
+  const login = await logIn('secret')
+  assert.equal(login.json?.['user'], 'admin')
+  const [cookie = ''] = login.headers['set-cookie'] as string[]
+  assert.match(cookie, /; HttpOnly; SameSite=Strict$/)
+  const headers = { cookie: cookie.replace(/;.*/, '') }
+  assert.equal((await quorum(headers)).status, 200)
+  assert.equal((await requestHttp(bootstrap, '/v1/session', { headers, method: 'DELETE' })).status, 204)
+  assert.equal((await quorum(headers)).status, 401)
+})
+
+test('an incomplete request times out, and a stop does not wait for idle connections', async () => {
+  await using broker = await startTestBroker({
+    settings: { 'shutdown.grace.ms': NEVER_MS, 'connections.max.idle.ms': NEVER_MS },
+  })
+  const [host = '', port = ''] = broker.bootstrap.split(':')
+  const half = connect(Number(port), host)
+  half.write('GET /livez HTTP/1.1\r\nhost: local')
+  assert.match(await text(half), /^HTTP\/1\.1 408 /)
+  const idle = connect(Number(port), host)
+  idle.write('GET /livez HTTP/1.1\r\nhost: localhost\r\n\r\n')
+  await new Promise((resolve) => idle.once('data', resolve))
+  await completes(broker.stop(), 'stop')
+})

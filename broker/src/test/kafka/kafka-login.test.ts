@@ -1,0 +1,256 @@
+/** Logins of Kafka clients as raw frames: orders, sizes, delays and texts. */
+import assert from 'node:assert/strict'
+import { createHash, createHmac } from 'node:crypto'
+import { once } from 'node:events'
+import { type TestContext, test } from 'node:test'
+import { ApiVersions, Metadata, SaslAuthenticate, SaslHandshake } from '@stratalog/kafka'
+import { saltPassword } from '@stratalog/proto'
+import { SYSTEM_CLOCK } from '../../runtime/clock.ts'
+import { createLogger } from '../../runtime/logger.ts'
+import { kafkaHandler } from '../../server/kafka/handler.ts'
+import { apiVersionsHandler } from '../../server/kafka/handlers/api-versions.ts'
+import { saslHandlers } from '../../server/kafka/handlers/sasl.ts'
+import { KafkaProtocol } from '../../server/kafka/kafka-protocol.ts'
+import { ClientPort } from '../../server/port/client-port.ts'
+import { Newcomers } from '../../server/port/newcomers.ts'
+import type { LoginRules } from '../../service/security/login-api.ts'
+import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
+import { TestLogins } from '../../testing/logins.ts'
+
+const MIB = 1024 * 1024
+const WAIT_MS = 20_000
+const WRONG = 'Authentication failed: Invalid username or password'
+
+async function start(t: TestContext, rules: Partial<LoginRules> = {}, newcomersMax = 10) {
+  const logger = createLogger({ level: 'silent', brokerId: 1 })
+  const budgets = { produceUnansweredBytes: MIB, fetchOutstandingBytes: MIB }
+  const port = new ClientPort({ connectionsMax: 100, ...budgets }, logger)
+  const logins = new TestLogins({ auth: 'required', ...rules })
+  await logins.setPassword('alice', 'secret')
+  const callers: string[] = []
+  const handlers = [
+    ...saslHandlers(),
+    kafkaHandler(Metadata, [0, 13], ({ principal }) => {
+      callers.push(principal.name)
+      return {}
+    }),
+  ]
+  const protocol = new KafkaProtocol({
+    ...{ port, logins: logins.api, clock: SYSTEM_CLOCK, logger },
+    handlers: [...handlers, apiVersionsHandler(handlers, { clusterId: 'here', brokerId: 7 }, () => false)],
+    limits: {
+      ...{ produceBytesMax: 100 * MIB, otherBytesMax: 8 * MIB, arrivingBytesMax: 64 * MIB },
+      ...{ idleMs: 60_000, stallMs: 60_000 },
+    },
+    onInvariantBroken: (error) => {
+      throw error
+    },
+  })
+  const { host, port: number } = await port.listen({ host: '127.0.0.1', port: 0 })
+  port.requireLogins(new Newcomers(SYSTEM_CLOCK, newcomersMax))
+  port.admit()
+  t.after(async () => {
+    await port.stop(0)
+    protocol.close()
+  })
+  const connect = async (): Promise<KafkaWireClient> => {
+    const client = await KafkaWireClient.connect(`${host}:${number}`)
+    t.after(() => client[Symbol.dispose]())
+    return client
+  }
+  return { port, logins, connect, callers }
+}
+
+const closed = async (client: KafkaWireClient): Promise<void> => {
+  if (!client.socket.destroyed) await once(client.socket, 'close', { signal: AbortSignal.timeout(WAIT_MS) })
+}
+
+const plain = (user: string, password: string) => ({ authBytes: Buffer.from(`\0${user}\0${password}`) })
+
+async function logIn(client: KafkaWireClient, user = 'alice', password = 'secret') {
+  assert.equal((await client.call(SaslHandshake, 1, { mechanism: 'PLAIN' })).errorCode, 0)
+  return await client.call(SaslAuthenticate, 2, plain(user, password))
+}
+
+test('a client with the right password is served as its user', async (t) => {
+  const { connect, callers, logins } = await start(t)
+  const client = await connect()
+  assert.equal((await client.call(ApiVersions, 0, {})).errorCode, 0)
+  const handshake = await client.call(SaslHandshake, 1, { mechanism: 'PLAIN' })
+  assert.deepEqual(handshake.mechanisms, ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN'])
+  const answer = await client.call(SaslAuthenticate, 1, plain('alice', 'secret'))
+  assert.deepEqual([answer.errorCode, answer.errorMessage, answer.sessionLifetimeMs], [0, '', 0])
+  await client.call(Metadata, 9, {})
+  assert.deepEqual(callers, ['alice'])
+  assert.deepEqual(
+    logins.audited.map(({ event, principal }) => [event, principal]),
+    [['login', 'User:alice']],
+  )
+  // The session has no expiry, so it is not renewed; the connection stays open.
+  assert.equal((await client.call(SaslHandshake, 1, { mechanism: 'PLAIN' })).errorCode, 34)
+  assert.equal((await client.call(SaslAuthenticate, 1, plain('alice', 'secret'))).errorCode, 34)
+  await client.call(Metadata, 9, {})
+})
+
+test('SCRAM, with headers and without', async (t) => {
+  const { connect, callers } = await start(t)
+  for (const version of [0, 1]) {
+    const client = await connect()
+    assert.equal((await client.call(SaslHandshake, version, { mechanism: 'SCRAM-SHA-256' })).errorCode, 0)
+    const send = async (text: string): Promise<string> => {
+      const authBytes = Buffer.from(text)
+      if (version === 1) return String((await client.call(SaslAuthenticate, 0, { authBytes })).authBytes)
+      const answer = client.nextFrame()
+      const size = Buffer.alloc(4)
+      size.writeInt32BE(authBytes.length)
+      client.send([size, authBytes])
+      return String(await answer)
+    }
+    const first = await send('n,,n=alice,r=client')
+    const [, nonce = '', salt = '', iterations = ''] = /^r=(.*),s=(.*),i=(.*)$/.exec(first) ?? []
+    const given = { salt: Buffer.from(salt, 'base64'), iterations: Number(iterations) }
+    const salted = await saltPassword('SCRAM-SHA-256', 'secret', given)
+    const clientKey = createHmac('sha256', salted).update('Client Key').digest()
+    const signed = `n=alice,r=client,${first},c=biws,r=${nonce}`
+    const signature = createHmac('sha256', createHash('sha256').update(clientKey).digest()).update(signed).digest()
+    const proof = Buffer.from(clientKey.map((byte, index) => byte ^ signature[index]!)).toString('base64')
+    assert.match(await send(`c=biws,r=${nonce},p=${proof}`), /^v=/)
+    await client.call(Metadata, 9, {})
+  }
+  assert.deepEqual(callers, ['alice', 'alice'])
+})
+
+test('a wrong password and an unknown user get the same answer, late, and then the end of the connection', async (t) => {
+  const { connect, logins } = await start(t, { failureDelayMs: 150 })
+  for (const [user, password] of [
+    ['alice', 'wrong'],
+    ['nobody', 'secret'],
+  ] as const) {
+    const client = await connect()
+    const startedMs = performance.now()
+    const answer = await logIn(client, user, password)
+    assert.deepEqual([answer.errorCode, answer.errorMessage, answer.authBytes.length], [58, WRONG, 0])
+    assert.ok(performance.now() - startedMs >= 140)
+    // Not together with the answer, which some clients would drop then.
+    const answeredMs = performance.now()
+    await closed(client)
+    assert.ok(performance.now() - answeredMs >= 300)
+  }
+  assert.deepEqual(
+    logins.audited.map(({ event, details }) => [event, details['reason']]),
+    [
+      ['refused', WRONG],
+      ['refused', WRONG],
+    ],
+  )
+  const other = await connect()
+  await other.call(SaslHandshake, 1, { mechanism: 'PLAIN' })
+  const posing = await other.call(SaslAuthenticate, 1, { authBytes: Buffer.from('root\0alice\0secret') })
+  assert.equal(posing.errorCode, 58)
+  assert.match(posing.errorMessage!, /authorization id that is different/)
+  const bare = await connect()
+  await bare.call(SaslHandshake, 0, { mechanism: 'PLAIN' })
+  bare.send([Buffer.from([0, 0, 0, 3, 0, 97, 0])])
+  await closed(bare)
+})
+
+test('what is not in order closes the connection without an answer', async (t) => {
+  const { connect, logins, callers } = await start(t)
+  const refused = async (client: KafkaWireClient, request: Promise<unknown>) => {
+    await assert.rejects(request)
+    await closed(client)
+  }
+  const speechless = await connect()
+  await speechless.call(ApiVersions, 0, {})
+  await refused(speechless, speechless.call(Metadata, 9, {}))
+  assert.match(String(logins.audited[0]?.details['reason']), /security\.protocol=SASL_SSL/)
+  const curious = await connect()
+  await curious.call(ApiVersions, 0, {})
+  await refused(curious, curious.call(ApiVersions, 0, {}))
+  const hasty = await connect()
+  await refused(hasty, hasty.call(SaslAuthenticate, 1, plain('alice', 'secret')))
+  const straying = await connect()
+  await straying.call(SaslHandshake, 1, { mechanism: 'PLAIN' })
+  await refused(straying, straying.call(Metadata, 9, {}))
+  const large = await connect()
+  large.send([Buffer.from([0, 8, 0, 1, 0, 18])])
+  await closed(large)
+  const wordy = await connect()
+  const all = Array.from({ length: 100 }, () => logIn(wordy).catch(() => undefined))
+  await Promise.all(all)
+  await closed(wordy)
+  assert.deepEqual(callers, [])
+})
+
+test('an unknown mechanism is answered with those that there are', async (t) => {
+  const { connect } = await start(t)
+  const client = await connect()
+  const answer = await client.call(SaslHandshake, 1, { mechanism: 'GSSAPI' })
+  assert.equal(answer.errorCode, 33)
+  assert.deepEqual(answer.mechanisms, ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN'])
+  await closed(client)
+})
+
+test('a request that comes with the last step of a login waits for it', async (t) => {
+  const { connect, callers } = await start(t)
+  const client = await connect()
+  await client.call(SaslHandshake, 1, { mechanism: 'PLAIN' })
+  await Promise.all([client.call(SaslAuthenticate, 1, plain('alice', 'secret')), client.call(Metadata, 9, {})])
+  assert.deepEqual(callers, ['alice'])
+})
+
+test('a session is renewed by the same user, and ends; so it does with the password', async (t) => {
+  const { connect, callers, logins } = await start(t, { sessionMsMax: 3_000 })
+  const client = await connect()
+  const { sessionLifetimeMs } = await logIn(client)
+  assert.ok(sessionLifetimeMs > 2_000 && sessionLifetimeMs <= 3_000)
+  assert.equal((await logIn(client)).errorCode, 0)
+  await client.call(Metadata, 9, {})
+  const changing = await connect()
+  await logins.setPassword('bob', 'secret')
+  await logIn(changing)
+  const changed = await logIn(changing, 'bob')
+  assert.equal(changed.errorCode, 58)
+  assert.match(changed.errorMessage!, /Cannot change principals/)
+  await closed(changing)
+  const revoked = await connect()
+  await logIn(revoked)
+  await revoked.call(Metadata, 9, {})
+  await logins.setPassword('alice', 'another')
+  await assert.rejects(revoked.call(Metadata, 9, {}))
+  assert.deepEqual(callers, ['alice', 'alice'])
+})
+
+test('where a login is optional, others are ANONYMOUS; where it is off, a handshake is refused politely', async (t) => {
+  const optional = await start(t, { auth: 'optional' })
+  const open = await optional.connect()
+  await open.call(ApiVersions, 0, {})
+  await open.call(Metadata, 9, {})
+  const known = await optional.connect()
+  await logIn(known)
+  await known.call(Metadata, 9, {})
+  assert.deepEqual(optional.callers, ['ANONYMOUS', 'alice'])
+  assert.deepEqual(
+    optional.port.identified.map(({ hasNoLogin }) => hasNoLogin),
+    [true, false],
+  )
+  const off = await start(t, { auth: 'off' })
+  const client = await off.connect()
+  assert.equal((await client.call(SaslHandshake, 1, { mechanism: 'PLAIN' })).errorCode, 34)
+  await client.call(Metadata, 9, {})
+  assert.deepEqual(off.callers, ['ANONYMOUS'])
+})
+
+test('connections that have not logged in cannot crowd out others', async (t) => {
+  const { connect, callers } = await start(t, {}, 3)
+  const logged = await connect()
+  await logIn(logged)
+  const idle = [await connect(), await connect(), await connect()]
+  for (const client of idle) await client.call(ApiVersions, 0, {})
+  const late = await connect()
+  await logIn(late)
+  await closed(idle[0]!)
+  await logged.call(Metadata, 9, {})
+  assert.equal(idle[2]!.socket.destroyed, false)
+  assert.deepEqual(callers, ['alice'])
+})

@@ -1,0 +1,99 @@
+/** Every request of every protocol, sent with one right at a time. */
+import assert from 'node:assert/strict'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { after, before, test } from 'node:test'
+import { GRPC_ROWS } from '../../testing/rights/grpc-rows.ts'
+import { KAFKA_ROWS } from '../../testing/rights/kafka-rows.ts'
+import {
+  actualRefusal,
+  expectedRefusal,
+  RIGHTS,
+  type RightName,
+  type RightsRow,
+  TOPIC,
+} from '../../testing/rights/right-rows.ts'
+import { RightsCluster } from '../../testing/rights/rights-cluster.ts'
+import { rightsPage } from '../../testing/rights/rights-page.ts'
+
+const ROWS = [...KAFKA_ROWS, ...GRPC_ROWS]
+
+let cluster: RightsCluster
+before(async () => {
+  cluster = await RightsCluster.start()
+})
+after(() => cluster.stop())
+
+/**
+ * Sends the requests with these permissions.
+ * @returns those whose result differs from the table.
+ */
+async function differences(rows: readonly RightsRow[], granted: readonly RightName[]): Promise<string[]> {
+  await cluster.restore()
+  await cluster.grant(granted)
+  const found: string[] = []
+  for (const row of rows) {
+    const expected = expectedRefusal(row, granted)
+    const actual = await actualRefusal(row, cluster)
+    if (actual !== expected) found.push(`${row.request} ${row.remark}: ${actual}, not ${expected}`)
+    if (actual === null) await cluster.restore()
+  }
+  return found
+}
+
+test('every request that is served has a row', () => {
+  const served = [...cluster.kafkaHandlers.map(({ api }) => api.name), ...cluster.grpcPaths]
+  const listed = new Set(ROWS.map(({ request }) => request))
+  assert.deepEqual([...listed].sort(), served.sort())
+})
+
+test('docs/acl-reference.md is made from the table', () => {
+  const path = new URL('../../../../docs/acl-reference.md', import.meta.url)
+  if (process.env['UPDATE'] === '1') writeFileSync(path, rightsPage())
+  assert.equal(readFileSync(path, 'utf8'), rightsPage(), 'run this test with UPDATE=1')
+})
+
+for (const right of RIGHTS) {
+  test(`with the right to ${right} alone, the requests that need no other are answered`, async () => {
+    assert.deepEqual(await differences(ROWS, [right]), [])
+  })
+}
+
+test('without any right, all that needs one is refused', async () => {
+  assert.deepEqual(await differences(ROWS, []), [])
+})
+
+/** All texts of an answer, and its bytes in hexadecimal. */
+function textsIn(answer: unknown): string[] {
+  if (answer instanceof Uint8Array) return [Buffer.from(answer).toString('hex')]
+  if (typeof answer === 'string') return [answer]
+  return typeof answer === 'object' && answer !== null ? Object.values(answer).flatMap(textsIn) : []
+}
+
+test('without any right, no answer tells the id of a topic, or the name that belongs to an id', async () => {
+  await cluster.restore()
+  await cluster.grant([])
+  const found: string[] = []
+  for (const row of ROWS) {
+    const texts = textsIn(await row.send(cluster)).join(' ')
+    const isById = row.remark === 'by id'
+    const isList = row.needs.some(({ refusal }) => refusal === 'left out')
+    const tellsId = !isById && texts.includes(cluster.topicId)
+    const tellsName = (isById || isList) && texts.includes(TOPIC)
+    if (tellsId || tellsName) found.push(`${row.request} ${row.remark}: ${texts}`)
+  }
+  assert.deepEqual(found, [])
+})
+
+test('each request succeeds with exactly the permissions that it needs', async () => {
+  const found: string[] = []
+  for (const row of ROWS) {
+    if (row.needs.length < 2 || row.needs.some(({ anyOf }) => anyOf.length === 0)) continue
+    found.push(
+      ...(await differences(
+        [row],
+        row.needs.map(({ anyOf }) => anyOf[0]!),
+      )),
+    )
+  }
+  assert.deepEqual(found, [])
+})

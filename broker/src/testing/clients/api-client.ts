@@ -1,0 +1,77 @@
+/** A typed client for a broker's HTTP API. Validates every response against the OpenAPI description. */
+import assert from 'node:assert/strict'
+import type {
+  AccessOperations,
+  ApiError,
+  BrokerOperations,
+  ClusterOperations,
+  ControlsOperations,
+  GroupsOperations,
+  QueuesOperations,
+  RecordsOperations,
+  TopicsOperations,
+} from '@stratalog/proto/http-api'
+import { callDescribed, ROUTES } from '../described-api.ts'
+import type { HttpAnswer } from './http-request.ts'
+
+type Operations = QueuesOperations &
+  AccessOperations &
+  BrokerOperations &
+  ClusterOperations &
+  ControlsOperations &
+  GroupsOperations &
+  RecordsOperations &
+  TopicsOperations
+
+interface OperationTypes {
+  readonly parameters: object
+  readonly body: unknown
+  readonly answer: unknown
+}
+
+type TypesOf<Id extends keyof Operations> = Operations[Id] extends OperationTypes ? Operations[Id] : never
+
+export class ApiClient {
+  readonly #bootstrap: string
+  readonly #headers: Readonly<Record<string, string>>
+
+  constructor(bootstrap: string, headers: Readonly<Record<string, string>> = {}) {
+    this.#bootstrap = bootstrap
+    this.#headers = headers
+  }
+
+  /** Sends a request and returns its response. Fails the test if the request fails. */
+  async ask<Id extends keyof Operations & string>(
+    operationId: Id,
+    parameters: Partial<TypesOf<Id>['parameters']> = {},
+    body?: TypesOf<Id>['body'],
+  ): Promise<TypesOf<Id>['answer']> {
+    const { status, text, json } = await this.#send(operationId, parameters, body)
+    assert.equal(status, ROUTES.get(operationId)!.status, `${operationId}: ${text.slice(0, 500)}`)
+    return json as TypesOf<Id>['answer']
+  }
+
+  /** The error of a request that fails. */
+  async refusal<Id extends keyof Operations & string>(
+    operationId: Id,
+    parameters: Partial<TypesOf<Id>['parameters']> = {},
+    body?: TypesOf<Id>['body'],
+  ): Promise<ApiError & { readonly status: number }> {
+    const { status, text, json } = await this.#send(operationId, parameters, body)
+    assert.ok(status >= 400, `${operationId} succeeds: ${text.slice(0, 500)}`)
+    return { status, ...(json?.['error'] as ApiError) }
+  }
+
+  #send(operationId: string, parameters: object, body: unknown): Promise<HttpAnswer> {
+    const { method, path } = ROUTES.get(operationId)!
+    const query = new URLSearchParams()
+    let filled = path
+    for (const [name, value] of Object.entries(parameters)) {
+      const place = `{${name}}`
+      if (filled.includes(place)) filled = filled.replace(place, encodeURIComponent(String(value)))
+      else query.set(name, String(value))
+    }
+    const request = { method, headers: this.#headers, ...(body === undefined ? {} : { body }) }
+    return callDescribed(this.#bootstrap, query.size === 0 ? filled : `${filled}?${query}`, request)
+  }
+}

@@ -1,0 +1,211 @@
+/**
+ * A file system wrapper that injects disk faults under a running broker: full, slow, hanging, or failing syncs, writes
+ * or reads.
+ *
+ * Without faults it is transparent. Passes file-system-conformance.ts.
+ */
+import { setTimeout } from 'node:timers/promises'
+import type { DiskSpace, FileHandle, FileSystem, OpenOptions } from '../../storage/file-system.ts'
+import type { SyncQueueOptions } from '../../storage/sync-queue.ts'
+import { HangingDisk } from './hanging-disk.ts'
+
+/** The active faults. */
+export interface DiskFaults {
+  /** Files whose path contains it; default all. */
+  readonly only?: string
+  /** Nothing can be created or grow: ENOSPC. */
+  readonly isFull?: boolean
+  /** No file can be opened: EMFILE. */
+  readonly hasNoHandles?: boolean
+  /** `datasync` and `syncDirectory` fail with EIO. */
+  readonly syncFails?: boolean
+  /**
+   * Syncs succeed immediately without effect, as on a disk whose cache ignores flushes. No durability guarantee holds.
+   */
+  readonly syncLies?: boolean
+  /** Each sync takes that much longer, ms. */
+  readonly syncDelayMs?: number
+  /** Syncs of all files hang. When this fault ends, unsynced bytes are lost and the error is reported once: {@link HangingDisk}. */
+  readonly hangs?: boolean
+  /** Writes fail with EIO. */
+  readonly writeFails?: boolean
+  /** Reads fail with EIO. */
+  readonly readFails?: boolean
+}
+
+const NO_LOGGER: SyncQueueOptions['logger'] = { info: () => undefined, warn: () => undefined }
+
+export class FaultyFileSystem implements FileSystem {
+  readonly #disk: FileSystem
+  readonly #hanging: HangingDisk
+  #faults: DiskFaults = {}
+
+  /** @param logger receives the messages of the sync queue that a hanging disk uses. */
+  constructor(disk: FileSystem, logger: SyncQueueOptions['logger'] = NO_LOGGER) {
+    this.#disk = disk
+    this.#hanging = new HangingDisk(logger)
+  }
+
+  /** `{}` repairs the disk. */
+  setFaults(faults: DiskFaults): void {
+    this.#faults = faults
+    if (faults.hangs === true) this.#hanging.hang()
+    else this.#hanging.fail()
+  }
+
+  async open(path: string, options: OpenOptions = {}): Promise<FileHandle> {
+    this.refuseHandle(path)
+    if (options.create === true && !(await this.#disk.exists(path))) this.refuseGrowth(path)
+    const file = await this.#disk.open(path, options)
+    return new FaultyHandle(this, await this.#hanging.adopt(file))
+  }
+
+  readDirectory(path: string): Promise<string[]> {
+    return this.#disk.readDirectory(path)
+  }
+
+  async makeDirectory(path: string): Promise<void> {
+    if (!(await this.#disk.exists(path))) this.refuseGrowth(path)
+    await this.#disk.makeDirectory(path)
+  }
+
+  remove(path: string): Promise<void> {
+    return this.#disk.remove(path)
+  }
+
+  removeDirectory(path: string): Promise<void> {
+    return this.#disk.removeDirectory(path)
+  }
+
+  rename(from: string, to: string): Promise<void> {
+    return this.#disk.rename(from, to)
+  }
+
+  exists(path: string): Promise<boolean> {
+    return this.#disk.exists(path)
+  }
+
+  size(path: string): Promise<number> {
+    return this.#disk.size(path)
+  }
+
+  async readFile(path: string): Promise<Buffer> {
+    this.refuseHandle(path)
+    this.refuseRead(path)
+    return this.#disk.readFile(path)
+  }
+
+  async writeFileAtomic(path: string, bytes: Uint8Array): Promise<void> {
+    this.refuseHandle(path)
+    this.refuseWrite(path)
+    this.refuseGrowth(path)
+    await this.beforeSync(path)
+    await this.#hanging.responsive()
+    await this.#disk.writeFileAtomic(path, bytes)
+  }
+
+  async syncDirectory(path: string): Promise<void> {
+    this.refuseHandle(path)
+    await this.beforeSync(path)
+    if (this.syncLies(path)) return
+    await this.#hanging.responsive()
+    await this.#disk.syncDirectory(path)
+  }
+
+  /** Reports the underlying disk's space, with none free while the disk-full fault is active. */
+  async space(path: string): Promise<DiskSpace | null> {
+    const space = (await this.#disk.space?.(path)) ?? null
+    return space === null || this.#faults.isFull !== true ? space : { ...space, freeBytes: 0 }
+  }
+
+  /** For handles: throws EIO while syncs fail, and takes its time while they are slow. */
+  async beforeSync(path: string): Promise<void> {
+    if (!this.#concerns(path)) return
+    const { syncDelayMs = 0 } = this.#faults
+    if (syncDelayMs > 0) await setTimeout(syncDelayMs)
+    if (this.#faults.syncFails === true) throw fileError('EIO', 'fdatasync', path)
+  }
+
+  /** For handles: whether a sync is only pretended. */
+  syncLies(path: string): boolean {
+    return this.#concerns(path) && this.#faults.syncLies === true
+  }
+
+  /** For handles: throws ENOSPC while the disk is full. */
+  refuseGrowth(path: string): void {
+    if (this.#concerns(path) && this.#faults.isFull === true) throw fileError('ENOSPC', 'write', path)
+  }
+
+  /** Throws EMFILE while there are no handles. */
+  refuseHandle(path: string): void {
+    if (this.#concerns(path) && this.#faults.hasNoHandles === true) throw fileError('EMFILE', 'open', path)
+  }
+
+  /** For handles: throws EIO while writes fail. */
+  refuseWrite(path: string): void {
+    if (this.#concerns(path) && this.#faults.writeFails === true) throw fileError('EIO', 'write', path)
+  }
+
+  /** For handles: throws EIO while reads fail. */
+  refuseRead(path: string): void {
+    if (this.#concerns(path) && this.#faults.readFails === true) throw fileError('EIO', 'read', path)
+  }
+
+  #concerns(path: string): boolean {
+    return this.#faults.only === undefined || path.includes(this.#faults.only)
+  }
+}
+
+/** A handle on a file of a disk that may fail. Every write counts as growth: logs are only appended to. */
+class FaultyHandle implements FileHandle {
+  readonly #fileSystem: FaultyFileSystem
+  readonly #file: FileHandle
+
+  constructor(fileSystem: FaultyFileSystem, file: FileHandle) {
+    this.#fileSystem = fileSystem
+    this.#file = file
+  }
+
+  get path(): string {
+    return this.#file.path
+  }
+
+  async read(buffer: Uint8Array, position: number): Promise<number> {
+    this.#fileSystem.refuseRead(this.path)
+    return this.#file.read(buffer, position)
+  }
+
+  async write(buffers: readonly Uint8Array[], position: number): Promise<void> {
+    this.#fileSystem.refuseWrite(this.path)
+    this.#fileSystem.refuseGrowth(this.path)
+    await this.#file.write(buffers, position)
+  }
+
+  writeSync(buffers: readonly Uint8Array[], position: number): void {
+    this.#fileSystem.refuseWrite(this.path)
+    this.#fileSystem.refuseGrowth(this.path)
+    this.#file.writeSync(buffers, position)
+  }
+
+  async datasync(): Promise<void> {
+    await this.#fileSystem.beforeSync(this.path)
+    if (this.#fileSystem.syncLies(this.path)) return
+    await this.#file.datasync()
+  }
+
+  truncate(length: number): Promise<void> {
+    return this.#file.truncate(length)
+  }
+
+  size(): Promise<number> {
+    return this.#file.size()
+  }
+
+  close(): Promise<void> {
+    return this.#file.close()
+  }
+}
+
+function fileError(code: string, syscall: string, path: string): Error {
+  return Object.assign(new Error(`${code}: ${syscall} '${path}'`), { code, syscall, path })
+}

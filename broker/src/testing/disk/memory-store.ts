@@ -1,0 +1,160 @@
+/**
+ * An in-memory key-value store with LevelDB's failure modes. Unsynced writes may be lost in a crash, and writes can be
+ * made to fail or stall.
+ *
+ * It keeps the state that readers see, the durable state, and a journal of the batches in between. A crash keeps a
+ * prefix of the journal, as with a write-ahead log. A failed append leaves a torn record in that log: later writes are
+ * acknowledged and readable, but are lost when the store is next opened. After a failed sync, all later ones are
+ * rejected. {@link MemoryStore.reopen} clears both conditions. Deterministic: no clock, no randomness.
+ */
+import { type KeyRange, type KeyValueStore, StoreError, type StoreOperation } from '../../storage/key-value-store.ts'
+
+/** A step at which a failure can be injected. */
+export type StoreStep = 'append' | 'sync' | 'reopen' | 'read'
+
+export class MemoryStore implements KeyValueStore {
+  readonly #visible: Map<string, Buffer>
+  readonly #durable: Map<string, Buffer>
+  /** Batches that are not durable, oldest first; the first one has the serial `#journalStart`. */
+  #journal: (readonly StoreOperation[])[] = []
+  #journalStart = 0
+  /** An append has failed: what follows is in no log that will be read. */
+  #isTorn = false
+  /** A sync has failed: nothing is taken any more. */
+  #isRefusing = false
+  #closed = false
+  /** Whether a step fails now. */
+  fails: (step: StoreStep) => boolean = () => false
+  /** Which part of the unsynced batches is still there after a failed sync, 0 to 1. */
+  keptAfterFailedSync: () => number = () => 1
+  /** Simulates the latency of a batch; null = none. Never resolves for a dead process. */
+  pace: ((sync: boolean) => Promise<void> | null) | null = null
+  /** Synced batches so far. */
+  syncCount = 0
+  /** Batches so far, synced or not. */
+  batchCount = 0
+
+  constructor(durable: ReadonlyMap<string, Buffer> = new Map()) {
+    this.#durable = new Map(durable)
+    this.#visible = new Map(durable)
+  }
+
+  /** From now on every write fails, as on a broken disk, also after it was reopened. */
+  failWrites(): void {
+    this.fails = (step) => step !== 'read'
+  }
+
+  /**
+   * The store as it is found after a power loss; this one refuses everything from then on.
+   *
+   * @param kept which part of the unsynced batches survives, 0 to 1.
+   */
+  crash(kept = 0): MemoryStore {
+    this.#closed = true
+    const next = new MemoryStore(this.#durable)
+    for (const operations of this.#journal.slice(0, Math.round(kept * this.#journal.length))) {
+      applyTo(next.#durable, operations)
+      applyTo(next.#visible, operations)
+    }
+    return next
+  }
+
+  /** The store as it is found after a stop of the process alone: the whole log is there, and still unsynced. */
+  kill(): MemoryStore {
+    this.#closed = true
+    const next = this.copy()
+    next.#journal = [...this.#journal]
+    for (const operations of next.#journal) applyTo(next.#visible, operations)
+    return next
+  }
+
+  /** A store that holds what a crash now would keep. */
+  copy(): MemoryStore {
+    return new MemoryStore(this.#durable)
+  }
+
+  /** The value that a crash now would keep. */
+  durableValue(key: string): Buffer | null {
+    return this.#durable.get(key) ?? null
+  }
+
+  async get(key: string): Promise<Buffer | null> {
+    this.#check()
+    if (this.fails('read')) throw failure('this store cannot be read')
+    return this.#visible.get(key) ?? null
+  }
+
+  async batch(operations: readonly StoreOperation[], options: { readonly sync: boolean }): Promise<void> {
+    this.#check()
+    if (this.#isRefusing) throw failure('a sync of this store has failed')
+    if (this.fails('append')) {
+      this.#isTorn = true
+      throw failure('an append to this store has failed')
+    }
+    const own = operations.map((operation) =>
+      operation.kind === 'put' ? { ...operation, value: Buffer.from(operation.value) } : operation,
+    )
+    applyTo(this.#visible, own)
+    const isInLog = !this.#isTorn
+    if (isInLog) this.#journal.push(own)
+    const serial = this.#journalStart + this.#journal.length
+    this.batchCount++
+    await (this.pace?.(options.sync) ?? null)
+    if (!options.sync) return
+    this.#check()
+    if (this.fails('sync')) {
+      this.#isRefusing = true
+      throw failure('a sync of this store has failed')
+    }
+    this.syncCount++
+    if (isInLog) this.#harden(serial)
+  }
+
+  async *iterate(range: KeyRange): AsyncGenerator<readonly [string, Buffer]> {
+    this.#check()
+    if (this.fails('read')) throw failure('this store cannot be read')
+    const keys = [...this.#visible.keys()].filter((key) => key >= range.from && key < range.to).sort()
+    const rows = keys.map((key) => [key, this.#visible.get(key)!] as const)
+    yield* rows
+  }
+
+  async reopen(): Promise<void> {
+    this.#check()
+    await (this.pace?.(true) ?? null)
+    this.#check()
+    if (this.fails('reopen')) throw failure('this store cannot be reopened')
+    if (this.#isRefusing) this.#journal.length = Math.round(this.keptAfterFailedSync() * this.#journal.length)
+    this.#isTorn = false
+    this.#isRefusing = false
+    this.#harden(Number.POSITIVE_INFINITY)
+    this.#visible.clear()
+    for (const [key, value] of this.#durable) this.#visible.set(key, value)
+  }
+
+  async close(): Promise<void> {
+    this.#closed = true
+    this.#harden(Number.POSITIVE_INFINITY)
+  }
+
+  /** Makes the batches below that serial durable. */
+  #harden(serial: number): void {
+    const hardened = this.#journal.splice(0, Math.max(0, serial - this.#journalStart))
+    this.#journalStart += hardened.length
+    for (const operations of hardened) applyTo(this.#durable, operations)
+  }
+
+  #check(): void {
+    if (this.#closed) throw failure('this store is closed', false)
+  }
+}
+
+function applyTo(rows: Map<string, Buffer>, operations: readonly StoreOperation[]): void {
+  for (const operation of operations) {
+    if (operation.kind === 'put') rows.set(operation.key, operation.value)
+    else rows.delete(operation.key)
+  }
+}
+
+function failure(message: string, retriable = true): StoreError {
+  return new StoreError('STORE_FAILED', message, { path: 'memory', hint: 'A test asked for it.', retriable })
+}

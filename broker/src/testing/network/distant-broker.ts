@@ -1,0 +1,33 @@
+/** A test broker behind a slow link. Clients know only the link's address. */
+
+import { startTestBroker, type TestBroker, type TestBrokerOptions } from '../test-broker.ts'
+import { SlowLine, type SlowLineOptions } from './slow-link.ts'
+
+export interface DistantBroker extends AsyncDisposable {
+  /** The address that leads over the slow link. */
+  readonly bootstrap: string
+  readonly near: TestBroker
+  readonly line: SlowLine
+}
+
+/** Starts the broker and the link. Dispose of it (`await using`) to stop both. */
+export async function startDistantBroker(
+  lineOptions: SlowLineOptions,
+  options: TestBrokerOptions = {},
+): Promise<DistantBroker> {
+  const line = new SlowLine(lineOptions)
+  let brokerPort = 0
+  const port = await line.leadTo(() => brokerPort)
+  const bootstrap = `127.0.0.1:${port}`
+  const near = await startTestBroker({ ...options, settings: { ...options.settings, advertised: bootstrap } })
+  brokerPort = near.broker.address.port
+  return {
+    bootstrap,
+    near,
+    line,
+    async [Symbol.asyncDispose]() {
+      await line.close()
+      await near[Symbol.asyncDispose]()
+    },
+  }
+}

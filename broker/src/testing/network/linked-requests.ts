@@ -1,0 +1,31 @@
+/** Requests between brokers in one process, for tests: bodies are encoded and decoded as between real ones. */
+import { StratalogError } from '@stratalog/proto'
+import type { PeerIdentity } from '../../peer/peer-port.ts'
+import { PeerRequests } from '../../peer/peer-requests.ts'
+
+/** Lets a request through, or throws what the asker is to see. */
+export type RequestGate = (from: number, to: number, kind: string, send: () => Promise<Buffer>) => Promise<Buffer>
+
+export class LinkedRequests {
+  readonly #brokers = new Map<number, PeerRequests>()
+  readonly #gate: RequestGate
+
+  constructor(gate: RequestGate = (_from, _to, _kind, send) => send()) {
+    this.#gate = gate
+  }
+
+  /** Adds a broker, or replaces it by its next run. */
+  add(identity: PeerIdentity): PeerRequests {
+    const requests = new PeerRequests(() => identity, {
+      request: (to, kind, body) =>
+        this.#gate(identity.brokerId, to, kind, async () => {
+          const receiver = this.#brokers.get(to)
+          if (receiver === undefined) throw new StratalogError('BROKER_NOT_AVAILABLE')
+          return await receiver.receive(kind, body, identity)
+        }),
+      requestAt: () => Promise.reject(new StratalogError('BROKER_NOT_AVAILABLE')),
+    })
+    this.#brokers.set(identity.brokerId, requests)
+    return requests
+  }
+}

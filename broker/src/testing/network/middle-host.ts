@@ -1,0 +1,64 @@
+/**
+ * A host between clients and a broker that sees data connections, and lets them pass, refuses them, or cuts each: after 2 MiB, or at the
+ * broker's first byte.
+ */
+import { once } from 'node:events'
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
+import { DATA_CONNECTION_START } from '@stratalog/proto'
+import { startTestBroker } from '../test-broker.ts'
+
+export type DataTreatment = 'pass' | 'refuse' | 'cut' | 'cut at once'
+
+export interface BrokerBehindHost extends AsyncDisposable {
+  readonly bootstrap: string
+  /** Data connections that clients have opened. */
+  readonly connectionCount: () => number
+  /** Bytes transferred on those connections, in both directions. */
+  readonly dataBytes: () => number
+}
+
+const CUT_BYTES = 2 * 1024 * 1024
+
+export async function startBrokerBehindHost(treatment: DataTreatment): Promise<BrokerBehindHost> {
+  let connectionCount = 0
+  let dataBytes = 0
+  const open = new Set<Socket>()
+  const server = createServer((near) => {
+    const far = connect(broker.broker.address.port, '127.0.0.1')
+    const end = (): void => {
+      near.destroy()
+      far.destroy()
+    }
+    const count = ({ length }: Buffer): void => {
+      dataBytes += length
+      if (treatment === 'cut' && near.bytesRead + far.bytesRead > CUT_BYTES) end()
+      if (treatment === 'cut at once' && far.bytesRead > 0) end()
+    }
+    open.add(near)
+    for (const socket of [near, far]) socket.on('error', end).on('close', end)
+    near.once('data', (start: Buffer) => {
+      near.pause()
+      if (start.toString('latin1').startsWith(DATA_CONNECTION_START)) {
+        connectionCount++
+        if (treatment === 'refuse') end()
+        for (const socket of [near, far]) socket.on('data', count)
+      }
+      far.write(start)
+      near.pipe(far)
+      far.pipe(near)
+    })
+  }).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const bootstrap = `127.0.0.1:${(server.address() as AddressInfo).port}`
+  const broker = await startTestBroker({ settings: { advertised: bootstrap } })
+  return {
+    bootstrap,
+    connectionCount: () => connectionCount,
+    dataBytes: () => dataBytes,
+    [Symbol.asyncDispose]: async () => {
+      await broker[Symbol.asyncDispose]()
+      for (const socket of open) socket.destroy()
+      server.close()
+    },
+  }
+}

@@ -1,0 +1,66 @@
+/** Records what arrives from a peer network, for tests. */
+import { StratalogError } from '@stratalog/proto'
+import type { Message } from 'raft-ts'
+import type { PeerIdentity, PeerListener, Rejection } from '../../peer/peer-port.ts'
+
+export type RequestHandler = (body: Buffer, from: PeerIdentity) => Promise<Buffer>
+
+/** Echoes `echo` requests. Handlers for other request kinds can be added. */
+export class RecordingPeerListener implements PeerListener {
+  readonly messages: Message<Buffer>[] = []
+  readonly unsent: Message<Buffer>[] = []
+  /** Kind, body and sender. */
+  readonly announcements: [string, string, number][] = []
+  /** `up 2`, `down 2`, in order. */
+  readonly events: string[] = []
+  readonly handlers: Map<string, RequestHandler> = new Map([['echo', async (body) => body]])
+  /** See the port. */
+  mayReplicateNow = true
+  knows: (peer: PeerIdentity) => boolean = () => true
+  refuse: (peer: PeerIdentity) => string | null = () => null
+  /** Called besides. */
+  also: ((message: Message<Buffer>) => void) | null = null
+  #asked: PeerIdentity[] = []
+
+  /** The peers that requested permission to replicate. */
+  get askedBy(): readonly PeerIdentity[] {
+    return this.#asked
+  }
+
+  mayReplicate(peer: PeerIdentity): boolean {
+    this.#asked.push(peer)
+    return this.mayReplicateNow && this.knows(peer)
+  }
+
+  refusal(peer: PeerIdentity): Rejection | null {
+    const reason = this.refuse(peer)
+    return reason === null ? null : { reason, code: 'BROKER_NOT_AVAILABLE' }
+  }
+
+  onMessage(message: Message<Buffer>): void {
+    this.messages.push(message)
+    this.also?.(message)
+  }
+
+  onSendFailed(message: Message<Buffer>): void {
+    this.unsent.push(message)
+  }
+
+  async onRequest(kind: string, body: Buffer, from: PeerIdentity): Promise<Buffer> {
+    const handler = this.handlers.get(kind)
+    if (handler === undefined) throw new StratalogError('INVALID_REQUEST', `no request is called ${kind}`)
+    return handler(body, from)
+  }
+
+  onAnnouncement(kind: string, body: Buffer, from: number): void {
+    this.announcements.push([kind, body.toString(), from])
+  }
+
+  onPeerUp({ brokerId }: PeerIdentity): void {
+    this.events.push(`up ${brokerId}`)
+  }
+
+  onPeerDown(brokerId: number): void {
+    this.events.push(`down ${brokerId}`)
+  }
+}

@@ -1,0 +1,285 @@
+/**
+ * The link from one simulated broker to a peer: connects, notices a lost connection, reconnects.
+ *
+ * Everything sent in one turn is one frame on each of two channels, as on the real network. Frames of a channel arrive
+ * in order; single messages may be lost, duplicated or delayed. Announcements are not, as long as the connection lasts.
+ */
+import type { Message } from 'raft-ts'
+import type { PeerFrame } from '../../peer/frame-codec.ts'
+import { isBulk } from '../../peer/message-codec.ts'
+import { addressesOf, type PeerAddress, type PeerIdentity, type PeerRoute } from '../../peer/peer-port.ts'
+import { PendingRequests } from '../../peer/pending-requests.ts'
+import { LostAnswer } from '../../peer/request-errors.ts'
+import { releaseSent } from '../../replication/entry-memory.ts'
+import type { SimMedium, SimPeerEnd } from './sim-peer-types.ts'
+import { overTheWire } from './sim-wire.ts'
+
+const RECONNECT_MIN_MS = 50
+const RECONNECT_MAX_MS = 2_000
+/** The maximum extra delay of a reordered message. */
+const REORDER_DELAYS_MAX = 10
+
+/** A frame in flight and its receiver. */
+interface Delivery {
+  readonly frame: PeerFrame
+  readonly other: SimPeerEnd | null
+}
+
+/** Messages of the current turn, and frames in flight, first one first. */
+class Channel {
+  readonly messages: Message<Buffer>[] = []
+  readonly onTheWay: Delivery[] = []
+  lastArrivalMs = 0
+  /** The time at which the last queued byte leaves, on a rate-limited link. */
+  sentMs = 0
+}
+
+export class SimLink {
+  readonly brokerId: number
+  readonly #network: SimMedium
+  readonly #own: SimPeerEnd
+  readonly #requests: PendingRequests
+  #control = new Channel()
+  #bulk = new Channel()
+  /** Those that a cut holds up. */
+  #announcements: Delivery[] = []
+  /** Each is tried in turn. */
+  #addresses: readonly PeerAddress[]
+  #address: PeerAddress
+  /** Whom it is connected with; null while it is not. */
+  #other: SimPeerEnd | null = null
+  /** The identity that this broker last sent. */
+  #presented: PeerIdentity
+  #silentMs = 0
+  #failures = 0
+  #cancelConnect: () => void
+  #isClosed = false
+
+  constructor(network: SimMedium, own: SimPeerEnd, peer: { readonly brokerId: number; readonly route: PeerRoute }) {
+    this.#network = network
+    this.#own = own
+    this.brokerId = peer.brokerId
+    this.#addresses = addressesOf(peer.route)
+    this.#address = this.#addresses[0]!
+    this.#requests = new PendingRequests(network.clock)
+    this.#presented = own.identity()
+    this.#cancelConnect = network.clock.schedule(network.delayMs(), () => this.#connect())
+  }
+
+  get isUp(): boolean {
+    return this.#other !== null && !this.#isClosed
+  }
+
+  isWith(other: SimPeerEnd): boolean {
+    return this.#other === other
+  }
+
+  /** The link must be up. */
+  send(message: Message<Buffer>): void {
+    const channel = isBulk(message) ? this.#bulk : this.#control
+    channel.messages.push(message)
+  }
+
+  broadcast(kind: string, body: Buffer): void {
+    this.#deliver(this.#control, { kind: 'announcement', announcement: kind, body })
+  }
+
+  request(kind: string, body: Buffer, timeoutMs: number): Promise<Buffer> {
+    return this.#requests.begin(`broker ${this.brokerId}`, kind, timeoutMs, (id) => {
+      if (this.#other !== null) this.#own.ask(this.#other, kind, body, (answer) => this.#requests.settle(id, answer))
+    })
+  }
+
+  sendHello(): void {
+    if (this.#other === null) return
+    this.#presented = this.#own.identity()
+    this.#other.onSeen(this.#own.brokerId)
+  }
+
+  /** @returns the messages that could not be sent because the connection ended in this turn. */
+  flush(): Message<Buffer>[] {
+    const channels = [this.#control, this.#bulk]
+    if (this.#other === null) return channels.flatMap(({ messages }) => messages.splice(0))
+    for (const channel of channels) this.#flushChannel(channel)
+    return []
+  }
+
+  /** Reconnects immediately, because the peer was seen. */
+  retryNow(): void {
+    if (this.#other !== null || this.#isClosed) return
+    this.#cancelConnect()
+    this.#cancelConnect = this.#network.clock.schedule(this.#network.delayMs(), () => this.#connect())
+  }
+
+  /** Called once a ping interval. */
+  tick(): void {
+    if (this.#other === null) return
+    this.#announce()
+    // The notice of its end may have been lost in a cut; its host repeats it at the next ping.
+    if (this.#other.listener === null && !this.#own.isCutOff(this.#other)) {
+      this.lose('the other side closed it')
+      return
+    }
+    this.#silentMs = this.#own.isCutOff(this.#other) ? this.#silentMs + this.#network.pingIntervalMs : 0
+    if (this.#silentMs >= this.#network.peerTimeoutMs) this.lose(`it was silent for ${this.#silentMs} ms`)
+  }
+
+  reroute(route: PeerRoute): void {
+    this.#addresses = addressesOf(route)
+    if (this.#addresses.some(({ port }) => port === this.#address.port)) return
+    this.#address = this.#addresses[0]!
+    if (this.#other === null) this.retryNow()
+    else this.lose('it has another address now')
+  }
+
+  /** The peer on the other side; null if there is none. */
+  get peer(): PeerIdentity | null {
+    return this.#other?.identity() ?? null
+  }
+
+  /** The connection is lost: reconnects. */
+  lose(reason: string): void {
+    const wasUp = this.#other !== null
+    this.#other = null
+    this.#announcements = []
+    if (this.#network.faults.bytesPerSecond < Number.POSITIVE_INFINITY) this.#dropUnsent()
+    const refusal = { reason, code: 'BROKER_NOT_AVAILABLE' } as const
+    this.#requests.failAll(() => new LostAnswer(`broker ${this.brokerId}`, refusal, this.#address))
+    if (!this.#isClosed) this.#connectLater()
+    if (wasUp) this.#own.listener?.onPeerDown(this.brokerId)
+  }
+
+  /** Closes the link permanently. */
+  close(reason: string): void {
+    this.#isClosed = true
+    this.#cancelConnect()
+    this.lose(reason)
+  }
+
+  /** Closes the link without notifying anyone. */
+  abandon(): void {
+    this.#isClosed = true
+    this.#other = null
+    this.#cancelConnect()
+    this.#requests.abandonAll()
+  }
+
+  /** On a slow link, queued frames are lost with the connection. */
+  #dropUnsent(): void {
+    for (const channel of [this.#control, this.#bulk]) channel.onTheWay.length = 0
+    this.#control = new Channel()
+    this.#bulk = new Channel()
+  }
+
+  #connect(): void {
+    const other = this.#network.at(this.#address)
+    const refusal = this.#own.greet(other, this.brokerId)
+    if (other === null || refusal !== null || this.#own.isCutOff(other)) {
+      this.#address = this.#nextAddress()
+      this.#connectLater()
+      return
+    }
+    this.#other = other
+    this.#presented = this.#own.identity()
+    this.#silentMs = 0
+    this.#failures = 0
+    other.onSeen(this.#own.brokerId)
+    this.#own.listener?.onPeerUp(other.identity())
+  }
+
+  #nextAddress(): PeerAddress {
+    const tried = this.#addresses.findIndex(({ port }) => port === this.#address.port)
+    return this.#addresses[(tried + 1) % this.#addresses.length]!
+  }
+
+  #connectLater(): void {
+    const pauseMs = Math.min(RECONNECT_MAX_MS, RECONNECT_MIN_MS * 2 ** Math.min(this.#failures, 10))
+    this.#failures++
+    const delayMs = pauseMs * (0.5 + this.#network.random() / 2)
+    this.#cancelConnect()
+    this.#cancelConnect = this.#network.clock.schedule(delayMs, () => this.#connect())
+  }
+
+  #flushChannel(channel: Channel): void {
+    const { faults } = this.#network
+    const inOrder: Message<Buffer>[] = []
+    const sent = channel.messages.splice(0)
+    this.#own.stats.messagesSent += sent.length
+    for (const message of sent) {
+      if (this.#network.happens(faults.lossRate)) continue
+      if (this.#network.happens(faults.duplicationRate)) this.#deliverLate(message)
+      if (this.#network.happens(faults.reorderRate)) this.#deliverLate(message)
+      else inOrder.push(message)
+    }
+    if (inOrder.length > 0) this.#deliver(channel, { kind: 'raft', messages: inOrder })
+    sent.forEach(releaseSent)
+  }
+
+  /** Frames of a channel are delivered in order, so on a slow link a large frame delays the next. */
+  #deliver(channel: Channel, frame: PeerFrame): void {
+    const { clock, faults } = this.#network
+    const nowMs = clock.nowMs()
+    channel.sentMs = Math.max(nowMs, channel.sentMs) + (1000 * sizeOf(frame)) / faults.bytesPerSecond
+    channel.lastArrivalMs = Math.max(channel.sentMs + this.#network.delayMs(), channel.lastArrivalMs)
+    channel.onTheWay.push({ frame: this.#encoded(frame), other: this.#other })
+    clock.schedule(channel.lastArrivalMs - nowMs, () => {
+      const first = channel.onTheWay.shift()
+      if (first !== undefined) this.#arrive(first)
+    })
+  }
+
+  /** Delivers a message out of order. */
+  #deliverLate(message: Message<Buffer>): void {
+    const delivery = { frame: this.#encoded({ kind: 'raft', messages: [message] }), other: this.#other }
+    const delayMs = this.#network.delayMs() * (1 + this.#network.random() * REORDER_DELAYS_MAX)
+    this.#network.clock.schedule(delayMs, () => this.#arrive(delivery))
+  }
+
+  #encoded(frame: PeerFrame): PeerFrame {
+    this.#own.stats.framesSent++
+    if (frame.kind === 'raft') this.#own.stats.raftFramesSent++
+    return overTheWire(frame)
+  }
+
+  #announce(): void {
+    while (this.#announcements.length > 0) {
+      const [{ frame, other }] = this.#announcements as [Delivery]
+      if (other === null || this.#network.isCut(this.#own.brokerId, other.brokerId)) return
+      this.#announcements.shift()
+      other.stats.framesReceived++
+      if (frame.kind !== 'announcement') continue
+      other.listener?.onAnnouncement(frame.announcement, frame.body, this.#own.brokerId)
+    }
+  }
+
+  #arrive(delivery: Delivery): void {
+    const { frame, other } = delivery
+    const listener = other?.listener ?? null
+    if (frame.kind === 'announcement') {
+      if (other === this.#other) this.#announcements.push(delivery)
+      this.#announce()
+      return
+    }
+    if (other === null || listener === null || this.#network.isCut(this.#own.brokerId, other.brokerId)) return
+    other.stats.framesReceived++
+    if (frame.kind !== 'raft') return
+    if (!listener.mayReplicate(this.#presented)) {
+      other.stats.messagesRefused += frame.messages.length
+      return
+    }
+    for (const message of frame.messages) {
+      other.stats.messagesReceived++
+      listener.onMessage(message)
+    }
+  }
+}
+
+/** Approximate size of a frame: the bytes of its entries. */
+function sizeOf(frame: PeerFrame): number {
+  if (frame.kind !== 'raft') return 'body' in frame ? frame.body.length : 0
+  let sizeBytes = 0
+  for (const message of frame.messages) {
+    if ('entries' in message) for (const { bytes } of message.entries) sizeBytes += bytes
+  }
+  return sizeBytes
+}

@@ -1,0 +1,120 @@
+/**
+ * The network between simulated brokers: delays, losses, duplicates, reordering and cuts, by seed.
+ *
+ * One for a cluster. Deterministic: time comes from the Clock, randomness from `random`, and events at one time happen
+ * in the order in which they were sent.
+ */
+import { invariant } from '@stratalog/proto'
+import type { PeerAddress, PeerIdentity } from '../../peer/peer-port.ts'
+import type { Clock } from '../../runtime/clock.ts'
+import type { SimMedium, SimNetworkFaults, SimPeerEnd } from './sim-peer-types.ts'
+import { SimPeers } from './sim-peers.ts'
+
+/** A network without faults. */
+export const GOOD_NETWORK: SimNetworkFaults = {
+  delayMinMs: 0.1,
+  delayMaxMs: 0.5,
+  lossRate: 0,
+  duplicationRate: 0,
+  reorderRate: 0,
+  refusalRate: 0,
+  requestLossRate: 0,
+  bytesPerSecond: Number.POSITIVE_INFINITY,
+}
+
+export interface SimNetworkOptions {
+  readonly clock: Clock
+  /** In [0, 1). */
+  readonly random: () => number
+  /** Silence after which a peer is down. Default 1,000. */
+  readonly peerTimeoutMs?: number
+  /** Default 200. */
+  readonly pingIntervalMs?: number
+}
+
+/** Name of the machine that simulated brokers run on. */
+const HOST = 'sim'
+
+export class SimPeerNetwork implements SimMedium {
+  readonly clock: Clock
+  readonly random: () => number
+  readonly peerTimeoutMs: number
+  readonly pingIntervalMs: number
+  /** May be changed at any time. */
+  faults: SimNetworkFaults = GOOD_NETWORK
+  readonly #brokers = new Map<number, SimPeers>()
+  readonly #cuts = new Set<string>()
+  #nextPort = 1
+
+  constructor(options: SimNetworkOptions) {
+    this.clock = options.clock
+    this.random = options.random
+    this.peerTimeoutMs = options.peerTimeoutMs ?? 1_000
+    this.pingIntervalMs = options.pingIntervalMs ?? 200
+  }
+
+  /**
+   * Creates a broker's endpoint.
+   * @param port a fixed address at which it can restart; default: a free one.
+   */
+  create(identity: () => PeerIdentity, port: number = this.#freePort()): SimPeers {
+    invariant(!this.#brokers.has(port), () => `port ${port} is in use`)
+    const peers = new SimPeers(this, { host: HOST, port }, identity)
+    this.#brokers.set(port, peers)
+    return peers
+  }
+
+  at({ port }: PeerAddress): SimPeers | null {
+    return this.#brokers.get(port) ?? null
+  }
+
+  /** Drops everything from one broker to another, also what is in flight, without notice. */
+  cut(from: number, to: number): void {
+    this.#cuts.add(`${from}>${to}`)
+  }
+
+  cutBoth(a: number, b: number): void {
+    this.cut(a, b)
+    this.cut(b, a)
+  }
+
+  /** Restores one direction of a link. */
+  mend(from: number, to: number): void {
+    this.#cuts.delete(`${from}>${to}`)
+  }
+
+  mendAll(): void {
+    this.#cuts.clear()
+  }
+
+  /** Whether nothing gets from one broker to another. */
+  isCut(from: number, to: number): boolean {
+    return this.#cuts.has(`${from}>${to}`)
+  }
+
+  /** The delay of the next message. */
+  delayMs(): number {
+    const { delayMinMs, delayMaxMs } = this.faults
+    return delayMinMs + this.random() * (delayMaxMs - delayMinMs)
+  }
+
+  /** Without a rate no random number is drawn, so that a disabled fault does not change the course of a seed. */
+  happens(rate: number): boolean {
+    return rate > 0 && this.random() < rate
+  }
+
+  /** A broker's process has ended: its host notifies connected brokers after a delay, unless the network is cut. */
+  leave(broker: SimPeerEnd): void {
+    this.#brokers.delete(broker.address.port)
+    for (const other of this.#brokers.values()) {
+      this.clock.schedule(this.delayMs(), () => {
+        if (!this.isCut(broker.brokerId, other.brokerId)) other.onReset(broker)
+      })
+    }
+  }
+
+  #freePort(): number {
+    while (this.#brokers.has(this.#nextPort)) this.#nextPort++
+    return this.#nextPort++
+  }
+}

@@ -1,0 +1,54 @@
+/** Interfaces between the parts of the simulated peer network. */
+import type { StratalogError } from '@stratalog/proto'
+import type { Rejection } from '../../peer/handshake.ts'
+import type { PeerAddress, PeerIdentity, PeerListener } from '../../peer/peer-port.ts'
+import type { PeerStats } from '../../peer/peer-stats.ts'
+import type { Clock } from '../../runtime/clock.ts'
+
+/** Network faults. Rates are per-message probabilities, 0..1. */
+export interface SimNetworkFaults {
+  /** The minimum and maximum one-way delay. */
+  readonly delayMinMs: number
+  readonly delayMaxMs: number
+  /** Raft messages that vanish. */
+  readonly lossRate: number
+  /** Raft messages that arrive twice. */
+  readonly duplicationRate: number
+  /** Raft messages that are overtaken by later ones: they take up to ten times as long. */
+  readonly reorderRate: number
+  /** The rate of Raft messages that are refused for lack of capacity, which is reported to the sender. */
+  readonly refusalRate: number
+  /** The rate of lost requests and responses, which make the sender time out. */
+  readonly requestLossRate: number
+  /** The bandwidth of each of a link's two channels. Excess data is queued. */
+  readonly bytesPerSecond: number
+}
+
+export interface SimPeerEnd {
+  readonly brokerId: number
+  readonly address: PeerAddress
+  readonly identity: () => PeerIdentity
+  readonly stats: PeerStats
+  /** Null while it takes no part in the network. */
+  readonly listener: PeerListener | null
+  /** The host of `gone` reports that its process has ended. */
+  onReset(gone: SimPeerEnd): void
+  /** Another broker has connected with this one. */
+  onSeen(brokerId: number): void
+  greet(other: SimPeerEnd | null, brokerId: number | null): Rejection | null
+  isCutOff(other: SimPeerEnd): boolean
+  ask(other: SimPeerEnd, request: string, body: Buffer, settle: (answer: Buffer | StratalogError) => void): void
+}
+
+export interface SimMedium {
+  readonly clock: Clock
+  readonly random: () => number
+  readonly peerTimeoutMs: number
+  readonly pingIntervalMs: number
+  readonly faults: SimNetworkFaults
+  at(address: PeerAddress): SimPeerEnd | null
+  isCut(from: number, to: number): boolean
+  delayMs(): number
+  happens(rate: number): boolean
+  leave(broker: SimPeerEnd): void
+}

@@ -1,0 +1,261 @@
+/**
+ * A broker's side of the simulated peer network, in place of TcpPeers.
+ *
+ * Everything passes through the real network's codec, so nothing is shared by reference. As with TCP, a peer is up
+ * while both directions work. A cut is detected by a timeout, and a process exit immediately.
+ */
+import { invariant, StratalogError } from '@stratalog/proto'
+import type { Message } from 'raft-ts'
+import { asLocalRejection, type Rejection, rejectionOf, rejectionOfDialled } from '../../peer/handshake.ts'
+import type {
+  PeerAddress,
+  PeerAnswer,
+  PeerIdentity,
+  PeerListener,
+  PeerNetwork,
+  PeerRoute,
+} from '../../peer/peer-port.ts'
+import { PeerStats } from '../../peer/peer-stats.ts'
+import { PendingRequests } from '../../peer/pending-requests.ts'
+import { PROTOCOL_VERSIONS } from '../../peer/protocol-version.ts'
+import { errorToSend, unreachable } from '../../peer/request-errors.ts'
+import { brokerOfNode } from '../../replication/raft-ids.ts'
+import { SimLink } from './sim-peer-link.ts'
+import type { SimMedium, SimPeerEnd } from './sim-peer-types.ts'
+import { overTheWire } from './sim-wire.ts'
+
+export class SimPeers implements PeerNetwork, SimPeerEnd {
+  readonly address: PeerAddress
+  readonly brokerId: number
+  readonly stats: PeerStats = new PeerStats()
+  readonly identity: () => PeerIdentity
+  readonly #network: SimMedium
+  readonly #links = new Map<number, SimLink>()
+  readonly #requests: PendingRequests
+  #routes: ReadonlyMap<number, PeerRoute> = new Map()
+  #listener: PeerListener | null = null
+  #unsent: Message<Buffer>[] = []
+  #isFlushDue = false
+  #cancelTicks: (() => void) | null = null
+  #isClosed = false
+
+  /** Made by SimPeerNetwork.create. */
+  constructor(network: SimMedium, address: PeerAddress, identity: () => PeerIdentity) {
+    this.#network = network
+    this.address = address
+    this.identity = identity
+    this.brokerId = identity().brokerId
+    this.#requests = new PendingRequests(network.clock)
+  }
+
+  /** Null before the start and after the end. */
+  get listener(): PeerListener | null {
+    return this.#isClosed ? null : this.#listener
+  }
+
+  begin(listener: PeerListener): void {
+    invariant(this.#listener === null && !this.#isClosed, 'the peer network begins once')
+    this.#listener = listener
+    const { clock, pingIntervalMs } = this.#network
+    this.#cancelTicks = clock.every(pingIntervalMs, () => {
+      for (const link of this.#links.values()) link.tick()
+    })
+    this.setPeers(this.#routes)
+  }
+
+  setPeers(peers: ReadonlyMap<number, PeerRoute>): void {
+    this.#routes = new Map([...peers].filter(([brokerId]) => brokerId !== this.brokerId))
+    if (this.listener === null) return
+    for (const link of [...this.#links.values()]) {
+      const route = this.#routes.get(link.brokerId)
+      if (route === undefined) this.#drop(link)
+      else queueMicrotask(() => this.#update(link, route))
+    }
+    for (const [brokerId, route] of this.#routes) {
+      if (!this.#links.has(brokerId)) this.#links.set(brokerId, new SimLink(this.#network, this, { brokerId, route }))
+    }
+  }
+
+  send(message: Message<Buffer>): void {
+    if (this.#isClosed) return
+    const link = this.#links.get(brokerOfNode(message.to))
+    if (link?.isUp !== true || this.#network.happens(this.#network.faults.refusalRate)) this.#unsent.push(message)
+    else link.send(message)
+    this.#flushLater()
+  }
+
+  request(brokerId: number, kind: string, body: Buffer, timeoutMs: number): Promise<Buffer> {
+    const link = this.#links.get(brokerId)
+    if (link?.isUp !== true) {
+      return Promise.reject(new StratalogError('BROKER_NOT_AVAILABLE', `broker ${brokerId} is not connected`))
+    }
+    return link.request(kind, body, timeoutMs)
+  }
+
+  requestAt(address: PeerAddress, kind: string, body: Buffer, timeoutMs: number): Promise<PeerAnswer> {
+    if (this.#isClosed) return Promise.reject(new StratalogError('SHUTTING_DOWN'))
+    const whom = `the broker at ${address.host}:${address.port}`
+    let answeredBy: PeerIdentity | null = null
+    const answer = this.#requests.begin(whom, kind, timeoutMs, (id) => {
+      const settle = (result: Buffer | StratalogError): void => this.#requests.settle(id, result)
+      this.#network.clock.schedule(this.#network.delayMs(), () => {
+        const other = this.#network.at(address)
+        const refusal = this.greet(other, null)
+        if (refusal !== null) settle(unreachable(whom, refusal, address))
+        else if (other !== null && refusal === null) {
+          answeredBy = other.identity()
+          this.ask(other, kind, body, settle)
+        }
+      })
+    })
+    return answer.then((received) => {
+      invariant(answeredBy !== null, 'the responder is known')
+      return { body: received, peer: answeredBy }
+    })
+  }
+
+  broadcast(kind: string, body: Buffer, to?: number): void {
+    const links = to === undefined ? this.#links.values() : [this.#links.get(to)]
+    for (const link of links) if (link?.isUp === true) link.broadcast(kind, body)
+    this.#flushLater()
+  }
+
+  isUp(brokerId: number): boolean {
+    return this.#links.get(brokerId)?.isUp === true
+  }
+
+  sendHello(): void {
+    for (const link of this.#links.values()) link.sendHello()
+  }
+
+  /** Simulated brokers never announce a pause. */
+  announcePause(): void {}
+
+  close(): Promise<void> {
+    if (this.#isClosed) return Promise.resolve()
+    this.#isClosed = true
+    this.#cancelTicks?.()
+    for (const link of this.#links.values()) link.close('this broker stops')
+    this.#requests.failAll(() => new StratalogError('SHUTTING_DOWN', 'this broker stops before there is an answer'))
+    this.#network.leave(this)
+    return Promise.resolve()
+  }
+
+  /** As kill -9: nothing more happens here, pending requests never settle, and the other brokers are notified. */
+  crash(): void {
+    if (this.#isClosed) return
+    this.#isClosed = true
+    this.#cancelTicks?.()
+    for (const link of this.#links.values()) link.abandon()
+    this.#requests.abandonAll()
+    this.#network.leave(this)
+  }
+
+  /** The host of `gone` reports that its process has ended. */
+  onReset(gone: SimPeerEnd): void {
+    for (const link of this.#links.values()) if (link.isWith(gone)) link.lose('the other side closed it')
+  }
+
+  /** Another broker has connected with this one. */
+  onSeen(brokerId: number): void {
+    this.#links.get(brokerId)?.retryNow()
+  }
+
+  /**
+   * Handshake in both directions. @param brokerId the expected broker; null for any. @returns the reason for a refusal,
+   * or null. Without a listener it is refused like a closed port.
+   */
+  greet(other: SimPeerEnd | null, brokerId: number | null): Rejection | null {
+    const theirs = other?.listener ?? null
+    const ours = this.listener
+    if (other === null || theirs === null || ours === null) return { reason: 'ECONNREFUSED', code: UNAVAILABLE }
+    if (this.isCutOff(other)) return null
+    const [us, them] = [this.identity(), other.identity()]
+    const hello = (identity: PeerIdentity) => ({ versions: PROTOCOL_VERSIONS, channel: null, identity, address: null })
+    const refused = rejectionOf(hello(us), {
+      own: them,
+      brokerId: null,
+      certificate: null,
+      refusal: (peer) => theirs.refusal(peer),
+    })
+    if (refused !== null) return { ...refused, reason: `it refuses: ${refused.reason}` }
+    const refusal = (peer: PeerIdentity): Rejection | null =>
+      brokerId === null ? ours.refusal(peer) : rejectionOfDialled(ours, peer)
+    const rejection = rejectionOf(hello(them), { own: us, brokerId, certificate: null, refusal })
+    return rejection === null ? null : asLocalRejection(rejection)
+  }
+
+  /** Whether TCP would fail: it needs both directions. */
+  isCutOff(other: SimPeerEnd): boolean {
+    return this.#network.isCut(this.brokerId, other.brokerId) || this.#network.isCut(other.brokerId, this.brokerId)
+  }
+
+  /** Delivers a request and its response, unless the network loses one. */
+  ask(other: SimPeerEnd, request: string, body: Buffer, settle: (answer: Buffer | StratalogError) => void): void {
+    const from = this.identity()
+    const sent = overTheWire({ kind: 'request', id: 1, request, body })
+    this.#network.clock.schedule(this.#network.delayMs(), () => {
+      const { listener } = other
+      if (listener === null || this.#isLost(other)) return
+      invariant(sent.kind === 'request', 'a request stays one')
+      // Broken invariants are not caught: they end the simulation.
+      void listener
+        .onRequest(sent.request, sent.body, from)
+        .catch((error: unknown) => errorToSend(error, request))
+        .then((answer) => this.#bringBack(other, answer, settle))
+    })
+  }
+
+  #bringBack(
+    other: SimPeerEnd,
+    answer: Buffer | StratalogError,
+    settle: (answer: Buffer | StratalogError) => void,
+  ): void {
+    const frame = overTheWire(
+      answer instanceof StratalogError
+        ? { kind: 'error', id: 1, error: answer }
+        : { kind: 'answer', id: 1, body: answer },
+    )
+    this.#network.clock.schedule(this.#network.delayMs(), () => {
+      if (other.listener === null || this.#isClosed || this.#isLost(other)) return
+      if (frame.kind === 'error') settle(frame.error)
+      else if (frame.kind === 'answer') settle(frame.body)
+    })
+  }
+
+  #isLost(other: SimPeerEnd): boolean {
+    return this.isCutOff(other) || this.#network.happens(this.#network.faults.requestLossRate)
+  }
+
+  /** A broker may have another address, or be another process than the connected one. */
+  #update(link: SimLink, route: PeerRoute): void {
+    if (this.#links.get(link.brokerId) !== link) return
+    link.reroute(route)
+    if (link.peer !== null && this.listener?.mayReplicate(link.peer) === false)
+      link.lose('another process is registered')
+  }
+
+  /** The listener is called after the caller has finished. */
+  #drop(link: SimLink): void {
+    this.#links.delete(link.brokerId)
+    queueMicrotask(() => link.close('it is no peer any more'))
+  }
+
+  #flushLater(): void {
+    if (this.#isFlushDue) return
+    this.#isFlushDue = true
+    queueMicrotask(() => this.#flushNow())
+  }
+
+  #flushNow(): void {
+    this.#isFlushDue = false
+    if (this.#isClosed) return
+    for (const link of this.#links.values()) for (const message of link.flush()) this.#unsent.push(message)
+    const unsent = this.#unsent
+    this.#unsent = []
+    this.stats.messagesUnsent += unsent.length
+    for (const message of unsent) this.#listener?.onSendFailed(message)
+  }
+}
+
+const UNAVAILABLE = 'BROKER_NOT_AVAILABLE'
