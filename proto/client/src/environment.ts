@@ -4,8 +4,8 @@
  */
 import { readFileSync } from 'node:fs'
 import { messageOf, StratalogError } from '@stratalog/proto'
-import type { Credentials, CredentialsProvider } from './login.ts'
-import type { TlsOptions } from './tls.ts'
+import type { Credentials, CredentialsProvider } from './security/login.ts'
+import type { TlsOptions } from './security/tls.ts'
 
 export interface ClusterAccess {
   readonly bootstrap?: string

@@ -1,6 +1,6 @@
 /** Conversions between the plain values of group-types.ts and the messages of the API. */
 import { fromErrorDetail, stratalog, type TopicPartition } from '@stratalog/proto'
-import { fromEndpoint, nullIfNegative } from './address.ts'
+import { fromEndpoint, nullIfNegative } from './connection/address.ts'
 import type {
   CommittedOffset,
   GroupDescription,

@@ -1,7 +1,7 @@
 /** Requests and results of the calls about consumer groups, as plain values. */
 import type { StratalogError, TopicPartition } from '@stratalog/proto'
-import type { BrokerAddress } from './address.ts'
-import type { CallOptions } from './admin-types.ts'
+import type { CallOptions } from './admin/admin-types.ts'
+import type { BrokerAddress } from './connection/address.ts'
 
 /** See GroupState in groups.proto. */
 export type GroupState = 'empty' | 'assigning' | 'reconciling' | 'stable' | 'unknown'

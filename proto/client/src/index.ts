@@ -4,9 +4,8 @@
  */
 export { isStratalogError, StratalogError } from '@stratalog/proto'
 export { abortError, delay, onAbort, throwIfAborted, withAbort } from './abort.ts'
-export { type BrokerAddress, DEFAULT_PORT, formatAddress, parseAddress, parseAddresses } from './address.ts'
-export { AdminClient } from './admin-client.ts'
-export { durabilityName } from './admin-messages.ts'
+export { AdminClient } from './admin/admin-client.ts'
+export { durabilityName } from './admin/admin-messages.ts'
 export type {
   BrokerConfigChange,
   BrokerConfigEntry,
@@ -42,8 +41,7 @@ export type {
   SplitQuery,
   TopicConfigChange,
   UpgradeOptions,
-} from './admin-types.ts'
-export { type BackoffOptions, backoffDelayMs, leaderBackoffDelayMs, RETRY_BACKOFF } from './backoff.ts'
+} from './admin/admin-types.ts'
 export {
   BalanceAdmin,
   type BalanceDescription,
@@ -52,18 +50,43 @@ export {
   type BalanceState,
   type BalanceStep,
   type BrokerBalance,
-} from './balance-admin.ts'
-export type { BrokerHost, HostsDescription } from './broker-host.ts'
-export { BrokerStream, type StreamHandlers, WRITE_BUFFER_BYTES_MAX, type WriteListeners } from './broker-stream.ts'
+} from './admin/balance-admin.ts'
+export type { ClusterProblem, ProblemPlace } from './admin/cluster-problem.ts'
+export { SecurityAdmin } from './admin/security-admin.ts'
+export type {
+  Acl,
+  AclFilter,
+  AclOperation,
+  EntityQuotas,
+  NewAcl,
+  PasswordOptions,
+  QuotaChange,
+  QuotaEntity,
+  ResourceType,
+  ScramMechanism,
+  UserDescription,
+} from './admin/security-types.ts'
+export type { TransactionAdmin, TransactionDescription, TransactionList } from './admin/transaction-admin.ts'
+export { type BackoffOptions, backoffDelayMs, leaderBackoffDelayMs, RETRY_BACKOFF } from './backoff.ts'
+export {
+  BrokerStream,
+  type StreamHandlers,
+  WRITE_BUFFER_BYTES_MAX,
+  type WriteListeners,
+} from './calls/broker-stream.ts'
+export { type CommitCallOptions, GroupCaller, type GroupCallOptions } from './calls/group-call.ts'
+export { DOUBT_SILENCE_MS } from './calls/role-call.ts'
+export type { ClientCallOptions } from './calls/rpc-caller.ts'
 export { Client, createClient } from './client.ts'
 export { type CloseOptions, ClosingTime, checkCloseTimeout, closeTimeoutOf } from './closing-time.ts'
-export type { ClusterProblem, ProblemPlace } from './cluster-problem.ts'
-export type { Purpose } from './connection.ts'
-export type { DataConnection } from './data-connection.ts'
+export { type BrokerAddress, DEFAULT_PORT, formatAddress, parseAddress, parseAddresses } from './connection/address.ts'
+export type { BrokerHost, HostsDescription } from './connection/broker-host.ts'
+export type { Purpose } from './connection/connection.ts'
+export type { DataConnection } from './connection/data-connection.ts'
+export { freeFrame } from './connection/frame-memory.ts'
+export type { CallChannel, LocalTransport } from './connection/local-transport.ts'
 export { afterReading, startDeadline } from './deadline.ts'
 export { accessFromEnvironment, type ClusterAccess } from './environment.ts'
-export { freeFrame } from './frame-memory.ts'
-export { type CommitCallOptions, GroupCaller, type GroupCallOptions } from './group-call.ts'
 export type {
   CommittedOffset,
   GroupDescription,
@@ -87,29 +110,13 @@ export type {
 } from './group-types.ts'
 export { tuneHeapForPayloads } from './heap-tuning.ts'
 export { isTraced } from './is-traced.ts'
-export type { CallChannel, LocalTransport } from './local-transport.ts'
 export { type Logger, type LogMethod, SILENT_LOGGER } from './logger.ts'
-export type { Credentials, CredentialsProvider, PasswordLogin, TokenLogin } from './login.ts'
 export { type LeaderNews, type LeaderUpdate, MetadataCache } from './metadata-cache.ts'
 export { type ClientWarning, type Notice, type NoticeCode, Notices, warnThrough } from './notices.ts'
 export { checkedChoice, checkedInteger, checkedIntegers, invalidOption, type NumberRange } from './option-check.ts'
 export { type ClientOptions, checkClientOptions, type ResolvedClientOptions } from './options.ts'
-export { DOUBT_SILENCE_MS } from './role-call.ts'
-export type { ClientCallOptions } from './rpc-caller.ts'
-export { SecurityAdmin } from './security-admin.ts'
-export type {
-  Acl,
-  AclFilter,
-  AclOperation,
-  EntityQuotas,
-  NewAcl,
-  PasswordOptions,
-  QuotaChange,
-  QuotaEntity,
-  ResourceType,
-  ScramMechanism,
-  UserDescription,
-} from './security-types.ts'
+export type { Credentials, CredentialsProvider, PasswordLogin, TokenLogin } from './security/login.ts'
+export type { Pem, TlsOptions } from './security/tls.ts'
 export {
   BYTES_SERDE,
   type Bytes,
@@ -120,6 +127,4 @@ export {
   STRING_SERDE,
 } from './serde.ts'
 export { isUsualTimestamp, unitHint, unitWarning } from './timestamp-unit.ts'
-export type { Pem, TlsOptions } from './tls.ts'
 export { missingPartition, type PartitionMetadata, type TopicMetadata } from './topic-metadata.ts'
-export type { TransactionAdmin, TransactionDescription, TransactionList } from './transaction-admin.ts'

@@ -10,8 +10,8 @@
  */
 import { type LeaderHint, StratalogError } from '@stratalog/proto'
 import { delay, throwIfAborted, withAbort } from './abort.ts'
-import { type BrokerAddress, fromLeaderHint } from './address.ts'
 import { backoffDelayMs, RETRY_BACKOFF } from './backoff.ts'
+import { type BrokerAddress, fromLeaderHint } from './connection/address.ts'
 import { missingPartition, type PartitionMetadata, type TopicMetadata } from './topic-metadata.ts'
 
 /** Each requested topic, or the error that prevents describing it. */

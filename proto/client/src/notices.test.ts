@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
+import { OutageReporter } from './connection/outage-reporter.ts'
 import { Notices } from './notices.ts'
-import { OutageReporter } from './outage-reporter.ts'
 
 function keptNotices(): { readonly lines: string[]; readonly notices: Notices } {
   const lines: string[] = []

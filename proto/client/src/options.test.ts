@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { formatAddress, parseAddress, parseAddresses } from './address.ts'
 import { backoffDelayMs, RETRY_BACKOFF } from './backoff.ts'
+import { formatAddress, parseAddress, parseAddresses } from './connection/address.ts'
 import { resolveClientOptions } from './options.ts'
 
 test('addresses are HOST:PORT, with a default port and IPv6 in brackets', () => {

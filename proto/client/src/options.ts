@@ -1,13 +1,13 @@
 /** Client options: defaults, ranges and precedence (option, then environment, then default). */
 import { type Advice, checkOptions, type OptionNames, StratalogError, VERSION } from '@stratalog/proto'
-import { type BrokerAddress, DEFAULT_PORT, parseAddresses } from './address.ts'
 import { checkCloseTimeout } from './closing-time.ts'
+import { type BrokerAddress, DEFAULT_PORT, parseAddresses } from './connection/address.ts'
+import { checkLocalTransport, type LocalTransport } from './connection/local-transport.ts'
 import { accessFromEnvironment } from './environment.ts'
-import { checkLocalTransport, type LocalTransport } from './local-transport.ts'
 import { guardLogger, type Logger, SILENT_LOGGER } from './logger.ts'
-import { ClientLogin, type Credentials, type CredentialsProvider } from './login.ts'
 import { checkedIntegers } from './option-check.ts'
-import { type ClientTls, resolveTls, type TlsOptions } from './tls.ts'
+import { ClientLogin, type Credentials, type CredentialsProvider } from './security/login.ts'
+import { type ClientTls, resolveTls, type TlsOptions } from './security/tls.ts'
 
 export interface ClientOptions {
   /**

@@ -1,7 +1,7 @@
 /** Topic metadata as plain values, converted from the API's messages. */
 import { fromErrorDetail, StratalogError, type stratalog } from '@stratalog/proto'
-import { toPartitionState } from './admin-messages.ts'
-import type { PartitionState } from './admin-types.ts'
+import { toPartitionState } from './admin/admin-messages.ts'
+import type { PartitionState } from './admin/admin-types.ts'
 
 export interface PartitionMetadata extends PartitionState {
   /** Ids of the brokers that hold it, the preferred leader first. */

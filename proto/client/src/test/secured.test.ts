@@ -18,7 +18,7 @@ import {
   StratalogError,
 } from '@stratalog/proto'
 import { createClient } from '../client.ts'
-import type { Credentials } from '../login.ts'
+import type { Credentials } from '../security/login.ts'
 import { startWireServer } from './wire-server.ts'
 
 const { describeCluster } = MetadataService

@@ -16,7 +16,7 @@ import {
 } from '@stratalog/proto'
 import { completes, NEVER_MS } from '@stratalog/test-support'
 import { createClient } from '../client.ts'
-import { freeFrame } from '../frame-memory.ts'
+import { freeFrame } from '../connection/frame-memory.ts'
 import { startWireServer } from './wire-server.ts'
 
 const { describeCluster } = MetadataService

@@ -1,0 +1,448 @@
+/**
+ * The admin API: topics, configuration, offsets, partitions, brokers, groups, and small amounts of plain records.
+ *
+ * Each method is a unary call with a deadline, to any broker or to the group's coordinator. A change is durable when
+ * the call resolves. If its response is lost, the change is retried and applied only once (send-change.ts).
+ */
+
+import {
+  AdminService,
+  checkOptions,
+  FetchService,
+  fromErrorDetail,
+  GroupsService,
+  MetadataService,
+  StratalogError,
+} from '@stratalog/proto'
+import type { GroupCaller } from '../calls/group-call.ts'
+import { leaderCall } from '../calls/leader-call.ts'
+import { producePlain } from '../calls/plain-produce.ts'
+import type { RpcCaller } from '../calls/rpc-caller.ts'
+import { sendChange, sendChangeOnce } from '../calls/send-change.ts'
+import { type HostsDescription, toHosts } from '../connection/broker-host.ts'
+import {
+  fromGroupStates,
+  fromResetTarget,
+  fromSelection,
+  toCommitted,
+  toDescription,
+  toListing,
+  toReset,
+} from '../group-messages.ts'
+import type {
+  CommittedOffset,
+  GroupDescription,
+  GroupList,
+  ListGroupsOptions,
+  OffsetReset,
+  OffsetResetResult,
+  OffsetToCommit,
+  TopicPartitionsSelection,
+} from '../group-types.ts'
+import type { MetadataCache } from '../metadata-cache.ts'
+import { checkedText } from '../option-check.ts'
+import { expectTopic, type TopicMetadata, toTopicMetadata } from '../topic-metadata.ts'
+import { configTexts } from './admin-config-values.ts'
+import {
+  configSource,
+  failedOffsetAnswer,
+  failedSplitAnswer,
+  toBroker,
+  toBrokerConfig,
+  toLeader,
+  toOffsetAnswer,
+  toPartition,
+  toQuery,
+  toQuorum,
+  toSplitAnswer,
+  toSplitQuery,
+} from './admin-messages.ts'
+import { checkRequest, checkRequests } from './admin-option-names.ts'
+import type {
+  BrokerConfigChange,
+  BrokerConfigEntry,
+  BrokerDescription,
+  CallOptions,
+  ClusterDescription,
+  ConfigEntry,
+  DecommissionOptions,
+  DrainOptions,
+  FeatureLevelChange,
+  LeaderDescription,
+  NewTopic,
+  OffsetAnswer,
+  OffsetQuery,
+  PartitionDescription,
+  PartitionMove,
+  PartitionPlacement,
+  PartitionSelection,
+  PlainAck,
+  PlainProduce,
+  QuorumDescription,
+  RecordDeletion,
+  RecordDeletionResult,
+  SplitAnswer,
+  SplitQuery,
+  TopicConfigChange,
+  UpgradeOptions,
+} from './admin-types.ts'
+import { BalanceAdmin } from './balance-admin.ts'
+import { toProblem } from './cluster-problem.ts'
+import { SecurityAdmin } from './security-admin.ts'
+import { TransactionAdmin } from './transaction-admin.ts'
+
+type AdminCaller = RpcCaller & { readonly groups: GroupCaller; readonly metadata?: Pick<MetadataCache, 'applyTopic'> }
+
+export class AdminClient {
+  readonly security: SecurityAdmin
+  readonly balance: BalanceAdmin
+  readonly transactions: TransactionAdmin
+  readonly #client: AdminCaller
+
+  constructor(client: AdminCaller) {
+    this.#client = client
+    this.security = new SecurityAdmin(client)
+    this.balance = new BalanceAdmin(client)
+    this.transactions = new TransactionAdmin(client)
+  }
+
+  /** Creates a topic. Errors: TOPIC_ALREADY_EXISTS, INVALID_TOPIC, INVALID_PARTITIONS, INVALID_CONFIG, ... */
+  async createTopic(topic: NewTopic, options: CallOptions = {}): Promise<TopicMetadata> {
+    checkRequest('createTopic', topic)
+    const { name, partitionCount = 0, replicationFactor = 0, configs = {}, validateOnly = false } = topic
+    const request = { name, partitionCount, replicationFactor, configs: configTexts('configs', configs), validateOnly }
+    return expectTopic((await sendChangeOnce(this.#client, AdminService.createTopic, request, options)).topic)
+  }
+
+  /** Deletes a topic and its records. Errors: UNKNOWN_TOPIC_OR_PARTITION. */
+  async deleteTopic(name: string, options: CallOptions = {}): Promise<void> {
+    await sendChangeOnce(this.#client, AdminService.deleteTopic, { name: checkedText('name', name) }, options)
+  }
+
+  /** Lists topics, sorted by name. Internal topics are included only with `includeInternal`. */
+  async listTopics(options: CallOptions & { readonly includeInternal?: boolean } = {}): Promise<TopicMetadata[]> {
+    const { includeInternal = false, ...call } = options
+    const response = await this.#client.call(MetadataService.describeTopics, { includeInternal }, call)
+    const described = response.topics.map(toTopicMetadata)
+    const topics = described.filter((topic): topic is TopicMetadata => !(topic instanceof StratalogError))
+    return topics.sort((a, b) => (a.name < b.name ? -1 : 1))
+  }
+
+  /** Describes topics, in the order of `names`. Errors: that of the first topic that cannot be described. */
+  async describeTopics(names: readonly string[], options: CallOptions = {}): Promise<TopicMetadata[]> {
+    checkOptions('describeTopics', { names }, { names: 'list' })
+    if (names.length === 0) return []
+    const response = await this.#client.call(MetadataService.describeTopics, { topics: [...names] }, options)
+    return names.map((name) => expectTopic(response.topics.find((topic) => topic.name === name)))
+  }
+
+  /** Changes a topic's configuration. Errors: INVALID_CONFIG naming the key, its value and what is allowed. */
+  async alterTopicConfig(name: string, change: TopicConfigChange, options: CallOptions = {}): Promise<TopicMetadata> {
+    checkRequest('alterTopicConfig', change)
+    const { set = {}, unset = [], validateOnly = false } = change
+    const request = { name, set: configTexts('set', set), unset: [...unset], validateOnly }
+    const topic = expectTopic(
+      (await sendChangeOnce(this.#client, AdminService.alterTopicConfig, request, options)).topic,
+    )
+    if (!validateOnly) this.#client.metadata?.applyTopic(topic)
+    return topic
+  }
+
+  /**
+   * Lists a broker's settings by key. Errors: BROKER_ID_NOT_REGISTERED, BROKER_NOT_AVAILABLE.
+   * @param brokerId `null` = only the settings that were set cluster-wide.
+   */
+  async describeBrokerConfig(brokerId: number | null, options: CallOptions = {}): Promise<BrokerConfigEntry[]> {
+    const request = brokerId === null ? {} : { brokerId }
+    return (await this.#client.call(AdminService.describeBrokerConfig, request, options)).entries.map(toBrokerConfig)
+  }
+
+  /**
+   * Changes broker settings at run time. Errors: INVALID_CONFIG naming the key, its value and what is allowed.
+   * @param brokerId `null` = all brokers, including those that join later.
+   */
+  async alterBrokerConfig(
+    brokerId: number | null,
+    change: BrokerConfigChange,
+    options: CallOptions = {},
+  ): Promise<void> {
+    checkRequest('alterBrokerConfig', change)
+    const { set = {}, unset = [], validateOnly = false } = change
+    const request = {
+      ...(brokerId === null ? {} : { brokerId }),
+      set: configTexts('set', set),
+      unset: [...unset],
+      validateOnly,
+    }
+    await sendChange(this.#client, AdminService.alterBrokerConfig, request, options)
+  }
+
+  /** Raises the number of partitions to `partitionCount`, the new total. Keys may then go to other partitions. */
+  async addPartitions(name: string, partitionCount: number, options: CallOptions = {}): Promise<TopicMetadata> {
+    const response = await sendChangeOnce(this.#client, AdminService.addPartitions, { name, partitionCount }, options)
+    const topic = expectTopic(response.topic)
+    this.#client.metadata?.applyTopic(topic)
+    return topic
+  }
+
+  async describeTopicConfig(name: string, options: CallOptions = {}): Promise<ConfigEntry[]> {
+    const response = await this.#client.call(AdminService.describeTopicConfig, { name }, options)
+    return response.entries.map((entry) => ({
+      key: entry.key ?? '',
+      value: entry.value ?? '',
+      source: configSource(entry.source),
+      documentation: entry.documentation ?? '',
+      ...(entry.note ? { note: entry.note } : {}),
+    }))
+  }
+
+  /** Looks up offsets by position or time at each partition's leader. Returns one result per query, in order. */
+  async listOffsets(queries: readonly OffsetQuery[], options: CallOptions = {}): Promise<OffsetAnswer[]> {
+    checkRequests('listOffsets', queries)
+    for (const { position } of queries) {
+      if (typeof position === 'object') checkRequest('position of listOffsets', position)
+    }
+    return await leaderCall(this.#client, queries, options, {
+      ask: async (broker, asked, callOptions) => {
+        const request = { queries: asked.map(toQuery) }
+        const response = await this.#client.call(FetchService.listOffsets, request, { ...callOptions, broker })
+        return response.answers.map(toOffsetAnswer)
+      },
+      failed: failedOffsetAnswer,
+    })
+  }
+
+  /**
+   * Divides partition ranges into splits for parallel readers. Returns one result per query, in order.
+   * Errors, per result: OFFSET_OUT_OF_RANGE, whose metadata has the readable range; UNKNOWN_TOPIC_ID.
+   */
+  async planSplits(queries: readonly SplitQuery[], options: CallOptions = {}): Promise<SplitAnswer[]> {
+    checkRequests('planSplits', queries)
+    return await leaderCall(this.#client, queries, options, {
+      ask: async (broker, asked, callOptions) => {
+        const request = { queries: asked.map(toSplitQuery) }
+        const response = await this.#client.call(FetchService.planSplits, request, { ...callOptions, broker })
+        return response.answers.map(toSplitAnswer)
+      },
+      failed: failedSplitAnswer,
+    })
+  }
+
+  /** Deletes the oldest records on all replicas. Errors: OFFSET_OUT_OF_RANGE beyond the visible end; as above. */
+  async deleteRecords(deletion: RecordDeletion, options: CallOptions = {}): Promise<RecordDeletionResult> {
+    checkRequest('deleteRecords', deletion)
+    const { topic, partition, beforeOffset, topicId, validateOnly = false } = deletion
+    const id = topicId === undefined ? {} : { topicId: Buffer.from(topicId, 'hex') }
+    const request = { topic, partition, beforeOffset: beforeOffset ?? -1, ...id, validateOnly }
+    const response = await sendChange(this.#client, AdminService.deleteRecords, request, options)
+    const { logStartOffset, previousLogStartOffset, visibleEnd } = response
+    return { logStartOffset, previousLogStartOffset, visibleEnd }
+  }
+
+  async describeCluster(options: CallOptions = {}): Promise<ClusterDescription> {
+    const cluster = await this.#client.call(MetadataService.describeCluster, {}, options)
+    return {
+      clusterId: cluster.clusterId,
+      ...(cluster.foundingId === '' ? {} : { foundingId: cluster.foundingId }),
+      controllerId: cluster.controllerId < 0 ? null : cluster.controllerId,
+      brokerId: cluster.brokerId,
+      version: cluster.version,
+      brokers: cluster.brokers.map(toBroker),
+      causes: cluster.causes.map(toProblem),
+      problems: [...cluster.problems],
+      untoldProblemCount: cluster.untoldProblemCount,
+      notices: [...cluster.notices],
+      metadataOffset: cluster.metadataOffset,
+      featureLevel: cluster.featureLevel,
+      partitions: {
+        total: cluster.partitions?.total ?? 0,
+        leaderless: cluster.partitions?.leaderless ?? 0,
+        underReplicated: cluster.partitions?.underReplicated ?? 0,
+        moving: cluster.partitions?.moving ?? 0,
+        fragile: cluster.partitions?.fragile ?? 0,
+      },
+    }
+  }
+
+  /**
+   * Describes the hosts that the brokers run on. Errors: INVALID_REQUEST if a broker of release 0.1.0 handles the
+   * request.
+   */
+  async describeHosts(options: CallOptions = {}): Promise<HostsDescription> {
+    return toHosts(await this.#client.call(MetadataService.describeHosts, {}, options))
+  }
+
+  /** Partitions sorted by topic and number. Errors: UNKNOWN_TOPIC_OR_PARTITION for a topic that does not exist. */
+  async describePartitions(
+    selection: PartitionSelection = {},
+    options: CallOptions = {},
+  ): Promise<PartitionDescription[]> {
+    checkRequest('describePartitions', selection)
+    const { topics = [], includeInternal = false, onlyProblems = false } = selection
+    const request = { topics: [...topics], includeInternal, onlyProblems }
+    const response = await this.#client.call(AdminService.describePartitions, request, options)
+    return response.partitions.map(toPartition)
+  }
+
+  /**
+   * Starts a partition reassignment; `describePartitions` shows its progress. Errors: INVALID_REPLICA_ASSIGNMENT,
+   * REASSIGNMENT_IN_PROGRESS.
+   */
+  async movePartition(move: PartitionMove, options: CallOptions = {}): Promise<PartitionPlacement> {
+    checkRequest('movePartition', move)
+    const { topic, partition, replicas, validateOnly = false } = move
+    const request = { topic, partition, replicas: [...replicas], validateOnly }
+    const response = await sendChange(this.#client, AdminService.movePartition, request, options)
+    return { replicas: [...response.replicas], targetReplicas: [...response.targetReplicas] }
+  }
+
+  /** Cancels a reassignment, leaving the partition on its original replicas. Errors: NO_REASSIGNMENT_IN_PROGRESS. */
+  async cancelMove(topic: string, partition: number, options: CallOptions = {}): Promise<PartitionPlacement> {
+    const response = await sendChangeOnce(this.#client, AdminService.cancelMove, { topic, partition }, options)
+    return { replicas: [...response.replicas], targetReplicas: [] }
+  }
+
+  /**
+   * Transfers a partition's leadership.
+   * @param brokerId default: the preferred leader, or any eligible replica.
+   * Errors: INELIGIBLE_REPLICA, ELIGIBLE_LEADERS_NOT_AVAILABLE, LEADER_NOT_AVAILABLE.
+   */
+  async transferLeader(
+    topic: string,
+    partition: number,
+    brokerId: number | null = null,
+    options: CallOptions = {},
+  ): Promise<LeaderDescription> {
+    const request = { topic, partition, ...(brokerId === null ? {} : { brokerId }) }
+    return toLeader((await this.#client.call(AdminService.transferLeader, request, options)).leader)
+  }
+
+  /**
+   * Starts or ends maintenance of a broker; see DrainBroker in admin.proto. Returns `null` if the broker has left the
+   * cluster.
+   */
+  async drainBroker(
+    brokerId: number,
+    how: DrainOptions = {},
+    options: CallOptions = {},
+  ): Promise<BrokerDescription | null> {
+    checkRequest('drainBroker', how)
+    const { undo = false, validateOnly = false, force = false } = how
+    const request = { brokerId, undo, validateOnly, force }
+    const { broker } = await sendChange(this.#client, AdminService.drainBroker, request, options)
+    return broker ? toBroker(broker) : null
+  }
+
+  /**
+   * Starts or cancels moving all replicas off a broker, which then leaves the cluster. Returns `null` if it has left.
+   */
+  async decommissionBroker(
+    brokerId: number,
+    how: DecommissionOptions = {},
+    options: CallOptions = {},
+  ): Promise<BrokerDescription | null> {
+    checkRequest('decommissionBroker', how)
+    const { cancel = false, validateOnly = false } = how
+    const request = { brokerId, cancel, validateOnly }
+    const { broker } = await sendChangeOnce(this.#client, AdminService.decommissionBroker, request, options)
+    return broker ? toBroker(broker) : null
+  }
+
+  /** Raises the feature level permanently; see UpgradeCluster in admin.proto. Errors: FEATURE_UPDATE_FAILED. */
+  async upgradeCluster(how: UpgradeOptions = {}, options: CallOptions = {}): Promise<FeatureLevelChange> {
+    checkRequest('upgradeCluster', how)
+    const { featureLevel = 0, validateOnly = false } = how
+    const response = await sendChange(
+      this.#client,
+      AdminService.upgradeCluster,
+      { featureLevel, validateOnly },
+      options,
+    )
+    return { featureLevel: response.featureLevel, previousFeatureLevel: response.previousFeatureLevel }
+  }
+
+  async describeQuorum(options: CallOptions = {}): Promise<QuorumDescription> {
+    return toQuorum(await this.#client.call(AdminService.describeQuorum, {}, options))
+  }
+
+  async produceRecords(request: PlainProduce, options: CallOptions = {}): Promise<PlainAck[]> {
+    return await producePlain(this.#client, request, options)
+  }
+
+  async listGroups(options: ListGroupsOptions = {}): Promise<GroupList> {
+    const { states = [], withProgress = false, ...call } = options
+    const request = { states: fromGroupStates(states), withProgress }
+    const response = await this.#client.call(GroupsService.listGroups, request, call)
+    const groups = response.groups.map(toListing)
+    this.#client.groups.useListing(groups)
+    return {
+      groups,
+      errors: response.errors.map((error) => fromErrorDetail(error)),
+    }
+  }
+
+  /**
+   * Describes a group's members, partitions and lag, and any reasons why it makes no progress. Errors:
+   * GROUP_ID_NOT_FOUND.
+   */
+  async describeGroup(groupId: string, options: CallOptions = {}): Promise<GroupDescription> {
+    // Any broker could respond, but calling the coordinator makes the call wait during a coordinator failover.
+    return toDescription(await this.#client.groups.call(groupId, GroupsService.describeGroup, { groupId }, options))
+  }
+
+  /** Deletes a group and its offsets. Errors: GROUP_NOT_EMPTY while it has members, GROUP_ID_NOT_FOUND. */
+  async deleteGroup(groupId: string, options: CallOptions = {}): Promise<void> {
+    await this.#client.groups.call(groupId, GroupsService.deleteGroup, { groupId }, options)
+  }
+
+  /**
+   * Returns the committed offsets of these partitions, in any order; with no partitions, all of the group's offsets.
+   */
+  async fetchOffsets(
+    groupId: string,
+    partitions: readonly TopicPartitionsSelection[] = [],
+    options: CallOptions = {},
+  ): Promise<CommittedOffset[]> {
+    checkRequests('a selection of partitions', partitions)
+    return await this.#client.groups.fetchOffsets(groupId, partitions, null, options)
+  }
+
+  /**
+   * Commits offsets from outside the group. Returns one result per offset, in order. Errors: UNKNOWN_MEMBER_ID while
+   * the group has members.
+   */
+  async commitOffsets(
+    groupId: string,
+    offsets: readonly OffsetToCommit[],
+    options: CallOptions = {},
+  ): Promise<CommittedOffset[]> {
+    checkRequests('commitOffsets', offsets)
+    return await this.#client.groups.commitOffsets(groupId, offsets, null, options)
+  }
+
+  /** Resets the committed offsets of a group without members, or previews the reset. Errors: GROUP_NOT_EMPTY. */
+  async resetOffsets(groupId: string, reset: OffsetReset, options: CallOptions = {}): Promise<OffsetResetResult[]> {
+    checkRequest('resetOffsets', reset)
+    const { to, partitions = [], dryRun = false } = reset
+    if (typeof to === 'object') checkRequest('to of resetOffsets', to)
+    checkRequests('a selection of partitions', partitions)
+    const request = { groupId, partitions: fromSelection(partitions), dryRun, ...fromResetTarget(to) }
+    const response = await this.#client.groups.call(groupId, GroupsService.resetOffsets, request, options)
+    return response.resets.map(toReset)
+  }
+
+  /**
+   * Deletes committed offsets. Returns one result per partition, with GROUP_SUBSCRIBED_TO_TOPIC if a member subscribes
+   * to its topic.
+   */
+  async deleteOffsets(
+    groupId: string,
+    partitions: readonly TopicPartitionsSelection[],
+    options: CallOptions = {},
+  ): Promise<CommittedOffset[]> {
+    checkRequests('a selection of partitions', partitions)
+    const request = { groupId, partitions: fromSelection(partitions) }
+    const response = await this.#client.groups.call(groupId, GroupsService.deleteOffsets, request, options)
+    return response.offsets.map(toCommitted)
+  }
+}

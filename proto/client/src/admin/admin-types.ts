@@ -1,0 +1,342 @@
+/** Requests and results of AdminClient, as plain values. Ends are exclusive; topic ids are 32 hexadecimal digits. */
+import type { StratalogError, TopicPartition } from '@stratalog/proto'
+import type { BrokerAddress } from '../connection/address.ts'
+import type { ClusterProblem } from './cluster-problem.ts'
+
+export interface CallOptions {
+  readonly signal?: AbortSignal | undefined
+  /**
+   * Timeout of the whole call, including connecting and trying other brokers, in ms. Default: the client's
+   * `requestTimeoutMs`.
+   */
+  readonly timeoutMs?: number | undefined
+}
+
+interface ChangeRequest {
+  /** Validates the change without applying it. */
+  readonly validateOnly?: boolean | undefined
+}
+
+/** Values by key. Numbers, bigints and booleans are sent as their text. */
+export type ConfigValues = Readonly<Record<string, string | number | bigint | boolean>>
+
+export interface NewTopic extends ChangeRequest {
+  /** 1..249 of the characters a-z A-Z 0-9 . _ - */
+  readonly name: string
+  /** 1..10,000; default: the broker's. */
+  readonly partitionCount?: number | undefined
+  /** 1..number of brokers; default: the broker's. */
+  readonly replicationFactor?: number | undefined
+  readonly configs?: ConfigValues | undefined
+}
+
+/** Changes to a topic's configuration, applied atomically. */
+export interface TopicConfigChange extends ChangeRequest {
+  readonly set?: ConfigValues | undefined
+  /** Keys to reset to the broker's default. */
+  readonly unset?: readonly string[] | undefined
+}
+
+export interface ConfigEntry {
+  readonly key: string
+  readonly value: string
+  readonly source: 'default' | 'broker' | 'topic'
+  readonly documentation: string
+  /** `no effect`, or `in effect: VALUE` if the broker applies another value. Absent otherwise. */
+  readonly note?: string
+}
+
+/** Run-time changes to broker settings, applied atomically. */
+export interface BrokerConfigChange extends ChangeRequest {
+  readonly set?: ConfigValues | undefined
+  /** Keys whose override is removed, so that the broker's own flag, environment variable or file applies again. */
+  readonly unset?: readonly string[] | undefined
+}
+
+export interface BrokerConfigEntry {
+  readonly key: string
+  /** `null` for a secret. */
+  readonly value: string | null
+  /**
+   * The origin of the value: an override for this broker or for all brokers, the startup configuration, or the default.
+   */
+  readonly source: 'broker' | 'all-brokers' | 'start' | 'default'
+  /** Whether it can be changed while the broker runs. */
+  readonly changeable: boolean
+  readonly documentation: string
+}
+
+/** The log start, the visible end, the record with the largest timestamp, or the first record at or after a time. */
+export type OffsetPosition = 'earliest' | 'latest' | 'max-timestamp' | { readonly timestamp: number }
+
+export interface OffsetQuery extends TopicPartition {
+  readonly position: OffsetPosition
+}
+
+/** A result from a partition's leader. If `error` is set, the other fields are meaningless. */
+interface LeaderAnswer extends TopicPartition {
+  readonly error: StratalogError | null
+  readonly leaderEpoch: number
+  readonly logStartOffset: number
+  /** One past the last committed record. */
+  readonly visibleEnd: number
+  /** End of the committed log. */
+  readonly highWatermark: number
+}
+
+export interface OffsetAnswer extends LeaderAnswer {
+  /** `null` if there is no record at or after the requested time. */
+  readonly offset: number | null
+  /** Timestamp of that record, ms since 1970, or `null`. */
+  readonly timestamp: number | null
+  /** The first offset of the oldest open transaction, or the high watermark. Absent with brokers before release 0.3.0. */
+  readonly lastStableOffset?: number
+}
+
+/** A range of a partition, to be cut into splits for parallel readers. */
+export interface SplitQuery extends TopicPartition {
+  /** The topic must have this id. Default: any. */
+  readonly topicId?: string | undefined
+  /** Default: the log start. */
+  readonly startOffset?: number | undefined
+  /** At most the high watermark. Default: the visible end. */
+  readonly endOffset?: number | undefined
+  /** Approximate bytes of a split. Default: one split. */
+  readonly targetBytes?: number | undefined
+}
+
+/** Begins and ends at batch boundaries, except at the start and end of the range. */
+export interface PartitionSplit {
+  readonly startOffset: number
+  readonly endOffset: number
+  /** Approximate size of the segment files in between. */
+  readonly bytes: number
+  /** Leader epoch of the batch that holds `startOffset`. */
+  readonly leaderEpoch: number
+}
+
+export interface SplitAnswer extends LeaderAnswer {
+  readonly topicId: string
+  /** In order, without gaps; none for an empty range. */
+  readonly splits: readonly PartitionSplit[]
+}
+
+export interface RecordDeletion extends TopicPartition, ChangeRequest {
+  /** First offset to keep, at most the visible end; null: delete all committed records. */
+  readonly beforeOffset: number | null
+  /** The topic must have this id. Default: any. */
+  readonly topicId?: string | undefined
+}
+
+export interface RecordDeletionResult {
+  readonly logStartOffset: number
+  readonly previousLogStartOffset: number
+  /** One past the last committed record. */
+  readonly visibleEnd: number
+}
+
+export interface BrokerDescription {
+  readonly address: BrokerAddress | null
+  readonly brokerId: number
+  /** Failure domain; empty when none is set. */
+  readonly rack: string
+  readonly state: 'running' | 'draining' | 'decommissioning' | 'unreachable' | 'unknown'
+  /** In maintenance: leads no partition and gets no new replicas. */
+  readonly drained: boolean
+  /** The broker's replicas are being moved away, after which it leaves the cluster. */
+  readonly decommissioning: boolean
+  /** 0 when the broker is unreachable, as are the numbers that follow. */
+  readonly pid: number
+  readonly leaderCount: number
+  readonly replicaCount: number
+  readonly logBytes: number
+  /** ms since 1970. */
+  readonly startedAtMs: number
+  /** Release; empty when the broker is unreachable. */
+  readonly version: string
+  /** Descriptions of the broker's problems. */
+  readonly problems: readonly string[]
+  /** Free space on the disk with the data directory; 0 when unknown, as is `diskBytes`. */
+  readonly diskFreeBytes: number
+  readonly diskBytes: number
+  /** The highest feature level that the broker supports; 0 when unknown. */
+  readonly featureLevelMax: number
+  /**
+   * The time when the broker became unreachable, in ms since 1970; `null` if it is reachable or the time is unknown.
+   */
+  readonly unreachableSinceAtMs: number | null
+}
+
+export interface PartitionCounts {
+  readonly total: number
+  /** Partitions without a leader, which can be neither written nor read. */
+  readonly leaderless: number
+  /** Partitions with fewer live, caught-up replicas than they should have. */
+  readonly underReplicated: number
+  readonly moving: number
+  /**
+   * Partitions that would lose their majority if one more broker failed, counted for the broker that affects the most.
+   */
+  readonly fragile: number
+}
+
+/** The cluster as one broker sees it. */
+export interface ClusterDescription {
+  readonly clusterId: string
+  /**
+   * A random id assigned when the cluster was founded. It never changes, and distinguishes clusters that have the same
+   * `cluster.id`. Absent if the responding broker runs a release before 0.3.0.
+   */
+  readonly foundingId?: string
+  /** The active controller; `null` when unknown. */
+  readonly controllerId: number | null
+  /** The broker that responded. */
+  readonly brokerId: number
+  readonly version: string
+  readonly brokers: readonly BrokerDescription[]
+  /** The cluster's problems, one per cause, most urgent first. Empty from brokers of release 0.1.0. */
+  readonly causes: readonly ClusterProblem[]
+  /** Descriptions of the symptoms; empty when the cluster is healthy. */
+  readonly problems: readonly string[]
+  /** The number of further partitions with problems that `problems` does not list. */
+  readonly untoldProblemCount: number
+  /** Informational messages that are not problems, such as ACLs that are not enforced yet. */
+  readonly notices: readonly string[]
+  readonly metadataOffset: number
+  readonly partitions: PartitionCounts
+  /** Decides which formats the brokers may write; see `upgradeCluster`. */
+  readonly featureLevel: number
+}
+
+export interface UpgradeOptions extends ChangeRequest {
+  /** Default: the highest level that every broker supports. */
+  readonly featureLevel?: number
+}
+
+export interface FeatureLevelChange {
+  readonly featureLevel: number
+  readonly previousFeatureLevel: number
+}
+
+/** A replica, as the leader sees it. */
+export interface ReplicaDescription {
+  readonly brokerId: number
+  /** 0 for the broker's first replica of the partition; one more for each that was lost and rebuilt. */
+  readonly generation: number
+  /** A learner is still catching up and does not vote yet. A missing replica should exist but does not. */
+  readonly role: 'leader' | 'voter' | 'learner' | 'missing'
+  /** `null` when unknown. */
+  readonly logEndOffset: number | null
+  /** Offsets behind the leader; `null` when unknown. */
+  readonly lagOffsets: number | null
+  readonly live: boolean
+  readonly caughtUp: boolean
+}
+
+export interface LeaderDescription {
+  /** `null` when there is no leader. */
+  readonly leaderId: number | null
+  readonly leader: BrokerAddress | null
+  /** 0 if the partition has never had a leader. */
+  readonly leaderEpoch: number
+}
+
+export type PartitionProblem = 'leaderless' | 'under-replicated' | 'damaged' | 'disk-full'
+
+/** A partition as the responding broker knows it. */
+export interface PartitionState extends LeaderDescription {
+  readonly partition: number
+  /** Brokers that will hold the partition once the current move is done; empty when there is none. */
+  readonly targetReplicas: readonly number[]
+  /**
+   * `null` if the broker has no replica or, for `describePartitions`, no leader responds. The same applies to the two
+   * end offsets.
+   */
+  readonly logStartOffset: number | null
+  /** End of the committed log. */
+  readonly highWatermark: number | null
+  /** One past the last committed record. */
+  readonly visibleEnd: number | null
+  /** Bytes of segment files. */
+  readonly logBytes: number
+  readonly segmentCount: number
+}
+
+export interface PartitionDescription extends PartitionState {
+  readonly topic: string
+  /** All replicas that exist or should, the preferred leader first. */
+  readonly replicas: readonly ReplicaDescription[]
+  readonly problems: readonly PartitionProblem[]
+}
+
+export interface PartitionSelection {
+  readonly topics?: readonly string[] | undefined
+  readonly includeInternal?: boolean | undefined
+  readonly onlyProblems?: boolean | undefined
+}
+
+export interface PartitionMove extends TopicPartition, ChangeRequest {
+  /** Broker ids, the preferred leader first. */
+  readonly replicas: readonly number[]
+}
+
+/** The brokers of a partition's replicas. */
+export interface PartitionPlacement {
+  readonly replicas: readonly number[]
+  /** Empty when the partition is not being moved. */
+  readonly targetReplicas: readonly number[]
+}
+
+export interface DrainOptions extends ChangeRequest {
+  readonly undo?: boolean | undefined
+  /** Proceeds even if a partition loses its quorum. */
+  readonly force?: boolean | undefined
+}
+
+export interface DecommissionOptions extends ChangeRequest {
+  readonly cancel?: boolean | undefined
+}
+
+export interface QuorumDescription extends Omit<LeaderDescription, 'leader'> {
+  /** End of the committed log. */
+  readonly highWatermark: number
+  /** The controllers. */
+  readonly voters: readonly ReplicaDescription[]
+  /** Brokers that follow the metadata log without a vote. */
+  readonly observers: readonly ReplicaDescription[]
+}
+
+export interface PlainRecord {
+  readonly key?: Uint8Array | string | null | undefined
+  /** null is a tombstone in a compacted topic. */
+  readonly value: Uint8Array | string | null
+  readonly headers?: readonly { readonly key: string; readonly value: Uint8Array | string | null }[] | undefined
+  /** ms since 1970; default: the broker's clock. */
+  readonly timestamp?: number | undefined
+}
+
+/**
+ * Records for `produceRecords`, which is not idempotent and never retries. Use a producer for more than a few records.
+ */
+export interface PlainProduce {
+  readonly topic: string
+  /** Default: by key; one random partition for all records without a key. */
+  readonly partition?: number | undefined
+  readonly records: readonly PlainRecord[]
+  readonly acks?: 'all' | 'leader' | undefined
+}
+
+/**
+ * A record's durability when it is acknowledged: in the leader's page cache, in that of a majority, or on the disks of
+ * a majority.
+ */
+export type Durability = 'memory' | 'replicated' | 'fsynced'
+
+export interface PlainAck {
+  readonly partition: number
+  readonly error: StratalogError | null
+  /** `null` when the record failed. */
+  readonly offset: number | null
+  readonly timestamp: number
+  readonly durability: Durability
+}

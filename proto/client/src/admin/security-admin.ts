@@ -1,0 +1,199 @@
+/**
+ * Manages users, ACLs and quotas. Creating them does not enable authentication or authorization; broker settings do.
+ */
+import {
+  ACL_OPERATIONS,
+  ACL_PERMISSIONS,
+  AdminService,
+  checkOptions,
+  nameOfCode,
+  newScramVerifier,
+  type OptionNames,
+  PATTERN_TYPES,
+  RESOURCE_TYPES,
+  SCRAM_MECHANISMS,
+  type stratalog,
+} from '@stratalog/proto'
+import type { RpcCaller } from '../calls/rpc-caller.ts'
+import { sendChange } from '../calls/send-change.ts'
+import { checkedChoice, checkedInteger, checkedText, invalidOption } from '../option-check.ts'
+import type { CallOptions } from './admin-types.ts'
+import type {
+  Acl,
+  AclFilter,
+  EntityQuotas,
+  NewAcl,
+  PasswordOptions,
+  QuotaChange,
+  QuotaEntity,
+  ScramMechanism,
+  UserDescription,
+} from './security-types.ts'
+
+const MECHANISMS = Object.keys(SCRAM_MECHANISMS) as ScramMechanism[]
+const ITERATIONS = { default: 4096, min: 4096, max: 16384 }
+
+const ACL_NAMES: OptionNames<AclFilter> = {
+  resourceType: true,
+  pattern: true,
+  name: true,
+  principal: true,
+  host: true,
+  operation: true,
+  permission: true,
+}
+const PASSWORD_NAMES: OptionNames<PasswordOptions> = { mechanisms: 'list', iterations: true }
+const ENTITY_NAMES: OptionNames<QuotaEntity> = { user: true, clientId: true, ip: true }
+const CHANGE_NAMES: OptionNames<QuotaChange> = { set: true, unset: 'list', validateOnly: true }
+
+export class SecurityAdmin {
+  readonly #client: RpcCaller
+
+  constructor(client: RpcCaller) {
+    this.#client = client
+  }
+
+  /** Creates a user or changes its password. Only a SCRAM verifier is sent, never the password. */
+  async setPassword(
+    user: string,
+    password: string,
+    how: PasswordOptions = {},
+    options: CallOptions = {},
+  ): Promise<void> {
+    checkOptions('setPassword', how, PASSWORD_NAMES)
+    const iterations = checkedInteger('iterations', how.iterations, ITERATIONS)
+    if (checkedText('password', password) === '') {
+      throw invalidOption('password', 'empty', 'a string of at least one character')
+    }
+    const verifiers = (how.mechanisms ?? MECHANISMS).map(async (given) => {
+      const mechanism = checkedChoice('mechanisms', given, MECHANISMS, given)
+      return { ...(await newScramVerifier(mechanism, password, iterations)), mechanism: SCRAM_MECHANISMS[mechanism] }
+    })
+    const request = { user: checkedText('user', user), verifiers: await Promise.all(verifiers) }
+    await sendChange(this.#client, AdminService.setPassword, request, options)
+  }
+
+  /** Errors: RESOURCE_NOT_FOUND. */
+  async removeUser(user: string, options: CallOptions = {}): Promise<void> {
+    await sendChange(this.#client, AdminService.removeUser, { user: checkedText('user', user) }, options)
+  }
+
+  /** Lists the named users, or all users, sorted by name. Errors: RESOURCE_NOT_FOUND for an unknown user. */
+  async listUsers(names: readonly string[] = [], options: CallOptions = {}): Promise<UserDescription[]> {
+    const { users } = await this.#client.call(AdminService.listUsers, { users: [...names] }, options)
+    return users.map(({ name, mechanisms }) => ({
+      name: name ?? '',
+      mechanisms: (mechanisms ?? []).flatMap((code) => nameOfCode(SCRAM_MECHANISMS, code) ?? []),
+    }))
+  }
+
+  /**
+   * Creates ACLs atomically. An ACL that already exists is not an error.
+   * @returns warnings about ACLs that have no effect, because no request needs that operation on that resource.
+   */
+  async createAcls(acls: readonly NewAcl[], options: CallOptions = {}): Promise<string[]> {
+    for (const acl of acls) checkOptions('createAcls', acl, ACL_NAMES)
+    const request = { acls: acls.map(aclMessage) }
+    return (await sendChange(this.#client, AdminService.createAcls, request, options)).warnings
+  }
+
+  /** Lists ACLs, sorted by resource and then by principal. */
+  async listAcls(filter: AclFilter = {}, options: CallOptions = {}): Promise<Acl[]> {
+    checkOptions('listAcls', filter, ACL_NAMES)
+    const { acls } = await this.#client.call(AdminService.listAcls, { filter: aclMessage(filter) }, options)
+    return acls.map(toAcl)
+  }
+
+  /**
+   * Deletes the ACLs that match any of the filters. @returns the deleted ACLs, or with `validateOnly` those that would
+   * be deleted.
+   */
+  async deleteAcls(
+    filters: readonly AclFilter[],
+    { validateOnly = false, ...options }: CallOptions & { readonly validateOnly?: boolean | undefined } = {},
+  ): Promise<Acl[]> {
+    for (const filter of filters) checkOptions('deleteAcls', filter, ACL_NAMES)
+    const request = { filters: filters.map(aclMessage), validateOnly }
+    return (await sendChange(this.#client, AdminService.deleteAcls, request, options)).acls.map(toAcl)
+  }
+
+  /** Errors: INVALID_REQUEST for a quota that brokers do not know. */
+  async setQuotas(entity: QuotaEntity, change: QuotaChange, options: CallOptions = {}): Promise<void> {
+    checkOptions('the entity of setQuotas', entity, ENTITY_NAMES)
+    checkOptions('setQuotas', change, CHANGE_NAMES)
+    const { set = {}, unset = [], validateOnly = false } = change
+    const request = { entity: entityMessage(entity), set, unset: [...unset], validateOnly }
+    await sendChange(this.#client, AdminService.setQuotas, request, options)
+  }
+
+  async listQuotas(options: CallOptions = {}): Promise<EntityQuotas[]> {
+    const { entities } = await this.#client.call(AdminService.listQuotas, {}, options)
+    return entities.map(({ entity, quotas }) => ({ entity: toEntity(entity ?? {}), quotas: { ...quotas } }))
+  }
+}
+
+/** Omitted fields are not sent. */
+function aclMessage(acl: AclFilter) {
+  const { resourceType, pattern, name, principal, host, operation, permission } = acl
+  return {
+    resourceType: codeOf('resourceType', RESOURCE_TYPES, resourceType),
+    patternType: codeOf('pattern', PATTERN_TYPES, pattern),
+    operation: codeOf('operation', ACL_OPERATIONS, operation),
+    permission: codeOf('permission', ACL_PERMISSIONS, permission),
+    ...(name === undefined ? {} : { resourceName: name }),
+    ...(principal === undefined ? {} : { principal }),
+    ...(host === undefined ? {} : { host }),
+  }
+}
+
+/** Returns 0 for an omitted value. Errors: INVALID_CONFIG. */
+function codeOf<Name extends string>(
+  field: string,
+  codes: { readonly [Each in Name]: number },
+  name: Name | undefined,
+): number {
+  if (name === undefined) return 0
+  if (!Object.hasOwn(codes, name)) throw invalidOption(field, name, `one of ${Object.keys(codes).join(', ')}`)
+  return codes[name]
+}
+
+function toAcl(acl: stratalog.v1.Acl.$Properties): Acl {
+  return {
+    resourceType: nameOr(RESOURCE_TYPES, acl.resourceType),
+    pattern: acl.patternType === PATTERN_TYPES.prefixed ? 'prefixed' : 'literal',
+    name: acl.resourceName ?? '',
+    principal: acl.principal ?? '',
+    host: acl.host ?? '',
+    operation: nameOr(ACL_OPERATIONS, acl.operation),
+    permission: nameOr(ACL_PERMISSIONS, acl.permission),
+  }
+}
+
+/** A code from a later release that has no name here is shown as its number. */
+function nameOr<Name extends string>(
+  codes: { readonly [Each in Name]: number },
+  code: number | null | undefined,
+): Name {
+  return nameOfCode(codes, code) ?? (`unknown-${code}` as Name)
+}
+
+/** On the wire an empty name is the default, which here is null. */
+function entityMessage(entity: QuotaEntity): stratalog.v1.QuotaEntity.$Properties {
+  const { user, clientId, ip } = entity
+  for (const [name, value] of Object.entries(entity)) {
+    if (value === '') throw invalidOption(name, 'empty', 'a name, or null for all that have no quota of their own')
+  }
+  return {
+    ...(user === undefined ? {} : { user: user ?? '' }),
+    ...(clientId === undefined ? {} : { clientId: clientId ?? '' }),
+    ...(ip === undefined ? {} : { ip: ip ?? '' }),
+  }
+}
+
+function toEntity({ user, clientId, ip }: stratalog.v1.QuotaEntity.$Properties): QuotaEntity {
+  return {
+    ...(typeof user === 'string' ? { user: user || null } : {}),
+    ...(typeof clientId === 'string' ? { clientId: clientId || null } : {}),
+    ...(typeof ip === 'string' ? { ip: ip || null } : {}),
+  }
+}

@@ -1,0 +1,117 @@
+/**
+ * Sends a call that any broker can handle. Brokers are tried in turn: the next starts as soon as one fails or is slow
+ * to respond, and the first response wins.
+ *
+ * Invariant: a mutating call runs on at most one broker, although several may be connecting. It moves to another broker
+ * after a response only if the first broker certainly did nothing.
+ */
+import { StratalogError } from '@stratalog/proto'
+import { onAbort } from '../abort.ts'
+import { type BrokerAddress, formatAddress } from '../connection/address.ts'
+import { unreachableHint } from './call-error.ts'
+import type { CallFailure } from './unary-call.ts'
+
+export type CallOutcome<T> = { readonly response: T } | CallFailure
+
+/**
+ * Never rejects. @param mayBegin called once when connected; if it returns false, the attempt ends without sending
+ * anything.
+ */
+export type Attempt<T> = (
+  broker: BrokerAddress,
+  signal: AbortSignal,
+  mayBegin: () => boolean,
+) => Promise<CallOutcome<T>>
+
+export interface AnyBrokerOptions {
+  /** Whether the call may run at several brokers. */
+  readonly repeatable: boolean
+  readonly mayTryAnother: (failure: CallFailure) => boolean
+  readonly signal: AbortSignal
+}
+
+/** Time without a response after which the next broker is tried in parallel. */
+const SILENCE_MS = 400
+
+/** @param brokers in the order to try them; not empty, and without duplicates. */
+export function callAnyBroker<T>(
+  brokers: readonly BrokerAddress[],
+  attempt: Attempt<T>,
+  options: AnyBrokerOptions,
+): Promise<CallOutcome<T> & { readonly broker?: BrokerAddress }> {
+  const { repeatable, mayTryAnother, signal } = options
+  const losing = new AbortController()
+  const stopListening = onAbort(signal, (error) => losing.abort(error))
+  return new Promise((resolve) => {
+    let nextIndex = 0
+    let runningCount = 0
+    let hasBegun = false
+    let isDone = false
+    let failure: CallFailure | null = null
+    const notReached = new Map<BrokerAddress, StratalogError>()
+    let timer: NodeJS.Timeout | undefined
+    const finish = (outcome: CallOutcome<T>, broker?: BrokerAddress): void => {
+      isDone = true
+      clearTimeout(timer)
+      stopListening()
+      // Only if needed, because creating an error costs more than the rest, and most calls use one broker.
+      if (runningCount > 0) losing.abort(new StratalogError('CANCELLED', 'another broker has responded'))
+      resolve(broker === undefined ? outcome : { ...outcome, broker })
+    }
+    const mayBegin = (): boolean => {
+      if (isDone || (hasBegun && !repeatable)) return false
+      hasBegun = true
+      return true
+    }
+    const startNext = (): void => {
+      clearTimeout(timer)
+      const broker = brokers[nextIndex]
+      if (isDone || broker === undefined || (hasBegun && !repeatable)) return
+      nextIndex++
+      runningCount++
+      if (nextIndex < brokers.length) timer = setTimeout(startNext, SILENCE_MS)
+      void run(broker)
+    }
+    const run = async (broker: BrokerAddress): Promise<void> => {
+      const outcome = await attempt(broker, losing.signal, mayBegin)
+      runningCount--
+      if (isDone) return
+      if ('response' in outcome) {
+        finish(outcome, broker)
+        return
+      }
+      // CANCELLED without the signal: `mayBegin` refused the attempt, which is no failure of the call.
+      if (outcome.error.code !== 'CANCELLED' || signal.aborted) {
+        failure = outcome
+        if (!outcome.sent) notReached.set(broker, outcome.error)
+        if (!mayTryAnother(outcome)) {
+          finish(outcome)
+          return
+        }
+        if (outcome.sent) hasBegun = false
+      }
+      startNext()
+      if (runningCount > 0) return
+      const last = failure ?? { error: new StratalogError('BROKER_NOT_AVAILABLE'), sent: false }
+      finish(notReached.size === brokers.length ? noneReached(notReached, last) : last)
+    }
+    startNext()
+  })
+}
+
+/** Names each broker with its reason, as any of them may be the one that was meant. */
+function noneReached(errors: ReadonlyMap<BrokerAddress, StratalogError>, last: CallFailure): CallFailure {
+  if (errors.size < 2) return last
+  const reasons = Array.from(errors, ([broker, { cause, message }]) => {
+    const why = cause instanceof Error && cause.message !== '' ? cause.message : message
+    return `${formatAddress(broker)} (${why})`
+  })
+  const text = `none of ${errors.size} brokers can be reached: ${reasons.join(', ')}`
+  // A retry is worthwhile if any of the brokers may merely be down.
+  const isTrustMissing = [...errors.values()].every(({ code }) => code === 'BROKER_NOT_TRUSTED')
+  const hint = unreachableHint(Array.from(errors.values(), ({ cause }) => cause))
+  const error = isTrustMissing
+    ? new StratalogError('BROKER_NOT_TRUSTED', text, { cause: last.error, hint: last.error.hint })
+    : new StratalogError('BROKER_NOT_AVAILABLE', text, { cause: last.error, hint })
+  return { error, sent: false }
+}

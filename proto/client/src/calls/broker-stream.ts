@@ -1,0 +1,235 @@
+/**
+ * One long-lived stream to one broker, with byte-based write backpressure.
+ *
+ * Invariant: `onEnd` is called exactly once, after the last `onMessage`; after `close()` no handler is called.
+ * Invariant: `unwrittenBytes` counts bytes passed to `write` but not yet to the socket. grpc-js itself counts only
+ * messages and would accept any number of bytes.
+ * A stream does not reconnect, because only its owner knows what to resend.
+ */
+
+import type { Metadata, ServiceError } from '@grpc/grpc-js'
+import type { StratalogError } from '@stratalog/proto'
+import type { BrokerAddress } from '../connection/address.ts'
+import type { BrokerConnection } from '../connection/connection.ts'
+import type { ConnectionSet, Reservation } from '../connection/connection-set.ts'
+import { observeFrame } from '../connection/frame-memory.ts'
+import type { CallChannel, CallStream } from '../connection/local-transport.ts'
+import { fromCallError } from './call-error.ts'
+
+export interface StreamMethod<RequestIn, ResponseOut> {
+  readonly path: string
+  readonly requestSerialize: (message: RequestIn) => Buffer
+  readonly responseDeserialize: (bytes: Buffer) => ResponseOut
+}
+
+/** Called from the event loop, never from within a method of the stream. */
+export interface StreamHandlers<Out> {
+  readonly onMessage: (message: Out) => void
+  /** `null` when the broker ended the stream without an error. */
+  readonly onEnd: (error: StratalogError | null) => void
+  /** Called when connected. Messages written earlier have been passed to the connection. */
+  readonly onOpen?: () => void
+  readonly onDrain?: () => void
+}
+
+/** Default of `writeBufferBytesMax`. */
+export const WRITE_BUFFER_BYTES_MAX: number = 4 * 1024 * 1024
+
+export interface StreamOptions {
+  /** `write` returns false while this many bytes or more are unwritten; default 4 MiB. */
+  readonly writeBufferBytesMax?: number
+  readonly onClose?: () => void
+}
+
+export interface WriteListeners {
+  /** Called when the message is passed to the socket; not called if the stream ends first. */
+  readonly onWritten?: () => void
+  /** Gets the buffer that the message was copied into, which `freeFrame` may free later. */
+  readonly onFramed?: (frame: Uint8Array) => void
+}
+
+const NO_LISTENERS: WriteListeners = {}
+
+interface GivenMessage<RequestIn> {
+  readonly message: RequestIn
+  readonly bytes: number
+  readonly listeners: WriteListeners
+}
+
+export class BrokerStream<RequestIn, ResponseOut> {
+  readonly address: BrokerAddress
+  readonly #reservation: Reservation
+  #connection: BrokerConnection
+  readonly #method: StreamMethod<RequestIn, ResponseOut>
+  readonly #handlers: StreamHandlers<ResponseOut>
+  readonly #writeBufferBytesMax: number
+  readonly #onClose: () => void
+  #call: CallStream<GivenMessage<RequestIn>, ResponseOut> | null = null
+  #channel: CallChannel | null = null
+  /** Messages written before the connection was ready; bounded by callers that heed `write`. */
+  #early: GivenMessage<RequestIn>[] = []
+  #stopRenewing: (() => void) | null = null
+  #unwrittenBytes = 0
+  #full = false
+  #halfClosed = false
+  #paused = false
+  #over = false
+  #drainWaiters: (() => void)[] = []
+
+  constructor(
+    connections: ConnectionSet,
+    method: StreamMethod<RequestIn, ResponseOut>,
+    handlers: StreamHandlers<ResponseOut>,
+    options: StreamOptions = {},
+  ) {
+    this.address = connections.first.address
+    this.#connection = connections.first
+    this.#reservation = connections.reserveLongLived()
+    this.#method = method
+    this.#handlers = handlers
+    this.#writeBufferBytesMax = options.writeBufferBytesMax ?? WRITE_BUFFER_BYTES_MAX
+    this.#onClose = options.onClose ?? (() => {})
+    this.#connect().then(
+      ({ client, metadata }) => this.#open(client, metadata),
+      (error: StratalogError) => this.#finish(error),
+    )
+  }
+
+  get unwrittenBytes(): number {
+    return this.#unwrittenBytes
+  }
+
+  /** Bytes received on the connection, including partial messages, which take long on a slow link. */
+  get receivedBytes(): number {
+    return this.#connection.receivedBytes
+  }
+
+  get ended(): boolean {
+    return this.#over
+  }
+
+  /**
+   * Sends a message in order, immediately or once connected. Ignored after the stream has ended.
+   *
+   * @param bytes its approximate size on the wire, for backpressure.
+   * @returns false if the caller should wait for `onDrain` or `drained()` before writing more. This message is sent
+   * regardless.
+   */
+  write(message: RequestIn, bytes: number, listeners: WriteListeners = NO_LISTENERS): boolean {
+    if (this.#over || this.#halfClosed) return false
+    this.#unwrittenBytes += bytes
+    const given = { message, bytes, listeners }
+    if (this.#call === null) this.#early.push(given)
+    else this.#send(this.#call, given)
+    if (this.#unwrittenBytes >= this.#writeBufferBytesMax) this.#full = true
+    return !this.#full
+  }
+
+  /** Resolves when the write buffer has space, or when the stream has ended. */
+  drained(): Promise<void> {
+    if (!this.#full || this.#over) return Promise.resolve()
+    return new Promise((resolve) => this.#drainWaiters.push(resolve))
+  }
+
+  /** Half-closes the stream; the broker may still respond. */
+  end(): void {
+    this.#halfClosed = true
+    this.#call?.end()
+  }
+
+  /** Delivers no more messages until `resume()`; at most a flow-control window of bytes is buffered meanwhile. */
+  pause(): void {
+    this.#paused = true
+    this.#call?.pause()
+  }
+
+  resume(): void {
+    this.#paused = false
+    this.#call?.resume()
+  }
+
+  /**
+   * Closes the stream immediately; no further handler is called.
+   *
+   * @param options `discardConnection` also closes the connection and drops its unsent data, for an unresponsive
+   * broker.
+   */
+  close(options: { readonly discardConnection?: boolean } = {}): void {
+    const { discardConnection = false } = options
+    this.#end()
+    this.#call?.cancel()
+    this.#onClose()
+    if (discardConnection && this.#channel !== null) this.#connection.cut(this.#channel)
+  }
+
+  /** Ends the stream immediately with `onEnd(error)`. Used when the client closes. */
+  fail(error: StratalogError): void {
+    const wasOver = this.#over
+    this.#end()
+    this.#call?.cancel()
+    if (!wasOver) this.#handlers.onEnd(error)
+  }
+
+  async #connect(): ReturnType<BrokerConnection['forCall']> {
+    this.#connection = await this.#reservation.connection
+    return await this.#connection.forCall()
+  }
+
+  #open(channel: CallChannel, metadata: Metadata): void {
+    if (this.#over) return
+    this.#channel = channel
+    const { path, requestSerialize, responseDeserialize } = this.#method
+    const serialize = ({ message, listeners: { onFramed } }: GivenMessage<RequestIn>): Buffer => {
+      const serialised = requestSerialize(message)
+      return onFramed === undefined ? serialised : observeFrame(serialised, onFramed)
+    }
+    const call = channel.makeBidiStreamRequest(path, serialize, responseDeserialize, metadata)
+    this.#call = call
+    this.#stopRenewing = this.#connection.keepAuthenticated(metadata)
+    call.on('data', (message: ResponseOut) => {
+      if (!this.#over) this.#handlers.onMessage(message)
+    })
+    call.on('error', (error: ServiceError) =>
+      this.#finish(this.#connection.judge(metadata, fromCallError(error, this.address))),
+    )
+    call.on('end', () => setImmediate(() => this.#finish(null)))
+    if (this.#paused) call.pause()
+    const early = this.#early
+    this.#early = []
+    this.#handlers.onOpen?.()
+    for (const given of early) this.#send(call, given)
+    if (this.#halfClosed) call.end()
+  }
+
+  #send(call: CallStream<GivenMessage<RequestIn>, ResponseOut>, given: GivenMessage<RequestIn>): void {
+    call.write(given, (error?: Error | null) => {
+      this.#unwrittenBytes -= given.bytes
+      if (!error && !this.#over) given.listeners.onWritten?.()
+      if (!this.#full || this.#over || this.#unwrittenBytes >= this.#writeBufferBytesMax / 2) return
+      this.#full = false
+      this.#wakeWaiters()
+      this.#handlers.onDrain?.()
+    })
+  }
+
+  #wakeWaiters(): void {
+    const waiters = this.#drainWaiters
+    this.#drainWaiters = []
+    for (const wake of waiters) wake()
+  }
+
+  #end(): void {
+    this.#over = true
+    this.#reservation.release()
+    this.#stopRenewing?.()
+    this.#stopRenewing = null
+    this.#early = []
+    this.#wakeWaiters()
+  }
+
+  #finish(error: StratalogError | null): void {
+    if (this.#over) return
+    this.#end()
+    this.#handlers.onEnd(error)
+  }
+}

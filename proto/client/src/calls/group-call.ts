@@ -1,0 +1,213 @@
+/**
+ * Calls to a group's coordinator. The coordinator is looked up on first use, and again when it redirects the call, is
+ * unreachable, or is silent while another broker has taken over.
+ *
+ * Retries use a capped, jittered backoff until the call's deadline. A call whose outcome is unknown, because the
+ * connection broke after it was sent, is retried only if it is idempotent.
+ */
+import { type ErrorName, GroupsService, isStratalogError, type RpcMethod, StratalogError } from '@stratalog/proto'
+import { delay } from '../abort.ts'
+import type { CallOptions } from '../admin/admin-types.ts'
+import { leaderBackoffDelayMs } from '../backoff.ts'
+import { type BrokerAddress, fromEndpoint, fromLeaderHint } from '../connection/address.ts'
+import { fromOffset, fromSelection, toCommitted } from '../group-messages.ts'
+import type {
+  CommittedOffset,
+  GroupMemberIdentity,
+  OffsetToCommit,
+  TopicPartitionsSelection,
+  TransactionId,
+} from '../group-types.ts'
+import { accessKeyOf } from '../security/access-key.ts'
+import { type Committer, type Coordinator, type FindCoordinator, GroupCommitCalls } from './group-commit-calls.ts'
+import { callWithRole } from './role-call.ts'
+import type { RpcCaller } from './rpc-caller.ts'
+
+/** Groups whose coordinators are remembered; beyond it the oldest entry is dropped. */
+const GROUPS_MAX = 1_000
+
+/** Errors after which the coordinator must be looked up; the call did nothing. */
+const ELSEWHERE: ReadonlySet<ErrorName> = new Set([
+  'BROKER_NOT_AVAILABLE',
+  'COORDINATOR_NOT_AVAILABLE',
+  'NOT_COORDINATOR',
+] as const)
+/** Errors after which the same broker may succeed shortly; the call did nothing. */
+const LATER: ReadonlySet<ErrorName> = new Set(['COORDINATOR_LOAD_IN_PROGRESS', 'OVERLOADED'] as const)
+/** Errors after which the broker may have acted on the call. */
+const UNCERTAIN: ReadonlySet<ErrorName> = new Set(['NETWORK_EXCEPTION', 'SHUTTING_DOWN'] as const)
+
+/** Idempotent calls: repeating a heartbeat or an offset commit changes nothing. */
+const REPEATABLE: ReadonlySet<string> = new Set([
+  GroupsService.heartbeat.path,
+  GroupsService.commitOffsets.path,
+  GroupsService.fetchOffsets.path,
+  GroupsService.deleteOffsets.path,
+])
+
+export interface GroupCallOptions<Response> extends CallOptions {
+  /** Extracts a call-level error from a response; `null` if there is none. */
+  readonly errorOf?: (response: Response) => StratalogError | null
+  /** Called with each error after which the call is repeated. */
+  readonly onRetry?: (error: StratalogError) => void
+}
+
+export interface CommitCallOptions extends CallOptions {
+  /** The offsets are only staged: they are committed with this transaction, or not at all. */
+  readonly transaction?: TransactionId | undefined
+}
+
+/** Shared by all clients of this process. */
+const COMMITS = new GroupCommitCalls()
+
+export class GroupCaller {
+  readonly #client: RpcCaller
+  readonly #random: () => number
+  readonly #committer: Committer
+  readonly #coordinators = new Map<string, Coordinator>()
+  /** Brokers that have been found as coordinators, by id. */
+  readonly #brokers = new Map<number | null, BrokerAddress>()
+  /** Group id to broker id, of the groups that were listed last. */
+  #listed = new Map<string, number>()
+
+  constructor(client: RpcCaller, random: () => number = Math.random) {
+    this.#client = client
+    this.#random = random
+    const find: FindCoordinator = (groupId, options) => this.#find(groupId, options)
+    this.#committer = { client, accessKey: accessKeyOf(client.options), find }
+  }
+
+  /** The last known coordinator; `null` when it is not known. */
+  peekCoordinator(groupId: string): BrokerAddress | null {
+    return this.#coordinators.get(groupId)?.broker ?? null
+  }
+
+  /** The next calls for these groups need no look-up when the coordinator's address is known. */
+  useListing(groups: readonly { readonly groupId: string; readonly coordinatorId: number }[]): void {
+    this.#listed = new Map(groups.map(({ groupId, coordinatorId }) => [groupId, coordinatorId]))
+  }
+
+  /** Errors: the coordinator's own; the last error when the deadline comes first; CANCELLED, CLIENT_CLOSED. */
+  async call<RequestIn, RequestOut, ResponseIn, ResponseOut>(
+    groupId: string,
+    method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
+    request: RequestIn,
+    options: GroupCallOptions<ResponseOut> = {},
+  ): Promise<ResponseOut> {
+    const { signal, errorOf } = options
+    return await this.#repeat(groupId, REPEATABLE.has(method.path), options, async ({ broker }, leftMs) => {
+      const response = await callWithRole({
+        broker,
+        attempt: (ending) => this.#client.call(method, request, { signal: ending, timeoutMs: leftMs, broker }),
+        findHolder: (ending) => this.findCoordinator(groupId, { signal: ending, timeoutMs: leftMs }),
+        silentMs: (each) => this.#client.silentMs(each),
+        signal,
+      })
+      const error = errorOf?.(response) ?? null
+      if (error !== null) throw error
+      return response
+    })
+  }
+
+  /** @param isRepeatable whether to retry even if the broker may have acted on the failed call. */
+  async #repeat<Answer>(
+    groupId: string,
+    isRepeatable: boolean,
+    options: Pick<GroupCallOptions<never>, 'signal' | 'timeoutMs' | 'onRetry'>,
+    attempt: (coordinator: Coordinator, leftMs: number) => Promise<Answer>,
+  ): Promise<Answer> {
+    const { signal, timeoutMs = this.#client.options.requestTimeoutMs } = options
+    const deadlineMs = performance.now() + timeoutMs
+    for (let failureCount = 1; ; failureCount++) {
+      const leftMs = Math.max(1, Math.ceil(deadlineMs - performance.now()))
+      try {
+        return await attempt(await this.#coordinator(groupId, { signal, timeoutMs: leftMs }), leftMs)
+      } catch (error) {
+        if (!isStratalogError(error)) throw error
+        const isUncertain = UNCERTAIN.has(error.code)
+        const next = isUncertain || ELSEWHERE.has(error.code) ? this.#forget(groupId, error) : null
+        const mayRepeat = isUncertain ? isRepeatable : ELSEWHERE.has(error.code) || LATER.has(error.code)
+        // Follow the first redirect immediately. Later ones back off, because the coordinator may be changing.
+        const waitMs = next !== null && failureCount === 1 ? 0 : leaderBackoffDelayMs(failureCount, this.#random)
+        if (!mayRepeat || performance.now() + waitMs >= deadlineMs) throw error
+        options.onRetry?.(error)
+        await delay(waitMs, signal)
+      }
+    }
+  }
+
+  /** Committed offsets of `partitions`, or of all if it is empty. @param member the caller, if it is in the group. */
+  async fetchOffsets(
+    groupId: string,
+    partitions: readonly TopicPartitionsSelection[],
+    member: GroupMemberIdentity | null,
+    options: CallOptions = {},
+  ): Promise<CommittedOffset[]> {
+    const caller = member ?? { memberId: '', memberEpoch: 0 }
+    const request = { groupId, partitions: fromSelection(partitions), ...caller }
+    const response = await this.call(groupId, GroupsService.fetchOffsets, request, options)
+    return response.offsets.map(toCommitted)
+  }
+
+  /**
+   * Commits offsets and returns one result per offset, in order. Concurrent commits of several groups share calls,
+   * including those of other clients in this process with the same options.
+   * @param member `null` to commit from outside the group.
+   */
+  async commitOffsets(
+    groupId: string,
+    offsets: readonly OffsetToCommit[],
+    member: GroupMemberIdentity | null,
+    { transaction, ...options }: CommitCallOptions = {},
+  ): Promise<CommittedOffset[]> {
+    const caller = member ?? { memberId: '', memberEpoch: -1 }
+    const request = { groupId, offsets: offsets.map(fromOffset), ...caller, ...(transaction && { transaction }) }
+    const committed = await this.#repeat(groupId, true, options, (coordinator, leftMs) =>
+      COMMITS.commit(this.#committer, coordinator, request, leftMs, options.signal),
+    )
+    return committed.map(toCommitted)
+  }
+
+  async #coordinator(groupId: string, options: CallOptions): Promise<Coordinator> {
+    const known = this.#coordinators.get(groupId)
+    if (known !== undefined) return known
+    const listed = this.#brokers.get(this.#listed.get(groupId) ?? null)
+    if (listed !== undefined) return { broker: listed, partition: null }
+    const coordinator = await this.#find(groupId, options)
+    this.#remember(groupId, coordinator)
+    return coordinator
+  }
+
+  /** Looks up the coordinator at any broker. Errors: COORDINATOR_NOT_AVAILABLE; those of the call. */
+  async findCoordinator(groupId: string, options: CallOptions): Promise<BrokerAddress> {
+    return (await this.#find(groupId, options)).broker
+  }
+
+  async #find(groupId: string, options: CallOptions): Promise<Coordinator> {
+    const response = await this.#client.call(GroupsService.findCoordinator, { groupId }, options)
+    const broker = fromEndpoint(response.coordinator?.endpoint)
+    if (broker !== null) return { broker, partition: response.partition }
+    throw new StratalogError(
+      'COORDINATOR_NOT_AVAILABLE',
+      `partition ${response.partition} of __consumer_offsets, which holds group ${groupId}, has no leader`,
+    )
+  }
+
+  /** @returns the coordinator that the error names, or `null`. */
+  #forget(groupId: string, { leader }: StratalogError): BrokerAddress | null {
+    const partition = this.#coordinators.get(groupId)?.partition ?? null
+    this.#coordinators.delete(groupId)
+    this.#listed.delete(groupId)
+    const broker = fromLeaderHint(leader)
+    if (broker !== null) this.#remember(groupId, { broker, partition })
+    return broker
+  }
+
+  #remember(groupId: string, coordinator: Coordinator): void {
+    const { broker } = coordinator
+    const [oldest = groupId] = this.#coordinators.keys()
+    if (this.#coordinators.size >= GROUPS_MAX) this.#coordinators.delete(oldest)
+    this.#coordinators.set(groupId, coordinator)
+    if (broker.brokerId !== null) this.#brokers.set(broker.brokerId, broker)
+  }
+}

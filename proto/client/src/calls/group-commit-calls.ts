@@ -1,0 +1,254 @@
+/**
+ * Batches offset commits. The commits of all groups in this process that are stored in the same partition share one
+ * call, even across clients if brokers cannot distinguish them (access-key.ts).
+ *
+ * ```
+ *  commits ─> lane of a coordinator and a partition of __consumer_offsets ─> CommitGroups ─> one result each
+ * ```
+ * Commits that arrive while their lane has a call in flight go into the next call, so busy groups share calls and a
+ * lone group does not wait. All commits of a call depend on one partition, so none waits for another group's
+ * coordinator. Brokers that lack CommitGroups receive commits individually.
+ *
+ * Invariant: a call is sent through a client that has a commit in it, so no client works only for others. If that
+ * client closes meanwhile, another one retries the call, which is idempotent.
+ */
+import { type ErrorName, fromErrorDetail, GroupsService, StratalogError, type stratalog } from '@stratalog/proto'
+import { onAbort } from '../abort.ts'
+import type { CallOptions } from '../admin/admin-types.ts'
+import { type BrokerAddress, formatAddress } from '../connection/address.ts'
+import { startDeadline } from '../deadline.ts'
+import { callWithRole } from './role-call.ts'
+import type { RpcCaller } from './rpc-caller.ts'
+
+type CommitRequest = stratalog.v1.CommitOffsetsRequest.$Properties & { readonly groupId: string }
+type Offsets = readonly stratalog.v1.CommittedOffset.$Properties[]
+
+/** A group's coordinator, and the partition that stores the group. */
+export interface Coordinator {
+  readonly broker: BrokerAddress
+  /** The partition of `__consumer_offsets`; null = unknown. */
+  readonly partition: number | null
+}
+
+/** Looks up a group's coordinator. */
+export type FindCoordinator = (groupId: string, options: CallOptions) => Promise<Coordinator>
+
+/** A client whose groups commit. */
+export interface Committer {
+  readonly client: RpcCaller
+  /** See access-key.ts. */
+  readonly accessKey: string
+  readonly find: FindCoordinator
+}
+
+interface PendingCommit {
+  readonly committer: Committer
+  readonly request: CommitRequest
+  readonly sizeBytes: number
+  readonly deadlineMs: number
+  /** Idempotent. */
+  readonly settle: (outcome: Offsets | StratalogError) => void
+  /** Whether the caller has its result or has stopped waiting. */
+  isOver: boolean
+  /** Called if the caller stops waiting while the call is in flight. */
+  onAbandoned: (() => void) | null
+}
+
+interface Lane {
+  readonly key: string
+  readonly broker: BrokerAddress
+  waiting: PendingCommit[]
+  callCount: number
+  isFlushDue: boolean
+  /** The timer that runs while commits wait for a call in flight. */
+  patience: NodeJS.Timeout | null
+}
+
+/** Estimated bytes of the commits of one call; a larger one goes alone. */
+const CALL_BYTES_MAX = 256 * 1024
+/** Estimated size of an offset, excluding its strings. */
+const OFFSET_BYTES = 64
+/** If a call takes longer than this, the commits that wait for it are sent concurrently. */
+const PATIENCE_MS = 100
+/** How long a broker that rejects CommitGroups receives individual commits. It may be upgraded in the meantime. */
+const ONE_BY_ONE_MS = 60_000
+/** The errors for an unknown or oversized call. The broker has done nothing. */
+const REFUSALS: ReadonlySet<ErrorName> = new Set(['INVALID_REQUEST', 'MESSAGE_TOO_LARGE'] as const)
+
+export class GroupCommitCalls {
+  readonly #lanes = new Map<string, Lane>()
+  /** The time until which each broker receives individual commits, by address. */
+  readonly #oneByOneUntilMs = new Map<string, number>()
+
+  /** Errors: the coordinator's own; those of the call; REQUEST_TIMED_OUT, CANCELLED, CLIENT_CLOSED. */
+  commit(
+    committer: Committer,
+    coordinator: Coordinator,
+    request: CommitRequest,
+    timeoutMs: number,
+    signal: AbortSignal | undefined,
+  ): Promise<Offsets> {
+    return new Promise((resolve, reject) => {
+      const stops: (() => void)[] = []
+      const settle = (outcome: Offsets | StratalogError): void => {
+        if (pending.isOver) return
+        pending.isOver = true
+        for (const stop of stops) stop()
+        pending.onAbandoned?.()
+        if (outcome instanceof StratalogError) reject(outcome)
+        else resolve(outcome)
+      }
+      const onTimeOut = (): void => {
+        const text = `broker ${formatAddress(coordinator.broker)} did not respond in time (${Math.round(timeoutMs)} ms)`
+        settle(new StratalogError('REQUEST_TIMED_OUT', text))
+      }
+      const pending: PendingCommit = {
+        ...{ committer, request, sizeBytes: sizeOf(request), deadlineMs: performance.now() + timeoutMs },
+        ...{ settle, isOver: false, onAbandoned: null },
+      }
+      stops.push(
+        startDeadline(timeoutMs, onTimeOut),
+        onAbort(signal, settle),
+        onAbort(committer.client.closing, settle),
+      )
+      if (pending.isOver) {
+        for (const stop of stops) stop()
+        return
+      }
+      const lane = this.#laneOf(committer, coordinator)
+      lane.waiting.push(pending)
+      this.#plan(lane)
+    })
+  }
+
+  #laneOf({ accessKey }: Committer, { broker, partition }: Coordinator): Lane {
+    const key = `${formatAddress(broker)} ${partition} ${accessKey}`
+    let lane = this.#lanes.get(key)
+    if (lane === undefined) {
+      lane = { key, broker, waiting: [], callCount: 0, isFlushDue: false, patience: null }
+      this.#lanes.set(key, lane)
+    }
+    return lane
+  }
+
+  /** Batches the commits of one event loop turn, such as those triggered by the results of the previous call. */
+  #plan(lane: Lane): void {
+    if (lane.isFlushDue) return
+    if (lane.callCount > 0) {
+      lane.patience ??= setTimeout(() => this.#flush(lane), PATIENCE_MS)
+      return
+    }
+    lane.isFlushDue = true
+    setImmediate(() => this.#flush(lane))
+  }
+
+  #flush(lane: Lane): void {
+    if (lane.patience !== null) clearTimeout(lane.patience)
+    lane.patience = null
+    lane.isFlushDue = false
+    const due = lane.waiting.filter(({ isOver }) => !isOver)
+    lane.waiting = []
+    for (const commits of this.#divide(lane.broker, due)) {
+      lane.callCount++
+      void this.#send(lane.broker, commits).finally(() => {
+        lane.callCount--
+        this.#onCallEnd(lane)
+      })
+    }
+    this.#onCallEnd(lane)
+  }
+
+  #onCallEnd(lane: Lane): void {
+    if (lane.waiting.length > 0) this.#plan(lane)
+    else if (lane.callCount === 0) this.#lanes.delete(lane.key)
+  }
+
+  /** Divides the commits into calls. */
+  #divide(broker: BrokerAddress, due: readonly PendingCommit[]): PendingCommit[][] {
+    const isOneByOne = this.#isOneByOne(formatAddress(broker))
+    const calls: PendingCommit[][] = []
+    let sizeBytes = Number.POSITIVE_INFINITY
+    for (const each of due) {
+      sizeBytes += each.sizeBytes
+      if (!isOneByOne && sizeBytes <= CALL_BYTES_MAX) {
+        calls.at(-1)!.push(each)
+        continue
+      }
+      calls.push([each])
+      sizeBytes = each.sizeBytes
+    }
+    return calls
+  }
+
+  #isOneByOne(broker: string): boolean {
+    const untilMs = this.#oneByOneUntilMs.get(broker)
+    if (untilMs === undefined) return false
+    if (untilMs <= performance.now()) this.#oneByOneUntilMs.delete(broker)
+    return this.#oneByOneUntilMs.has(broker)
+  }
+
+  /** Sends and settles the commits. Throws only on a bug. */
+  async #send(broker: BrokerAddress, commits: readonly PendingCommit[]): Promise<void> {
+    const ending = new AbortController()
+    let openCount = commits.length
+    const onAbandoned = (): void => {
+      if (--openCount === 0) ending.abort(new StratalogError('CANCELLED'))
+    }
+    for (const each of commits) each.onAbandoned = onAbandoned
+    let outcomes: readonly (Offsets | StratalogError)[]
+    try {
+      outcomes = await this.#call(broker, commits, ending.signal)
+    } catch (error) {
+      if (!(error instanceof StratalogError)) throw error
+      outcomes = commits.map(() => error)
+      const others = commits.filter(({ committer, isOver }) => !isOver && !committer.client.closing.aborted)
+      if (error.code === 'CLIENT_CLOSED' && others.length > 0) {
+        await this.#send(broker, others)
+        return
+      }
+      if (commits.length > 1 && REFUSALS.has(error.code)) {
+        this.#oneByOneUntilMs.set(formatAddress(broker), performance.now() + ONE_BY_ONE_MS)
+        await Promise.all(commits.filter(({ isOver }) => !isOver).map((each) => this.#send(broker, [each])))
+        return
+      }
+    }
+    for (const [index, each] of commits.entries()) {
+      each.onAbandoned = null
+      each.settle(outcomes[index] ?? new StratalogError('UNKNOWN_SERVER_ERROR', 'the coordinator left out a group'))
+    }
+  }
+
+  /** One outcome for each commit, in their order. */
+  async #call(
+    broker: BrokerAddress,
+    commits: readonly PendingCommit[],
+    signal: AbortSignal,
+  ): Promise<readonly (Offsets | StratalogError)[]> {
+    const deadlineMs = commits.reduce((latest, each) => Math.max(latest, each.deadlineMs), 0)
+    const timeoutMs = Math.max(1, Math.ceil(deadlineMs - performance.now()))
+    const requests = commits.map(({ request }) => request)
+    const first = requests[0]!
+    const { client, find } = commits[0]!.committer
+    return await callWithRole({
+      broker,
+      attempt: async (ending) => {
+        const options = { signal: ending, timeoutMs, broker }
+        if (requests.length === 1) {
+          return [(await client.call(GroupsService.commitOffsets, first, options)).offsets]
+        }
+        const { results } = await client.call(GroupsService.commitGroups, { commits: requests }, options)
+        return results.map(({ error, offsets }) => (error ? fromErrorDetail(error) : (offsets ?? [])))
+      },
+      findHolder: async (ending) => (await find(first.groupId, { signal: ending, timeoutMs })).broker,
+      silentMs: (each) => client.silentMs(each),
+      signal,
+    })
+  }
+}
+
+function sizeOf({ groupId, offsets }: CommitRequest): number {
+  let bytes = OFFSET_BYTES + groupId.length
+  for (const { topic, metadata } of offsets ?? [])
+    bytes += OFFSET_BYTES + (topic?.length ?? 0) + (metadata?.length ?? 0)
+  return bytes
+}

@@ -1,0 +1,136 @@
+/**
+ * Sends each partition's part of a call to its leader and merges the results in order. Retries while leaders change.
+ */
+import { type ErrorName, isStratalogError, StratalogError } from '@stratalog/proto'
+import { delay } from '../abort.ts'
+import type { CallOptions } from '../admin/admin-types.ts'
+import { backoffDelayMs, RETRY_BACKOFF } from '../backoff.ts'
+import { type BrokerAddress, formatAddress } from '../connection/address.ts'
+import { callWithRole } from './role-call.ts'
+import type { RpcCaller } from './rpc-caller.ts'
+
+interface PartitionQuestion {
+  readonly topic: string
+  readonly partition: number
+}
+
+interface PartitionAnswer {
+  readonly error: StratalogError | null
+}
+
+interface LeaderCall<Q, A> {
+  /** Queries one broker about partitions that it leads. Returns the results in order. */
+  readonly ask: (broker: BrokerAddress, questions: readonly Q[], options: CallOptions) => Promise<A[]>
+  /** Builds the result for a query that could not be sent. */
+  readonly failed: (question: Q, error: StratalogError) => A
+}
+
+/** A result, and whether its query should be retried. */
+interface Reply<A> {
+  readonly answer: A
+  readonly mayRetry: boolean
+}
+
+/** How long partitions are retried, unless the deadline of the call is sooner. */
+const RETRY_MS = 5_000
+
+/** Errors after which a retry, at the same or a new leader, may succeed. */
+const TRANSIENT_ERRORS: ReadonlySet<ErrorName> = new Set([
+  'BROKER_NOT_AVAILABLE',
+  'FENCED_LEADER_EPOCH',
+  'LEADER_NOT_AVAILABLE',
+  'NETWORK_EXCEPTION',
+  'NOT_LEADER_OR_FOLLOWER',
+  'OFFSET_NOT_AVAILABLE',
+  'REPLICA_NOT_AVAILABLE',
+  'SHUTTING_DOWN',
+  'STORAGE_ERROR',
+  'UNKNOWN_LEADER_EPOCH',
+] as const)
+
+/** Errors: CANCELLED, CLIENT_CLOSED; all others are reported in the results. */
+export async function leaderCall<Q extends PartitionQuestion, A extends PartitionAnswer>(
+  client: RpcCaller,
+  questions: readonly Q[],
+  options: CallOptions,
+  call: LeaderCall<Q, A>,
+): Promise<A[]> {
+  const { signal, timeoutMs = client.options.requestTimeoutMs } = options
+  const deadlineMs = Date.now() + timeoutMs
+  const retryEndMs = Math.min(deadlineMs, Date.now() + RETRY_MS)
+  const answers = new Array<A>(questions.length)
+  let due = questions.map((_, index) => index)
+  for (let failureCount = 1; ; failureCount++) {
+    const round: CallOptions = { signal, timeoutMs: Math.max(1, deadlineMs - Date.now()) }
+    const asked = due.map((index) => questions[index]!)
+    const replies = await askLeaders(client, asked, round, call)
+    due.forEach((index, position) => {
+      answers[index] = replies[position]!.answer
+    })
+    due = due.filter((_, position) => replies[position]!.mayRetry)
+    const pauseMs = backoffDelayMs(failureCount, RETRY_BACKOFF, Math.random)
+    if (due.length === 0 || Date.now() + pauseMs >= retryEndMs) return answers
+    await delay(pauseMs, signal)
+    const topics = new Set(due.map((index) => questions[index]!.topic))
+    await client.metadata.refresh([...topics], { signal }).catch(failureOf)
+  }
+}
+
+async function askLeaders<Q extends PartitionQuestion, A extends PartitionAnswer>(
+  client: RpcCaller,
+  questions: readonly Q[],
+  options: CallOptions,
+  { ask, failed }: LeaderCall<Q, A>,
+): Promise<Reply<A>[]> {
+  const { metadata } = client
+  const replies = new Array<Reply<A>>(questions.length)
+  const groups = new Map<string, { readonly broker: BrokerAddress; readonly indexes: number[] }>()
+  await Promise.all(
+    questions.map(async (question, index) => {
+      try {
+        const broker = await metadata.leader(question.topic, question.partition, options)
+        const key = formatAddress(broker)
+        const group = groups.get(key) ?? { broker, indexes: [] }
+        group.indexes.push(index)
+        groups.set(key, group)
+      } catch (thrown) {
+        const error = failureOf(thrown)
+        // Here BROKER_NOT_AVAILABLE means that no broker at all can be reached, which rarely ends within seconds.
+        const mayRetry = TRANSIENT_ERRORS.has(error.code) && error.code !== 'BROKER_NOT_AVAILABLE'
+        replies[index] = { answer: failed(question, error), mayRetry }
+      }
+    }),
+  )
+  await Promise.all(
+    [...groups.values()].map(async ({ broker, indexes }) => {
+      const asked = indexes.map((index) => questions[index]!)
+      const { topic, partition } = asked[0]!
+      const answers = await callWithRole({
+        broker,
+        attempt: (signal) => ask(broker, asked, { ...options, signal }),
+        findHolder: async (signal) => {
+          await metadata.refresh([topic], { signal })
+          return metadata.peekLeader(topic, partition)
+        },
+        silentMs: (each) => client.silentMs(each),
+        signal: options.signal,
+      }).catch(failureOf)
+      indexes.forEach((index, position) => {
+        const question = asked[position]!
+        const answered = answers instanceof StratalogError ? failed(question, answers) : answers[position]
+        const answer =
+          answered ?? failed(question, new StratalogError('UNKNOWN_SERVER_ERROR', 'the response lacks a result'))
+        const { error } = answer
+        if (error !== null) metadata.applyLeaderHint(question.topic, question.partition, error.leader)
+        replies[index] = { answer, mayRetry: error !== null && TRANSIENT_ERRORS.has(error.code) }
+      })
+    }),
+  )
+  return replies
+}
+
+/** The error of a failed call; throws when the caller or the client has ended it. */
+function failureOf(error: unknown): StratalogError {
+  if (isStratalogError(error) && error.code !== 'CANCELLED' && error.code !== 'CLIENT_CLOSED') return error
+  throw error
+}

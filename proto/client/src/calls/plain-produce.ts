@@ -1,0 +1,132 @@
+/** Sends plain records to their partition leaders, which batch them. Nothing is retried. */
+import {
+  fromErrorDetail,
+  isStratalogError,
+  ProduceService,
+  partitionForKey,
+  StratalogError,
+  stratalog,
+} from '@stratalog/proto'
+import { durabilityName } from '../admin/admin-messages.ts'
+import { checkRequest } from '../admin/admin-option-names.ts'
+import type { CallOptions, PlainAck, PlainProduce, PlainRecord } from '../admin/admin-types.ts'
+import { type BrokerAddress, formatAddress } from '../connection/address.ts'
+import { warnThrough } from '../notices.ts'
+import { unitWarning } from '../timestamp-unit.ts'
+import type { RpcCaller } from './rpc-caller.ts'
+
+const { Acks } = stratalog.v1
+
+/** The records for one partition, by their indexes in the request. */
+interface PartitionRecords {
+  readonly broker: BrokerAddress
+  readonly partition: number
+  readonly indexes: number[]
+}
+
+/**
+ * One acknowledgement for each record, in the order of the request.
+ *
+ * Errors: those of the topic's metadata; the first one when every leader failed. If only some failed, it is in the
+ * acknowledgements.
+ */
+export async function producePlain(
+  client: RpcCaller,
+  request: PlainProduce,
+  options: CallOptions,
+): Promise<PlainAck[]> {
+  const { topic, records } = request
+  const requestAcks = request.acks === 'leader' ? Acks.ACKS_LEADER : Acks.ACKS_ALL
+  checkRequest('produceRecords', request)
+  for (const record of records) checkRecord(topic, record)
+  warnOfUnit(client, request)
+  const acks = new Array<PlainAck>(records.length)
+  const parts = await byPartition(client, request, options)
+  const errors = await Promise.all(
+    parts.map(async ({ broker, partition, indexes }) => {
+      const message = {
+        topic,
+        partition,
+        acks: requestAcks,
+        records: indexes.map((index) => toRecord(records[index]!)),
+      }
+      let callError: StratalogError | null = null
+      try {
+        const response = await client.call(ProduceService.produceRecords, message, { ...options, broker })
+        for (const [position, index] of indexes.entries()) acks[index] = toAck(topic, response.acks[position] ?? {})
+      } catch (error) {
+        if (!isStratalogError(error)) throw error
+        callError = error
+        const failed: PlainAck = { partition, error, offset: null, timestamp: 0, durability: 'memory' }
+        for (const index of indexes) acks[index] = failed
+      }
+      if (indexes.some((index) => acks[index]!.error !== null)) await client.metadata.refresh([topic]).catch(() => {})
+      return callError
+    }),
+  )
+  const [first = null] = errors
+  if (first !== null && errors.every((error) => error !== null)) throw first
+  return acks
+}
+
+/** Only null is a tombstone: a missing value must not become one. Errors: INVALID_RECORD, INVALID_CONFIG. */
+function checkRecord(topic: string, record: PlainRecord): void {
+  checkRequest('a record of produceRecords', record)
+  for (const header of record.headers ?? []) checkRequest('a header of produceRecords', header)
+  if (record.value !== undefined) return
+  const text = `a record for topic ${topic} has no value; a tombstone is \`value: null\``
+  throw new StratalogError('INVALID_RECORD', text, { topic, metadata: { field: 'value' } })
+}
+
+/** Clients that were warned about the unit of timestamps, which happens once. */
+const warned = new WeakSet<RpcCaller>()
+
+function warnOfUnit(client: RpcCaller, { topic, records }: PlainProduce): void {
+  if (warned.has(client)) return
+  for (const { timestamp } of records) {
+    const warning = timestamp === undefined ? null : unitWarning(topic, timestamp)
+    if (warning === null) continue
+    warned.add(client)
+    warnThrough(client.notices)(warning)
+    return
+  }
+}
+
+async function byPartition(
+  client: RpcCaller,
+  request: PlainProduce,
+  options: CallOptions,
+): Promise<PartitionRecords[]> {
+  const { topic, partition, records } = request
+  const { partitions } = await client.metadata.topic(topic, options)
+  const keyless = Math.floor(Math.random() * partitions.length)
+  const parts = new Map<string, PartitionRecords>()
+  for (const [index, { key }] of records.entries()) {
+    const number = partition ?? (key === null || key === undefined ? keyless : partitionForKey(key, partitions.length))
+    const broker = await client.metadata.leader(topic, number, options)
+    const name = `${formatAddress(broker)} ${number}`
+    const part = parts.get(name) ?? { broker, partition: number, indexes: [] }
+    part.indexes.push(index)
+    parts.set(name, part)
+  }
+  return [...parts.values()]
+}
+
+function toRecord({ key, value, headers = [], timestamp = 0 }: PlainRecord): stratalog.v1.Record.$Properties {
+  const headerMessages = headers.map((header) => ({ key: header.key, value: toBytes(header.value) }))
+  return { key: toBytes(key ?? null), value: toBytes(value), headers: headerMessages, timestampMs: timestamp }
+}
+
+function toBytes(value: Uint8Array | string | null): Uint8Array | null {
+  return typeof value === 'string' ? Buffer.from(value) : value
+}
+
+function toAck(topic: string, ack: stratalog.v1.RecordAck.$Properties): PlainAck {
+  return {
+    partition: ack.partition ?? 0,
+    error: ack.error ? fromErrorDetail(ack.error, { topic }) : null,
+    offset: ack.error || (ack.offset ?? -1) < 0 ? null : (ack.offset ?? 0),
+    timestamp: ack.timestampMs ?? 0,
+    durability: durabilityName(ack.durability),
+  }
+}

@@ -1,0 +1,56 @@
+/**
+ * A call to the broker that holds a role, such as partition leader or group coordinator. A broker can lose its role
+ * silently, because one that hangs or is partitioned neither responds nor closes its connections.
+ *
+ * While the broker is silent, other brokers are queried for the current holder. The call fails once they name a
+ * different broker, but never because of silence alone, which is normal on a slow link.
+ */
+import { StratalogError } from '@stratalog/proto'
+import { onAbort } from '../abort.ts'
+import { type BrokerAddress, formatAddress } from '../connection/address.ts'
+
+/**
+ * Time without any bytes from a broker after which other brokers are queried. Pings are a second plus a round trip
+ * apart.
+ */
+export const DOUBT_SILENCE_MS = 1_500
+const CHECK_INTERVAL_MS = 250
+
+export interface RoleCall<T> {
+  /** The last known holder of the role. */
+  readonly broker: BrokerAddress
+  /** Must end when the signal is aborted. */
+  readonly attempt: (signal: AbortSignal) => Promise<T>
+  /** Queries other brokers for the current holder of the role; null if there is none. */
+  readonly findHolder: (signal: AbortSignal) => Promise<BrokerAddress | null>
+  /** Time since anything came from the broker, ms. */
+  readonly silentMs: (broker: BrokerAddress) => number
+  readonly signal: AbortSignal | undefined
+}
+
+/** Errors: NETWORK_EXCEPTION when another broker has taken over the role; those of the call. */
+export async function callWithRole<T>(call: RoleCall<T>): Promise<T> {
+  const { broker, attempt, findHolder, silentMs, signal } = call
+  const name = formatAddress(broker)
+  const ending = new AbortController()
+  const stop = onAbort(signal, (error) => ending.abort(error))
+  let isChecking = false
+  const checkHolder = async (): Promise<void> => {
+    if (isChecking || silentMs(broker) < DOUBT_SILENCE_MS) return
+    isChecking = true
+    const holder = await findHolder(ending.signal).catch(() => null)
+    isChecking = false
+    if (holder === null || formatAddress(holder) === name || silentMs(broker) < DOUBT_SILENCE_MS) return
+    const text = `broker ${name} is silent, and ${formatAddress(holder)} has taken over from it`
+    ending.abort(new StratalogError('NETWORK_EXCEPTION', text))
+  }
+  const timer = setInterval(() => void checkHolder(), CHECK_INTERVAL_MS)
+  try {
+    return await attempt(ending.signal)
+  } finally {
+    clearInterval(timer)
+    stop()
+    // Only if needed, because creating an error costs more than many calls do.
+    if (isChecking) ending.abort(new StratalogError('CANCELLED'))
+  }
+}

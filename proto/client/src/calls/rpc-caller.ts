@@ -1,0 +1,27 @@
+/** The client interface that multi-step calls need. `Client` implements it. */
+import type { RpcMethod } from '@stratalog/proto'
+import type { CallOptions } from '../admin/admin-types.ts'
+import type { BrokerAddress } from '../connection/address.ts'
+import type { MetadataCache } from '../metadata-cache.ts'
+import type { Notices } from '../notices.ts'
+import type { ResolvedClientOptions } from '../options.ts'
+
+export interface ClientCallOptions extends CallOptions {
+  /** Sends the call to this broker only; default: any. */
+  readonly broker?: BrokerAddress | undefined
+}
+
+export interface RpcCaller {
+  readonly options: ResolvedClientOptions
+  readonly metadata: MetadataCache
+  readonly notices: Notices
+  /** Aborted with CLIENT_CLOSED when the client is closed. */
+  readonly closing: AbortSignal
+  call<RequestIn, RequestOut, ResponseIn, ResponseOut>(
+    method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
+    request: RequestIn,
+    options?: ClientCallOptions,
+  ): Promise<ResponseOut>
+  /** Time since anything came from the broker on any connection, ms; 0 when there is no connection. */
+  silentMs(broker: BrokerAddress): number
+}

@@ -1,0 +1,86 @@
+/** One attempt of a unary call, to one broker, with a deadline. */
+import type { Metadata, ServiceError } from '@grpc/grpc-js'
+import { type RpcMethod, StratalogError } from '@stratalog/proto'
+import { abortError, onAbort, withAbort } from '../abort.ts'
+import { type BrokerAddress, formatAddress } from '../connection/address.ts'
+import type { ConnectionSet } from '../connection/connection-set.ts'
+import type { CallChannel } from '../connection/local-transport.ts'
+import { startDeadline } from '../deadline.ts'
+import { fromCallError } from './call-error.ts'
+import { isLongPoll } from './long-polls.ts'
+
+/** `sent`: whether the broker may have acted on the call. */
+export interface CallFailure {
+  readonly error: StratalogError
+  readonly sent: boolean
+}
+
+/**
+ * Never rejects.
+ * @param timeoutMs the time until the response, including connecting.
+ * @param mayBegin called once connected; if it returns false, nothing is sent and the outcome is CANCELLED.
+ */
+export async function callOnce<RequestIn, RequestOut, ResponseIn, ResponseOut>(
+  connections: ConnectionSet,
+  method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
+  request: RequestIn,
+  timeoutMs: number,
+  signal: AbortSignal,
+  mayBegin: () => boolean = () => true,
+): Promise<{ readonly response: ResponseOut } | CallFailure> {
+  const ending = new AbortController()
+  const stopListening = onAbort(signal, (error) => ending.abort(error))
+  let problem = 'could not be reached in time'
+  const cancelDeadline = startDeadline(timeoutMs, () => {
+    const text = `broker ${formatAddress(connections.first.address)} ${problem} (${Math.round(timeoutMs)} ms)`
+    ending.abort(new StratalogError('REQUEST_TIMED_OUT', text))
+  })
+  let stopRenewing: (() => void) | undefined
+  const reservation = isLongPoll(method.path, request) ? connections.reserveLongLived() : null
+  try {
+    const connection = reservation === null ? connections.first : await withAbort(reservation.connection, ending.signal)
+    const { client, metadata } = await withAbort(connection.forCall(), ending.signal)
+    if (!mayBegin()) return { error: new StratalogError('CANCELLED'), sent: false }
+    problem = 'did not respond in time'
+    stopRenewing = connection.keepAuthenticated(metadata)
+    const outcome = await send(client, metadata, connection.address, method, request, ending.signal)
+    if ('error' in outcome) return { ...outcome, error: connection.judge(metadata, outcome.error) }
+    connection.accepted(metadata)
+    return outcome
+  } catch (error) {
+    return { error: error as StratalogError, sent: false }
+  } finally {
+    stopRenewing?.()
+    reservation?.release()
+    cancelDeadline()
+    stopListening()
+  }
+}
+
+/**
+ * grpc-js gets no deadline, because its timer would fail a call whose response has arrived but is unread (deadline.ts).
+ */
+function send<RequestIn, RequestOut, ResponseIn, ResponseOut>(
+  client: CallChannel,
+  metadata: Metadata,
+  address: BrokerAddress,
+  method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
+  request: RequestIn,
+  signal: AbortSignal,
+): Promise<{ readonly response: ResponseOut } | CallFailure> {
+  return new Promise((resolve) => {
+    const call = client.makeUnaryRequest(
+      method.path,
+      method.requestSerialize,
+      method.responseDeserialize,
+      request,
+      metadata,
+      (error: ServiceError | null, response?: ResponseOut) => {
+        stop()
+        if (error === null) resolve({ response: response as ResponseOut })
+        else resolve({ error: signal.aborted ? abortError(signal) : fromCallError(error, address), sent: true })
+      },
+    )
+    const stop = onAbort(signal, () => call.cancel())
+  })
+}

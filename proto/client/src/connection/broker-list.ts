@@ -1,0 +1,44 @@
+/**
+ * Refreshes the client's broker list even when it requests no topic metadata, so that it can still reach the cluster
+ * after all `bootstrap` brokers are gone.
+ */
+import type { MetadataCache } from '../metadata-cache.ts'
+
+/** A client that closes sooner than this needs no list. */
+const SOON_MS = 200
+const EVERY_MS = 5 * 60_000
+
+export class BrokerList {
+  readonly #metadata: Pick<MetadataCache, 'brokers' | 'refresh'>
+  #timer: NodeJS.Timeout | null = null
+  #isClosed = false
+
+  constructor(metadata: Pick<MetadataCache, 'brokers' | 'refresh'>) {
+    this.#metadata = metadata
+  }
+
+  /**
+   * @param topic the topic to describe, because topic metadata lists the brokers. Only the first call's topic is used.
+   */
+  keep(topic: string): void {
+    if (this.#timer === null) this.#renewAfter(SOON_MS, topic, () => this.#metadata.brokers.length === 0)
+  }
+
+  close(): void {
+    if (this.#timer !== null) clearTimeout(this.#timer)
+    this.#isClosed = true
+  }
+
+  #renewAfter(pauseMs: number, topic: string, isNeeded: () => boolean = () => true): void {
+    if (!this.#isClosed) this.#timer = setTimeout(() => void this.#renew(topic, isNeeded()), pauseMs).unref()
+  }
+
+  async #renew(topic: string, isNeeded: boolean): Promise<void> {
+    try {
+      if (isNeeded) await this.#metadata.refresh([topic])
+      this.#renewAfter(EVERY_MS, topic)
+    } catch {
+      this.#renewAfter(SOON_MS, topic)
+    }
+  }
+}

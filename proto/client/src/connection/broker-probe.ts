@@ -1,0 +1,61 @@
+/**
+ * Checks within a deadline that a peer speaks HTTP/2.
+ *
+ * grpc-js 1.14.7 has no connect timeout. If a host drops packets, or accepts and never responds, the socket can be
+ * neither closed nor unreferenced, and it outlives the channel (grpc-node #2785; a test demonstrates it). Each new
+ * channel is therefore preceded by this probe, whose socket can be destroyed. It costs two round trips per channel,
+ * plus a handshake with TLS.
+ */
+import { connect as connectHttp2 } from 'node:http2'
+import { connect as connectTcp } from 'node:net'
+import { onAbort } from '../abort.ts'
+import { ClosedAfterHandshakeError } from '../calls/call-error.ts'
+import { startDeadline } from '../deadline.ts'
+import { type ClientTls, certificateError } from '../security/tls.ts'
+import type { BrokerAddress } from './address.ts'
+
+/** Resolves with the peer's limit of concurrent streams. Rejects with the system's error, a timeout, or the abort. */
+export function probeBroker(
+  address: BrokerAddress,
+  tls: ClientTls | null,
+  timeoutMs: number,
+  signal: AbortSignal,
+): Promise<number> {
+  return new Promise<number>((resolve, reject) => {
+    const socket = connectTcp({ host: address.host, port: address.port, noDelay: true })
+    const opened: { destroy(): void }[] = [socket]
+    const finish = (outcome: Error | number): void => {
+      cancelDeadline()
+      stop()
+      for (const each of opened.toReversed()) each.destroy()
+      if (typeof outcome === 'number') resolve(outcome)
+      else reject(outcome)
+    }
+    const cancelDeadline = startDeadline(timeoutMs, () => {
+      const reason =
+        opened.length > 1 ? 'it accepts connections but does not speak HTTP/2' : 'no response to the connection attempt'
+      finish(new Error(`${reason} within ${timeoutMs} ms`))
+    })
+    const stop = onAbort(signal, finish)
+    let isSecured = false
+    const fail = (error: Error): void => {
+      const isUnexplained = isSecured && certificateError(address, error) === null
+      finish(isUnexplained ? new ClosedAfterHandshakeError(error) : error)
+    }
+    socket.on('error', fail)
+    // Not earlier: a socket that tries several addresses changes its handle until then, which TLS would not notice.
+    socket.once('connect', () => {
+      const carrier = tls === null ? socket : tls.start(socket, address.host)
+      if (carrier !== socket) carrier.on('error', fail)
+      carrier.once('secureConnect', () => {
+        isSecured = true
+      })
+      const scheme = tls === null ? 'http' : 'https'
+      const session = connectHttp2(`${scheme}://probe`, { createConnection: () => carrier })
+      opened.push(carrier, session)
+      session.on('error', fail)
+      session.once('remoteSettings', ({ maxConcurrentStreams = Infinity }) => finish(maxConcurrentStreams))
+      session.once('close', () => fail(new Error('the peer closed the connection')))
+    })
+  })
+}

@@ -1,0 +1,80 @@
+/**
+ * All channels of one client, by broker address and purpose.
+ *
+ * Bound: brokers of the cluster times four purposes, each with the connections of a ConnectionSet. If a broker moves to another address, the entry of the old one
+ * stays, idle, until the client is closed.
+ */
+
+import { HealthService, StratalogError } from '@stratalog/proto'
+import { callOnce } from '../calls/unary-call.ts'
+import type { ResolvedClientOptions } from '../options.ts'
+import { type BrokerAddress, formatAddress } from './address.ts'
+import { BrokerConnection, type Purpose } from './connection.ts'
+import { CONNECTION_COUNT_MAX, ConnectionSet } from './connection-set.ts'
+import { ConnectionWatch } from './connection-watch.ts'
+
+export class ConnectionPool {
+  readonly #options: ResolvedClientOptions
+  readonly #connections = new Map<string, ConnectionSet>()
+  readonly #watch: ConnectionWatch
+  /** Connections that are authenticating in advance, before their first request. */
+  readonly #loggingIn = new Set<BrokerConnection>()
+  readonly #closing = new AbortController()
+
+  constructor(options: ResolvedClientOptions) {
+    this.#options = options
+    this.#watch = new ConnectionWatch(options, (broker) => {
+      if (!this.#closing.signal.aborted) this.connect(broker, 'call')
+    })
+  }
+
+  /** The connections to a broker for a purpose; a new one is not connected yet. Errors: CLIENT_CLOSED. */
+  get(address: BrokerAddress, purpose: Purpose): ConnectionSet {
+    if (this.#closing.signal.aborted) throw new StratalogError('CLIENT_CLOSED')
+    const key = `${purpose} ${formatAddress(address)}`
+    let connections = this.#connections.get(key)
+    if (connections === undefined) {
+      connections = this.#createSet(address, purpose)
+      this.#connections.set(key, connections)
+    }
+    return connections
+  }
+
+  /** Connects in the background; a failure is ignored. Errors: CLIENT_CLOSED. */
+  connect(address: BrokerAddress, purpose: Purpose): void {
+    const connections = this.get(address, purpose)
+    if (this.#options.login === null) connections.first.ready().catch(() => {})
+    else void this.#logIn(connections)
+  }
+
+  #createSet(address: BrokerAddress, purpose: Purpose): ConnectionSet {
+    let hasWarned = false
+    const onFull = (): void => {
+      if (hasWarned) return
+      hasWarned = true
+      const text = `streams and long polls fill all ${CONNECTION_COUNT_MAX} connections to a broker, so further ones wait`
+      const hint = 'Use several clients, or raise limits.connection.streams.max on the broker.'
+      this.#options.logger.warn({ broker: formatAddress(address), purpose, hint }, text)
+    }
+    return new ConnectionSet(() => new BrokerConnection(address, purpose, this.#options, this.#watch), onFull)
+  }
+
+  /** Authenticates in advance, because brokers soon close unauthenticated connections. Never rejects. */
+  async #logIn(connections: ConnectionSet): Promise<void> {
+    const connection = connections.first
+    if (connection.isConnected || this.#loggingIn.has(connection)) return
+    this.#loggingIn.add(connection)
+    await callOnce(connections, HealthService.check, {}, this.#options.requestTimeoutMs, this.#closing.signal)
+    this.#loggingIn.delete(connection)
+  }
+
+  silentMs(address: BrokerAddress): number {
+    return this.#watch.silentMs(address)
+  }
+
+  close(): void {
+    this.#closing.abort(new StratalogError('CLIENT_CLOSED'))
+    for (const connections of this.#connections.values()) connections.close()
+    this.#connections.clear()
+  }
+}

@@ -1,0 +1,70 @@
+/**
+ * Monitors the sockets of a client's connections and resets those of brokers that have gone silent.
+ *
+ * A reset drops the socket's unsent data, which would otherwise compete with its own retransmission on the next
+ * connection. Does not keep the process alive.
+ */
+import type { Socket } from 'node:net'
+import { afterReading } from '../deadline.ts'
+import type { ResolvedClientOptions } from '../options.ts'
+import { type BrokerAddress, formatAddress } from './address.ts'
+import { SilenceDetector, WATCH_TICK_MS, type WatchedConnection } from './silence-detector.ts'
+
+interface WatchedSocket extends WatchedConnection {
+  readonly address: BrokerAddress
+  readonly socket: Socket
+}
+
+export class ConnectionWatch {
+  readonly #options: ResolvedClientOptions
+  readonly #onDoubt: (broker: BrokerAddress) => void
+  readonly #lines: SilenceDetector<WatchedSocket>
+  #timer: NodeJS.Timeout | null = null
+
+  /**
+   * @param onDoubt called when a broker is silent and has no small-message connection that could show whether it is
+   * alive.
+   */
+  constructor(options: ResolvedClientOptions, onDoubt: (broker: BrokerAddress) => void) {
+    this.#options = options
+    this.#onDoubt = onDoubt
+    const { silenceTimeoutMs, requestTimeoutMs } = options
+    // A small connection may be silent for as long as a call may take.
+    const smallLineMs = Math.max(silenceTimeoutMs, requestTimeoutMs)
+    this.#lines = new SilenceDetector({ brokerMs: silenceTimeoutMs, smallLineMs })
+  }
+
+  /** Watches a socket until it closes. @param isSmall whether it carries small messages only. */
+  add(address: BrokerAddress, socket: Socket, isSmall: boolean): void {
+    // `bytesRead` is right although HTTP/2 reads the socket's handle by itself: the handle counts.
+    const receivedBytes = (): number => socket.bytesRead
+    const line: WatchedSocket = { address, broker: formatAddress(address), socket, isSmall, receivedBytes }
+    this.#lines.add(line)
+    socket.once('close', () => {
+      this.#lines.delete(line)
+      if (this.#lines.lineCount > 0 || this.#timer === null) return
+      clearInterval(this.#timer)
+      this.#timer = null
+    })
+    this.#timer ??= setInterval(() => afterReading(() => this.#tick()), WATCH_TICK_MS).unref()
+  }
+
+  /** Records that the broker has responded on an unmonitored socket. */
+  heard(address: BrokerAddress): void {
+    this.#lines.heard(formatAddress(address))
+  }
+
+  silentMs(address: BrokerAddress): number {
+    return this.#lines.silentMs(formatAddress(address))
+  }
+
+  #tick(): void {
+    const { dead, doubtful } = this.#lines.tick(performance.now())
+    for (const { broker, socket } of dead) {
+      const silentMs = this.#lines.silentMs(broker)
+      this.#options.logger.warn({ broker, silentMs }, 'closing a connection that has gone silent')
+      socket.resetAndDestroy()
+    }
+    for (const { address } of doubtful) this.#onDoubt(address)
+  }
+}

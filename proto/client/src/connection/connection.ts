@@ -1,0 +1,189 @@
+/**
+ * One channel (gRPC or in-process) to one broker for one purpose. It connects on demand and is replaced when it breaks.
+ *
+ * Invariant: at most one connection attempt runs; all callers of `ready` share its outcome.
+ * Invariant: a channel that has left READY is never reused. grpc-js would reconnect it, but without a connect timeout
+ * (broker-probe.ts).
+ * There is no backoff here; callers that retry have their own.
+ */
+import type { Socket } from 'node:net'
+import { connectivityState, Client as GrpcClient, Metadata } from '@grpc/grpc-js'
+import { StratalogError } from '@stratalog/proto'
+import { abortError, onAbort } from '../abort.ts'
+import { unreachable } from '../calls/call-error.ts'
+import { startDeadline } from '../deadline.ts'
+import type { ResolvedClientOptions } from '../options.ts'
+import { Reauthentication } from '../security/reauthentication.ts'
+import { certificateError } from '../security/tls.ts'
+import { watchedCredentials } from '../security/watched-credentials.ts'
+import { type BrokerAddress, formatAddress } from './address.ts'
+import { probeBroker } from './broker-probe.ts'
+import { channelOptions } from './channel-options.ts'
+import type { ConnectionWatch } from './connection-watch.ts'
+import type { CallChannel } from './local-transport.ts'
+
+/** Each purpose has a channel of its own, so that bulk data never delays a small call. */
+export type Purpose = 'call' | 'produce' | 'fetch' | 'watch'
+
+/** Purposes with small messages, apart from rare exceptions. */
+const SMALL_PURPOSES: ReadonlySet<Purpose> = new Set(['call', 'watch'] as const)
+
+const NOTHING = (): void => undefined
+
+export class BrokerConnection {
+  readonly address: BrokerAddress
+  readonly purpose: Purpose
+  /** The broker's limit of concurrent calls, as of the last connection; null before the first. */
+  streamCountMax: number | null = null
+  readonly #options: ResolvedClientOptions
+  readonly #watch: ConnectionWatch
+  readonly #closing = new AbortController()
+  readonly #reauthentication: Reauthentication | null
+  #socket: Socket | null = null
+  #channel: CallChannel | null = null
+  #attempt: Promise<CallChannel> | null = null
+
+  constructor(address: BrokerAddress, purpose: Purpose, options: ResolvedClientOptions, watch: ConnectionWatch) {
+    this.address = address
+    this.purpose = purpose
+    this.#options = options
+    this.#watch = watch
+    this.#reauthentication = options.login === null ? null : new Reauthentication(options.login, () => this.#channel)
+  }
+
+  get isConnected(): boolean {
+    return this.#channel !== null
+  }
+
+  /**
+   * Errors: BROKER_NOT_AVAILABLE naming the address, within `connectTimeoutMs`; BROKER_NOT_TRUSTED and
+   * SASL_AUTHENTICATION_FAILED for certificates; CLIENT_CLOSED.
+   */
+  ready(): Promise<CallChannel> {
+    if (this.#closing.signal.aborted) return Promise.reject(abortError(this.#closing.signal))
+    if (this.#channel !== null) return Promise.resolve(this.#channel)
+    this.#attempt ??= this.#connect().finally(() => {
+      this.#attempt = null
+    })
+    return this.#attempt
+  }
+
+  /** A channel and the metadata of one call on it. Errors: also SASL_AUTHENTICATION_FAILED. */
+  async forCall(): Promise<{ readonly client: CallChannel; readonly metadata: Metadata }> {
+    const { login } = this.#options
+    // First, as the channel may close while a token is fetched.
+    const metadata = login === null ? new Metadata() : await login.metadata()
+    return { client: await this.ready(), metadata }
+  }
+
+  /** Renews the session of a call until the returned function is called, once. */
+  keepAuthenticated(metadata: Metadata): () => void {
+    return this.#reauthentication?.track(metadata) ?? NOTHING
+  }
+
+  /** Bytes received on the present channel, pings and unfinished messages included. */
+  get receivedBytes(): number {
+    return this.#socket?.bytesRead ?? 0
+  }
+
+  /** Classifies a broker's error for a call; see ClientLogin.judge. */
+  judge(metadata: Metadata, error: StratalogError): StratalogError {
+    return this.#options.login?.judge(metadata, error) ?? error
+  }
+
+  /** Records that the broker has accepted a call's credentials. */
+  accepted(metadata: Metadata): void {
+    this.#options.login?.accepted(metadata)
+  }
+
+  /** Closes this channel and ends its calls; the next `ready()` connects another. */
+  discard(channel: CallChannel): void {
+    if (this.#channel === channel) this.#channel = null
+    channel.close()
+  }
+
+  /** Like {@link discard}, and drops data that is not sent yet. */
+  cut(channel: CallChannel): void {
+    if (this.#channel === channel) this.#socket?.resetAndDestroy()
+    this.discard(channel)
+  }
+
+  /** An attempt that is running ends with CLIENT_CLOSED. */
+  close(): void {
+    this.#closing.abort(new StratalogError('CLIENT_CLOSED'))
+    this.#reauthentication?.close()
+    if (this.#channel !== null) this.discard(this.#channel)
+  }
+
+  async #connect(): Promise<CallChannel> {
+    const { transport, clientId } = this.#options
+    if (transport === null) return await this.#connectOverNetwork()
+    this.#channel = transport.openChannel(clientId)
+    this.streamCountMax = Infinity
+    return this.#channel
+  }
+
+  async #connectOverNetwork(): Promise<GrpcClient> {
+    const { connectTimeoutMs, clientId, receiveMessageBytesMax, tls, logger } = this.#options
+    const signal = this.#closing.signal
+    const deadlineMs = performance.now() + connectTimeoutMs
+    const name = formatAddress(this.address)
+    let channel: GrpcClient | null = null
+    try {
+      this.streamCountMax = await probeBroker(this.address, tls, connectTimeoutMs, signal)
+      this.#watch.heard(this.address)
+      const onSocket = (socket: Socket): void => {
+        this.#socket = socket
+        this.#watch.add(this.address, socket, SMALL_PURPOSES.has(this.purpose))
+      }
+      const encrypt = tls === null ? null : (socket: Socket) => tls.start(socket, this.address.host)
+      channel = new GrpcClient(
+        name,
+        watchedCredentials(onSocket, encrypt),
+        channelOptions(clientId, receiveMessageBytesMax),
+      )
+      await becomesReady(channel, deadlineMs, signal)
+    } catch (error) {
+      channel?.close()
+      if (signal.aborted) throw abortError(signal)
+      logger.debug({ broker: name, purpose: this.purpose, err: error }, 'broker cannot be reached')
+      throw certificateError(this.address, error) ?? unreachable(this.address, error)
+    }
+    const connected = channel
+    this.#channel = connected
+    connected.getChannel().watchConnectivityState(connectivityState.READY, Infinity, () => {
+      if (this.#channel === connected) this.discard(connected)
+    })
+    logger.debug({ broker: name, purpose: this.purpose }, 'connected')
+    return connected
+  }
+}
+
+/** Resolves once the channel is READY; rejects when an attempt failed, at the deadline, or at the signal. */
+function becomesReady(client: GrpcClient, deadlineMs: number, signal: AbortSignal): Promise<void> {
+  return new Promise<void>((resolve, reject) => {
+    const channel = client.getChannel()
+    const cancelDeadline = startDeadline(deadlineMs - performance.now(), () =>
+      finish(new Error('no HTTP/2 connection in time')),
+    )
+    const stop = onAbort(signal, (error) => finish(error))
+    let done = false
+    const finish = (error: Error | null): void => {
+      if (done) return
+      done = true
+      cancelDeadline()
+      stop()
+      if (error === null) resolve()
+      else reject(error)
+    }
+    const checkState = (): void => {
+      if (done) return
+      const state = channel.getConnectivityState(true)
+      if (state === connectivityState.READY) finish(null)
+      else if (state === connectivityState.TRANSIENT_FAILURE) finish(new Error('the HTTP/2 connection failed'))
+      else if (state === connectivityState.SHUTDOWN) finish(new Error('the channel was closed'))
+      else channel.watchConnectivityState(state, Infinity, checkState)
+    }
+    checkState()
+  })
+}

@@ -1,0 +1,126 @@
+/** TLS for a client's connections: the trusted CAs and the client certificate. */
+import { isIP, type Socket } from 'node:net'
+import {
+  type ConnectionOptions,
+  checkServerIdentity,
+  connect,
+  createSecureContext,
+  type SecureContext,
+  type TLSSocket,
+} from 'node:tls'
+import { checkOptions, messageOf, type OptionNames, StratalogError } from '@stratalog/proto'
+import { type BrokerAddress, formatAddress } from '../connection/address.ts'
+
+/** Text in PEM form, or the bytes of such a file; several count as one. */
+export type Pem = string | Uint8Array | readonly (string | Uint8Array)[]
+
+export interface TlsOptions {
+  /** The CA certificates used to verify brokers; default: Node's default CAs. */
+  readonly ca?: Pem
+  /** The client certificate, for brokers that authenticate clients by mTLS. */
+  readonly cert?: Pem
+  /** Private key of `cert`, without a passphrase. */
+  readonly key?: Pem
+  /** Name that the brokers' certificates must have; default: the host that is connected to. */
+  readonly serverName?: string
+}
+
+const OPTIONS: OptionNames<TlsOptions> = { ca: true, cert: true, key: true, serverName: true }
+/** Error codes for an untrusted broker certificate, each with a hint. `ERR_SSL_` codes are alerts from the broker. */
+const DISTRUST: readonly [RegExp, string][] = [
+  [/ALTNAME/, 'Connect by a name that is in the certificate, or give tls.serverName.'],
+  [/EXPIRED|NOT_YET_VALID/, "Replace the broker's certificate, and compare the clocks of both hosts."],
+  [/^(?!ERR_SSL_).*(CERT|ISSUER|SIGNATURE|INVALID_CA|INVALID_PURPOSE)/, "Pass the cluster's CA certificate as tls.ca."],
+]
+/** The alerts with which a broker rejects the client certificate. */
+const REFUSAL = /^ERR_SSL_.*ALERT_.*(CERT|UNKNOWN_CA|ACCESS_DENIED)/
+
+export class ClientTls {
+  /** As given, for the threads of a replay. */
+  readonly #options: TlsOptions
+  readonly #context: SecureContext
+
+  /** Errors: INVALID_CONFIG if a certificate or key cannot be used. */
+  constructor(options: TlsOptions) {
+    checkOptions('tls', options, OPTIONS)
+    const { ca, cert, key } = options
+    if ((cert === undefined) !== (key === undefined)) {
+      throw unusable(`tls.${cert === undefined ? 'cert' : 'key'} is missing: certificate and key go together`)
+    }
+    this.#options = options
+    try {
+      this.#context = createSecureContext({
+        minVersion: 'TLSv1.2',
+        ...(ca === undefined ? {} : { ca: toBuffers('ca', ca) }),
+        ...(cert === undefined ? {} : { cert: toBuffers('cert', cert) }),
+        ...(key === undefined ? {} : { key: toBuffers('key', key) }),
+      })
+    } catch (error) {
+      throw unusable(`option tls cannot be used: ${messageOf(error)}`)
+    }
+  }
+
+  get options(): TlsOptions {
+    return this.#options
+  }
+
+  /** Begins a handshake for HTTP/2 on a connected socket. */
+  start(socket: Socket, host: string): TLSSocket {
+    const name = this.#options.serverName ?? host
+    return connect({ socket, host: name, ...nameToSend(name), secureContext: this.#context, ALPNProtocols: ['h2'] })
+  }
+
+  /** Connects, for a protocol that is known by its first bytes. */
+  connect(options: ConnectionOptions & { readonly host: string }): TLSSocket {
+    const name = this.#options.serverName ?? options.host
+    return connect({
+      ...options,
+      ...nameToSend(name),
+      checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate),
+      secureContext: this.#context,
+    })
+  }
+}
+
+/** @param option `true` uses Node's default CAs. */
+export function resolveTls(option: boolean | TlsOptions | undefined): ClientTls | null {
+  if (option === undefined || option === false) return null
+  return new ClientTls(option === true ? {} : option)
+}
+
+/** Returns a non-retriable error if either side's certificate prevents the connection; null for other failures. */
+export function certificateError(address: BrokerAddress, cause: unknown): StratalogError | null {
+  const code = cause instanceof Error && 'code' in cause ? String(cause.code) : ''
+  const broker = `broker ${formatAddress(address)}`
+  if (REFUSAL.test(code)) {
+    const hint = "Set tls.cert and tls.key to a certificate issued by a CA in the broker's tls.ca.file."
+    const text = `${broker} rejected the certificate of this client: ${messageOf(cause)}`
+    return new StratalogError('SASL_AUTHENTICATION_FAILED', text, { cause, hint })
+  }
+  const hint = DISTRUST.find(([pattern]) => pattern.test(code))?.[1]
+  if (hint === undefined) return null
+  const text = `${broker} has a certificate that is not trusted: ${messageOf(cause)}`
+  return new StratalogError('BROKER_NOT_TRUSTED', text, { cause, hint })
+}
+
+/** An IP address is checked against the certificate, but must not be sent as the SNI name (RFC 6066, 3). */
+function nameToSend(name: string): ConnectionOptions {
+  return isIP(name) === 0 ? { servername: name } : {}
+}
+
+/** Checks for PEM text, because Node accepts any value as a CA and then trusts no certificate. */
+function toBuffers(name: string, pem: Pem): Buffer[] {
+  return (typeof pem === 'string' || pem instanceof Uint8Array ? [pem] : pem).map((part) => {
+    const bytes = Buffer.from(part as string)
+    if (!bytes.includes('-----BEGIN'))
+      throw new Error(`${name} is not PEM text; pass the contents of the file, not its path`)
+    return bytes
+  })
+}
+
+function unusable(message: string): StratalogError {
+  return new StratalogError('INVALID_CONFIG', message, {
+    hint: 'Pass PEM text, such as the result of readFileSync for the .pem and .key files. A key must not have a passphrase.',
+    metadata: { field: 'tls' },
+  })
+}
