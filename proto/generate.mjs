@@ -29,7 +29,10 @@ const outputs = [
   ['../docs/errors.md', renderErrorsPage(errors)],
   ['schema/openapi.json', `${JSON.stringify(description, null, 1)}\n`],
   ['src/generated/http-api.ts', await renderApiTypes(description)],
-  ['src/generated/lz4-expand.ts', await renderWasm(join(root, 'src/record-batch/lz4-expand.wat'), 'LZ4_EXPAND_WASM')],
+  [
+    'src/generated/lz4-expand.ts',
+    await renderWasm(join(root, 'src/record-batch/compression/lz4-expand.wat'), 'LZ4_EXPAND_WASM'),
+  ],
 ]
 const isCheck = process.argv.includes('--check')
 // A merge of two changes of the schema leaves a text that is right with a seal that is not: then the check is slow.

@@ -1,7 +1,10 @@
 /** Record batches and the codecs of their records. */
 
-import type { BlockCodec } from '../record-batch/block-codec.ts'
 import { Compression, type CompressionName } from '../record-batch/codec.ts'
+import type { BlockCodec } from '../record-batch/compression/block-codec.ts'
+import { jsLz4Codec, lz4Codec, nativeLz4Codec } from '../record-batch/compression/lz4-codec.ts'
+import { jsSnappyCodec, nativeSnappyCodec, snappyCodec } from '../record-batch/compression/snappy-codec.ts'
+import { gzipCodec, zstdCodec } from '../record-batch/compression/zlib-codecs.ts'
 import {
   decodeControlRecord,
   encodeLeaderChange,
@@ -12,14 +15,11 @@ import { decodeBatchSync } from '../record-batch/decode.ts'
 import { filterBatch } from '../record-batch/filter.ts'
 import { iterateBatches } from '../record-batch/iterate.ts'
 import { RECORD_BATCH_OVERHEAD_BYTES } from '../record-batch/layout.ts'
-import { jsLz4Codec, lz4Codec, nativeLz4Codec } from '../record-batch/lz4-codec.ts'
 import { RecordBatchBuilder } from '../record-batch/record-batch-builder.ts'
 import { RecordCheck } from '../record-batch/record-check.ts'
-import { jsSnappyCodec, nativeSnappyCodec, snappyCodec } from '../record-batch/snappy-codec.ts'
 import { stampCrc } from '../record-batch/stamp.ts'
 import { encodeTransactionMarker, transactionMarkerIn } from '../record-batch/transaction-marker.ts'
 import { validateBatch } from '../record-batch/validate.ts'
-import { gzipCodec, zstdCodec } from '../record-batch/zlib-codecs.ts'
 import { StratalogError } from '../stratalog-error.ts'
 import type { FuzzTarget } from './fuzz-target.ts'
 

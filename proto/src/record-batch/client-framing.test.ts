@@ -4,9 +4,9 @@ import { constants, crc32, deflateRawSync, gzipSync, zstdCompressSync } from 'no
 import * as fc from '@stratalog/test-support/fast-check'
 import { checkClientFraming } from './client-framing.ts'
 import type { CompressionName } from './codec.ts'
+import { jsLz4Codec } from './compression/lz4-codec.ts'
+import { xxhash32 } from './compression/xxhash32.ts'
 import { compressSync, decompress } from './compression.ts'
-import { jsLz4Codec } from './lz4-codec.ts'
-import { xxhash32 } from './xxhash32.ts'
 
 const [FIRST, SECOND, NOTHING] = [Buffer.from('first record'), Buffer.alloc(24, 'a'), Buffer.alloc(0)]
 const BOTH = Buffer.concat([FIRST, SECOND])

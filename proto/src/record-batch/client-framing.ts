@@ -14,10 +14,10 @@
 import { promisify } from 'node:util'
 import { gunzip, inflateRaw, type Zlib } from 'node:zlib'
 import type { CompressionName } from './codec.ts'
+import { measureLz4Block } from './compression/lz4-block.ts'
+import { parseLz4Frame } from './compression/lz4-frame.ts'
 import { decompressSync } from './compression.ts'
 import { CorruptMessageError } from './corrupt-message-error.ts'
-import { measureLz4Block } from './lz4-block.ts'
-import { parseLz4Frame } from './lz4-frame.ts'
 
 /** RFC 1952, section 2.3. */
 const GZIP_MEMBER_START = Buffer.from('1f8b08', 'hex')

@@ -4,12 +4,13 @@
  * Invariant: expanding never yields more than `maxBytes`, and malformed input is CORRUPT_MESSAGE with every library.
  * The asynchronous functions work in the thread pool.
  */
-import type { BlockCodec } from './block-codec.ts'
+
 import type { CompressionName } from './codec.ts'
+import type { BlockCodec } from './compression/block-codec.ts'
+import { lz4Codec, nativeLz4Codec } from './compression/lz4-codec.ts'
+import { nativeSnappyCodec, snappyCodec } from './compression/snappy-codec.ts'
+import { gzipCodec, zstdCodec } from './compression/zlib-codecs.ts'
 import { crc32cIsNative } from './crc32c.ts'
-import { lz4Codec, nativeLz4Codec } from './lz4-codec.ts'
-import { nativeSnappyCodec, snappyCodec } from './snappy-codec.ts'
-import { gzipCodec, zstdCodec } from './zlib-codecs.ts'
 
 /** Default limit of what the records of a batch may expand to. */
 export const DECOMPRESSED_BYTES_MAX: number = 256 * 1024 * 1024

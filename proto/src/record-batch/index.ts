@@ -2,6 +2,7 @@
 export { AbortedBatches } from './aborted-batches.ts'
 export { validateClientHeader } from './client-header.ts'
 export { Compression, type CompressionName, UnsupportedCompressionError } from './codec.ts'
+export { type NodeZstd, nodeZstd } from './compression/zstd.ts'
 export * from './compression.ts'
 export {
   type ControlRecord,
@@ -67,4 +68,3 @@ export {
   transactionMarkerIn,
 } from './transaction-marker.ts'
 export { type ValidateOptions, validateBatch, verifyBatchCrc } from './validate.ts'
-export { type NodeZstd, nodeZstd } from './zstd.ts'

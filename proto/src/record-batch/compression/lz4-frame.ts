@@ -4,7 +4,7 @@
  * It is read completely before any block is expanded, so that a malformed frame costs nothing. Exactly one frame fills
  * the section; dictionaries are refused. Source: lz4/lz4 doc/lz4_Frame_format.md; Kafka Lz4BlockInputStream.
  */
-import { CorruptMessageError } from './corrupt-message-error.ts'
+import { CorruptMessageError } from '../corrupt-message-error.ts'
 import { expandLz4Block } from './lz4-block.ts'
 import { xxhash32 } from './xxhash32.ts'
 

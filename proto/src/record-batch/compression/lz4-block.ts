@@ -4,7 +4,7 @@
  * Source: lz4/lz4 doc/lz4_Block_format.md, with its end conditions: the last five bytes are literals, and no match
  * begins in the last twelve.
  */
-import { CorruptMessageError } from './corrupt-message-error.ts'
+import { CorruptMessageError } from '../corrupt-message-error.ts'
 
 const HASH_BITS = 14
 const MIN_MATCH_BYTES = 4

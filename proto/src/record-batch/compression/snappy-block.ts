@@ -2,8 +2,8 @@
  * The raw snappy block format in JavaScript, and the stated size of any block. Source: google/snappy
  * format_description.txt.
  */
-import { CorruptMessageError } from './corrupt-message-error.ts'
-import { VarintReader, writeUnsignedVarint } from './varint.ts'
+import { CorruptMessageError } from '../corrupt-message-error.ts'
+import { VarintReader, writeUnsignedVarint } from '../varint.ts'
 
 /** The best case is a copy of 64 bytes, which takes three. */
 const EXPANSION_MAX = 22

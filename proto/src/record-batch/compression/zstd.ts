@@ -1,6 +1,6 @@
 /** Zstandard of node:zlib, which Node has since 22.15. It is looked up when used, so that all else runs without it. */
 import * as zlib from 'node:zlib'
-import { StratalogError } from '../stratalog-error.ts'
+import { StratalogError } from '../../stratalog-error.ts'
 
 export type NodeZstd = Pick<
   typeof zlib,

@@ -8,6 +8,8 @@
  * The frame's structure is always read here first (lz4-frame.ts); native code only expands single blocks. Its own frame
  * functions are five times slower. What is expanded on the calling thread goes to WebAssembly first, which is faster still.
  */
+
+import { loadNative, onFirstCall } from '../native-module.ts'
 import {
   AT_ONCE_BYTES_MAX,
   type BlockCodec,
@@ -29,7 +31,6 @@ import {
   parseLz4Frame,
 } from './lz4-frame.ts'
 import { wasmLz4 } from './lz4-wasm.ts'
-import { loadNative, onFirstCall } from './native-module.ts'
 
 /** Expects and returns blocks with their uncompressed size (uint32, little endian) in front. */
 interface NativeLz4 {

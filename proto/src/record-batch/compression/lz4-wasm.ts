@@ -4,9 +4,9 @@
  * The native package copies its output as well, and checks the bounds of each copy, which the sandbox makes needless.
  * Bound: 8 MiB for each thread that expands, of which only as much is resident as its largest frame needed.
  */
-import { LZ4_EXPAND_WASM } from '../generated/lz4-expand.ts'
+import { LZ4_EXPAND_WASM } from '../../generated/lz4-expand.ts'
+import { onFirstCall } from '../native-module.ts'
 import type { Lz4Frame } from './lz4-frame.ts'
-import { onFirstCall } from './native-module.ts'
 
 /** The exports of lz4-expand.wat. */
 interface Exports {

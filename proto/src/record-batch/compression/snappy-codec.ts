@@ -4,6 +4,9 @@
  *
  * Invariant: no block is expanded before the stated sizes of all were found possible and within the limit.
  */
+
+import { CorruptMessageError } from '../corrupt-message-error.ts'
+import { loadNative, onFirstCall } from '../native-module.ts'
 import {
   AT_ONCE_BYTES_MAX,
   type BlockCodec,
@@ -13,8 +16,6 @@ import {
   joinParts,
   type RawBlocks,
 } from './block-codec.ts'
-import { CorruptMessageError } from './corrupt-message-error.ts'
-import { loadNative, onFirstCall } from './native-module.ts'
 import { compressSnappyBlock, expandSnappyBlock, snappyBlockSize } from './snappy-block.ts'
 
 /** `\x82SNAPPY\0`, version 1, compatible with 1. */

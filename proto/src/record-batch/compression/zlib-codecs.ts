@@ -7,8 +7,8 @@
  */
 import { promisify } from 'node:util'
 import { constants, gunzip, gunzipSync, gzip, gzipSync, type ZlibOptions, type ZstdOptions } from 'node:zlib'
+import { onFirstCall } from '../native-module.ts'
 import { AT_ONCE_BYTES_MAX, type BlockCodec, corruptSection } from './block-codec.ts'
-import { onFirstCall } from './native-module.ts'
 import { nodeZstd } from './zstd.ts'
 
 /** The functions of one format in node:zlib. */

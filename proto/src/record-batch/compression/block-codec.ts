@@ -2,8 +2,8 @@
  * The interface and helpers shared by the compression codecs. Snappy and lz4 both divide a section into independently
  * compressed blocks.
  */
-import { messageOf } from '../stratalog-error.ts'
-import { CorruptMessageError } from './corrupt-message-error.ts'
+import { messageOf } from '../../stratalog-error.ts'
+import { CorruptMessageError } from '../corrupt-message-error.ts'
 
 export interface BlockCodec {
   /** @param level the codec's own scale; undefined = its default. Ignored by snappy and lz4. */
