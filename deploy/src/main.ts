@@ -1,7 +1,7 @@
 /** Entry point of the CLI. */
-import { outputError } from './command-error.ts'
-import { CommandRun } from './command-run.ts'
-import { endWithOutput } from './output/closed-output.ts'
+import { outputError } from './cli/command-error.ts'
+import { CommandRun } from './cli/command-run.ts'
+import { endWithOutput } from './cli/output/closed-output.ts'
 
 const run = new CommandRun(process.argv.slice(2))
 endWithOutput((error) => {

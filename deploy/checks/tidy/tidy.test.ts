@@ -179,7 +179,7 @@ test('the rules themselves see what they should', () => {
 })
 
 test('the CLI writes text only through its output layer, which escapes control characters', () => {
-  const commands = sources.filter(({ path }) => /^deploy\/src\/(?!output\/)/.test(path) && !isTestFile(path))
+  const commands = sources.filter(({ path }) => /^deploy\/src\/(?!cli\/output\/)/.test(path) && !isTestFile(path))
   const direct = commands.filter(({ text }) => /\b(stdout|stderr)\.write\b|\bconsole\.(log|error|warn)\b/.test(text))
-  none(direct.map(({ path }) => `${path} must use output/standard-streams.ts`))
+  none(direct.map(({ path }) => `${path} must use cli/output/standard-streams.ts`))
 })

@@ -1,9 +1,9 @@
 /** `stratalog/fuzzing`: fuzz targets for the CLI's input parsers, used by `npm run fuzz`. */
 import type { FuzzTarget } from '@stratalog/proto/fuzzing'
-import { CommandError } from '../command-error.ts'
-import { InputLines } from '../input/input-lines.ts'
-import { type InputShape, isJsonInput, readInputRecord } from '../input/input-record.ts'
-import { parseRecordPosition } from '../input/record-position.ts'
+import { CommandError } from '../cli/command-error.ts'
+import { InputLines } from '../cli/input/input-lines.ts'
+import { type InputShape, isJsonInput, readInputRecord } from '../cli/input/input-record.ts'
+import { parseRecordPosition } from '../cli/input/record-position.ts'
 
 const PLAIN: InputShape = { format: 'lines', keySeparator: null, keyField: null, headers: [], partition: undefined }
 const SHAPES: readonly InputShape[] = [

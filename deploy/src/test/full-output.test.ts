@@ -6,7 +6,7 @@ import { closeSync, openSync } from 'node:fs'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { createClient } from '@stratalog/client'
-import type { BrokerMessage } from '../cluster/broker-messages.ts'
+import type { BrokerMessage } from '../cli/cluster/broker-messages.ts'
 import { TemporaryFolder } from './temporary-folder.ts'
 
 const MAIN = fileURLToPath(new URL('../main.ts', import.meta.url))

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { missingTool } from '@stratalog/test-support'
-import { SHELLS } from '../completion/shell-scripts.ts'
+import { SHELLS } from '../cli/completion/shell-scripts.ts'
 import { type CommandResult, runCommand } from './run-command.ts'
 import { TemporaryFolder } from './temporary-folder.ts'
 

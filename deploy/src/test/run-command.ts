@@ -6,7 +6,7 @@
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { Readable, Writable } from 'node:stream'
-import { CommandRun } from '../command-run.ts'
+import { CommandRun } from '../cli/command-run.ts'
 
 /** The exit status and output of a run. */
 export interface CommandResult {

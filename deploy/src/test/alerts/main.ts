@@ -13,7 +13,7 @@ import { mountSmallDisk, spawnWithSmallDisks, unmountSmallDisk, whyNoSmallDisks 
 import { createClient } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
-import { DevCluster } from '../../cluster/dev-cluster.ts'
+import { DevCluster } from '../../cli/cluster/dev-cluster.ts'
 import { TemporaryFolder } from '../temporary-folder.ts'
 import { type Fault, watchFault } from './alert-watch.ts'
 import { fastRules } from './fast-rules.ts'

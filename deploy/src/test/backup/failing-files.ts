@@ -1,5 +1,5 @@
 /** A file system for backups that fails as if the process had been killed. */
-import { BACKUP_FILES, type BackupFiles } from '../../backup/backup-files.ts'
+import { BACKUP_FILES, type BackupFiles } from '../../cli/backup/backup-files.ts'
 
 /** Throws at the change with this index, and at every later one. The lock is exempt, because the test's process stays alive. */
 export function killedAt(operation: number): BackupFiles {

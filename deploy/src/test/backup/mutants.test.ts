@@ -59,7 +59,7 @@ const MUTANTS: readonly PlantedBug<object>[] = [
 testPlantedBugs({
   bugs: MUTANTS,
   sample: ['fails-on-a-queue-group', 'refuses-the-directory-of-a-failed-first-run'],
-  sources: new URL('../../backup/', import.meta.url),
+  sources: new URL('../../cli/backup/', import.meta.url),
   script: new URL('./hunt.ts', import.meta.url),
   stuckMs: 300_000,
   budgetMs: 600_000,

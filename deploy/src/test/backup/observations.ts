@@ -9,7 +9,7 @@ import {
 } from '@stratalog/client'
 import { DescribeConfigs, DescribeShareGroupOffsets, ListGroups } from '@stratalog/kafka'
 import { BackupService, QueuesService, type StateKind, type stratalog } from '@stratalog/proto'
-import { resumesAtStart } from '../../backup/resumed-offsets.ts'
+import { resumesAtStart } from '../../cli/backup/resumed-offsets.ts'
 import { GROUP_RESOURCE } from './group-steps.ts'
 import { COMPACTED_TOPIC, groupsOf, PASSWORDS, QUEUES, SHARE_GROUPS } from './history.ts'
 import { type SeenRecord, type Site, textOf } from './site.ts'

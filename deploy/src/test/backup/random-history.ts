@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict'
 import { QueuesService, type StateKind } from '@stratalog/proto'
-import { BackupFolder } from '../../backup/backup-folder.ts'
-import { takeBackup } from '../../backup/take-backup.ts'
+import { BackupFolder } from '../../cli/backup/backup-folder.ts'
+import { takeBackup } from '../../cli/backup/take-backup.ts'
 import { TemporaryFolder } from '../temporary-folder.ts'
 import { killedAt } from './failing-files.ts'
 import { History, HOUR_MS, JOB_IDS, QUEUES } from './history.ts'

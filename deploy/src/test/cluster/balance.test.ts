@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import type { BalanceDescription } from '@stratalog/client'
 import { createProducer } from '@stratalog/producer'
-import { BrokerProcess } from '../../cluster/broker-process.ts'
+import { BrokerProcess } from '../../cli/cluster/broker-process.ts'
 import { runCommand } from '../run-command.ts'
 import { TestCluster } from './test-cluster.ts'
 

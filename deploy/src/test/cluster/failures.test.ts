@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { cpSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, beforeEach, describe, it, test } from 'node:test'
-import type { BrokerProcess } from '../../cluster/broker-process.ts'
+import type { BrokerProcess } from '../../cli/cluster/broker-process.ts'
 import { TestCluster } from './test-cluster.ts'
 
 const TOPIC = 'orders'

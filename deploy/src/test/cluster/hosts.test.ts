@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { readFile, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { BrokerProcess, BrokerStartError } from '../../cluster/broker-process.ts'
+import { BrokerProcess, BrokerStartError } from '../../cli/cluster/broker-process.ts'
 import { runCommand } from '../run-command.ts'
 import { TestCluster } from './test-cluster.ts'
 

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, beforeEach, describe, it, test } from 'node:test'
 import { isStratalogError, type TopicMetadata } from '@stratalog/client'
-import { BrokerProcess } from '../../cluster/broker-process.ts'
+import { BrokerProcess } from '../../cli/cluster/broker-process.ts'
 import { TestCluster } from './test-cluster.ts'
 
 const TOPIC = 'orders'

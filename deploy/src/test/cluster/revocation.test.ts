@@ -7,7 +7,7 @@ import { after, before, test } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect, type TLSSocket } from 'node:tls'
 import { Broker, loadConfig } from '@stratalog/broker'
-import { freePorts } from '../../cluster/dev-topology.ts'
+import { freePorts } from '../../cli/cluster/dev-topology.ts'
 import { runCommand } from '../run-command.ts'
 import { TemporaryFolder } from '../temporary-folder.ts'
 

@@ -10,7 +10,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { type Client, createClient } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer, type Producer } from '@stratalog/producer'
-import { DevCluster } from '../../cluster/dev-cluster.ts'
+import { DevCluster } from '../../cli/cluster/dev-cluster.ts'
 import { TemporaryFolder } from '../temporary-folder.ts'
 
 const DEADLINE_MS = 120_000

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { Command } from 'commander'
-import { createProgram } from '../../program.ts'
+import { createProgram } from '../../cli/program.ts'
 import { ROOT } from '../docs/examples.ts'
 import { type Cli, linesOf } from './cli.ts'
 

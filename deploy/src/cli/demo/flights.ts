@@ -17,7 +17,7 @@ export const FLIGHT_COUNT = 20_000
 
 /** In order of departure. */
 export async function readFlights(): Promise<FlightRecord[]> {
-  const packed = await readFile(new URL('../../data/flights.json.br', import.meta.url))
+  const packed = await readFile(new URL('../../../data/flights.json.br', import.meta.url))
   const text = (await promisify(brotliDecompress)(packed)).toString()
   const flights = JSON.parse(text) as readonly { readonly origin: string }[]
   invariant(flights.length === FLIGHT_COUNT, 'the dataset holds 20,000 flights')

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { GroupsClient, startTestBroker } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
 import { GroupsService } from '@stratalog/proto'
-import { runCommand } from '../test/run-command.ts'
+import { runCommand } from '../../test/run-command.ts'
 
 test('a stuck group is reported with its record, and the status stays 0', async () => {
   await using broker = await startTestBroker()

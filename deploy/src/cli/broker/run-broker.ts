@@ -32,7 +32,7 @@ interface BrokerOptions {
 }
 
 /** The built web console. The path is the same in a checkout and in the published package. */
-const CONSOLE = fileURLToPath(new URL('../../console/dist', import.meta.url))
+const CONSOLE = fileURLToPath(new URL('../../../console/dist', import.meta.url))
 
 /** Environment variables of `stratalog demo`; the others with this prefix are settings. */
 const COMMAND_VARIABLES = ['STRATALOG_DEMO_DATA', 'STRATALOG_DEMO_PORT'] as const

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
-import { runCommand } from '../test/run-command.ts'
+import { runCommand } from '../../test/run-command.ts'
 import type { Snapshot } from './snapshot.ts'
 import { renderTop } from './top-page.ts'
 

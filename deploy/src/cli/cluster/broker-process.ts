@@ -148,7 +148,7 @@ export class BrokerProcess {
 function spawnBroker(options: BrokerProcessOptions): ChildProcess {
   mkdirSync(dirname(options.logPath), { recursive: true })
   const log = openSync(options.logPath, 'a')
-  const main = fileURLToPath(new URL(FROM_SOURCE ? '../main.ts' : '../main.js', import.meta.url))
+  const main = fileURLToPath(new URL(FROM_SOURCE ? '../../main.ts' : '../../main.js', import.meta.url))
   const peerListen = { 'peer.listen': `${options.host}:0` }
   const settings = { 'broker.id': String(options.brokerId), ...peerListen, ...options.settings }
   try {
