@@ -29,8 +29,8 @@ const TASKS = {
   'test:long': { build: true, args: ['--conditions=typescript-source', join('deploy', 'checks', 'run-long.ts')] },
   check: { build: true, args: ['--conditions=typescript-source', join('deploy', 'checks', 'run-tests.ts'), '--quick'] },
   bench: { build: true, args: [join('bench', 'dist', 'main.js')] },
-  kafka: { build: true, args: [join('bench', 'dist', 'kafka', 'main.js')] },
-  chaos: { build: true, args: [join('bench', 'dist', 'chaos', 'main.js')] },
+  kafka: { build: true, args: [join('bench', 'dist', 'verify', 'kafka-compat', 'main.js')] },
+  chaos: { build: true, args: [join('bench', 'dist', 'verify', 'chaos', 'main.js')] },
   alerts: {
     build: false,
     args: ['--conditions=typescript-source', join('deploy', 'src', 'test', 'alerts', 'main.ts')],
@@ -39,14 +39,14 @@ const TASKS = {
   install: { build: false, args: null },
   node: { build: false, args: ['--conditions=typescript-source'] },
   sim: { build: false, args: ['--conditions=typescript-source', simulator('sim', '')] },
-  fuzz: { build: false, args: ['--conditions=typescript-source', join('bench', 'src', 'fuzz', 'main.ts')] },
+  fuzz: { build: false, args: ['--conditions=typescript-source', join('bench', 'src', 'verify', 'fuzz', 'main.ts')] },
   mutants: { build: false, args: ['--conditions=typescript-source', simulator('mutants', 'mutants')] },
 }
 
 /** Selects the simulator: whole brokers with --broker, otherwise only the Raft core. */
 function simulator(raftFolder, brokerFolder) {
   return process.argv.includes('--broker')
-    ? join('bench', 'src', 'sim', brokerFolder, 'main.ts')
+    ? join('bench', 'src', 'verify', 'sim', brokerFolder, 'main.ts')
     : join('broker', 'raft-ts', 'src', 'test', raftFolder, 'main.ts')
 }
 

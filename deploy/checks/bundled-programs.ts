@@ -7,9 +7,9 @@ import { ROOT } from './tidy/source-tree.ts'
 
 const PROGRAMS: Readonly<Record<string, string>> = {
   command: 'deploy/src/main.ts',
-  'broker-of-chaos': 'bench/src/chaos/broker/broker-main.ts',
-  'client-of-chaos': 'bench/src/chaos/workload/client-main.ts',
-  load: 'bench/src/load/main.ts',
+  'broker-of-chaos': 'bench/src/verify/chaos/broker/broker-main.ts',
+  'client-of-chaos': 'bench/src/verify/chaos/workload/client-main.ts',
+  load: 'bench/src/perf/load/main.ts',
 }
 
 /** @returns the file that names them, for `TEST_PROGRAMS`. */

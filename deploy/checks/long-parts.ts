@@ -21,12 +21,12 @@ export type LongPart = TestPart | SimulatorPart
 
 /** For mutants the depth multiplies the time allowed for catching each one. */
 const PARTS: readonly LongPart[] = [
-  { name: 'broker-simulation', seedCount: 1_000, program: 'bench/src/sim/main.ts' },
+  { name: 'broker-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts' },
   { name: 'queue-model', depth: 200, files: ['queue-model/model'] },
   { name: 'backup-histories', depth: 50, files: ['backup/random-history'] },
   { name: 'backup-mutants', depth: 2, files: ['backup/mutants'] },
   { name: 'queue-model-mutants', depth: 2, files: ['queue-model/mutants'] },
-  { name: 'broker-mutants', depth: 30, files: ['bench/src/sim/mutants/'] },
+  { name: 'broker-mutants', depth: 30, files: ['bench/src/verify/sim/mutants/'] },
   { name: 'raft-mutants', depth: 30, files: ['raft-ts/src/test/mutants/'] },
   { name: 'group-mutants', depth: 30, files: ['consumer-groups/test/mutants/'] },
   { name: 'queue-mutants', depth: 30, files: ['queues/test/mutants/'] },
@@ -43,7 +43,7 @@ const PARTS: readonly LongPart[] = [
     files: ['transactions/test/simulation', 'transactions/test/exhaustive'],
   },
   { name: 'producer-simulation', depth: 4, files: ['sender-simulation', 'producer/src/test/transaction'] },
-  { name: 'security-migration', depth: 2, files: ['change-over/'] },
+  { name: 'security-migration', depth: 2, files: ['security-rollout/'] },
   { name: 'languages', depth: 2, files: ['docs/other-languages'] },
   { name: 'platforms', depth: 1, files: ['packages/platforms'] },
   { name: 'compat-api', depth: 1, files: ['compat/api'] },

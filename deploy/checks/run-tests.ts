@@ -29,7 +29,7 @@ const SLOWEST_COUNT = 10
 const BATCH_COUNT = 70
 /** Directories and files whose tests simulate or start whole clusters. */
 const LONG =
-  /\/(test|sim|mutants|scenarios|load|change-over)\/|run-workload|broker-lines|stratalog-system|idle-memory|checks\/packages\/installation|[/-](property|crash|burst)\b/
+  /\/(test|sim|mutants|scenarios|load|security-rollout)\/|run-workload|broker-lines|stratalog-system|idle-memory|checks\/packages\/installation|[/-](property|crash|burst)\b/
 
 const CHECKS: readonly { readonly name: string; readonly args: readonly string[] }[] = [
   { name: 'generated code is current', args: ['proto/generate.mjs', '--check'] },

@@ -11,10 +11,10 @@ const PATH = join(ROOT, 'node_modules', '.cache', 'test-times.json')
 const PROCESSES_MS = 10_000
 const MANY_PROCESSES_MS = 60_000
 const MANY_PROCESSES =
-  /^bench\/|\/(cluster|crash)\/|[/-](coming-from|demo|end-to-end|examples|full-disk|kubernetes|replay|round-trip|simulation)\./
+  /^bench\/|\/(cluster|crash)\/|[/-](queue-migration|demo|end-to-end|examples|full-disk|kubernetes|replay|round-trip|simulation)\./
 /** They take minutes on two busy cores. */
 const LONGEST_MS = 120_000
-const LONGEST = /\/(installation|console|chaos|change-over|log-crash)\.test|^bench\/src\/sim\/sim\./
+const LONGEST = /\/(installation|console|chaos|security-rollout|log-crash)\.test|^bench\/src\/verify\/sim\/sim\./
 const MS_PER_CHARACTER = 0.1
 
 export class TestTimes {

@@ -1,11 +1,11 @@
 /** A run as the terminal shows it: tables, targets, and how far to trust them. */
-import { figureTables } from '../results/figure-tables.ts'
-import { settingsTable } from '../results/run-notes.ts'
-import { noiseNotes } from '../results/turn-record.ts'
-import type { WorkloadRun } from '../results/workload-run.ts'
-import { judge } from '../targets/judge.ts'
-import type { Target } from '../targets/target.ts'
-import { targetTable } from '../targets/target-table.ts'
+import { figureTables } from '../perf/results/figure-tables.ts'
+import { settingsTable } from '../perf/results/run-notes.ts'
+import { noiseNotes } from '../perf/results/turn-record.ts'
+import type { WorkloadRun } from '../perf/results/workload-run.ts'
+import { judge } from '../perf/targets/judge.ts'
+import type { Target } from '../perf/targets/target.ts'
+import { targetTable } from '../perf/targets/target-table.ts'
 import { renderTable } from './text-table.ts'
 
 /** @param targets of all workloads */

@@ -1,8 +1,8 @@
 import { deepEqual, equal, ok } from 'node:assert/strict'
 import { test } from 'node:test'
-import { figureTables } from '../results/figure-tables.ts'
-import { FIGURE_GROUPS, figuresOf } from '../results/figures.ts'
-import type { Sample } from '../results/samples.ts'
+import { figureTables } from '../perf/results/figure-tables.ts'
+import { FIGURE_GROUPS, figuresOf } from '../perf/results/figures.ts'
+import type { Sample } from '../perf/results/samples.ts'
 import { renderTable, wrapWords } from './text-table.ts'
 
 const sample = (contender: string, round: number, figures: Sample['figures']): Sample => ({

@@ -1,6 +1,6 @@
 /** Tables for the terminal. */
 import Table from 'cli-table3'
-import { type FigureTable, KEY_COLUMN_COUNT } from '../results/figure-tables.ts'
+import { type FigureTable, KEY_COLUMN_COUNT } from '../perf/results/figure-tables.ts'
 
 /** Characters in a line of a heading. */
 const HEAD_WIDTH = 11

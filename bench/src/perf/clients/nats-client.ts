@@ -1,0 +1,99 @@
+/**
+ * `@nats-io/jetstream`, from the peers directory. Each record is published and acknowledged individually, so throughput
+ * depends on the number in flight.
+ *
+ * Fast ingest (NATS 2.14), which acknowledges records by the hundred, is not used: the library offers it only to its
+ * companion packages, and under load two runs got no response.
+ */
+import { importPeerPackage } from '../competitors/peers-folder.ts'
+import { type Client, type ClientTarget, readByCallback, type TakeValue } from './client.ts'
+import { WindowWriter } from './window-writer.ts'
+
+interface Connection {
+  close(): Promise<void>
+}
+
+interface JetStream {
+  publish(subject: string, value: Buffer, options: { readonly timeout: number }): Promise<unknown>
+  readonly consumers: {
+    /** Without a name: a consumer that reads the whole stream in order. */
+    get(stream: string): Promise<{ consume(options: ConsumeOptions): Promise<unknown> }>
+  }
+}
+
+interface ConsumeOptions {
+  readonly max_messages: number
+  readonly callback: (message: { readonly data: Uint8Array }) => void
+}
+
+/**
+ * Publishes in flight per stream: the default of `nats bench js pub async`. More are somewhat faster, but if each
+ * record is synced, a load then takes half a minute to finish.
+ */
+export const WINDOW_MAX = 500
+/**
+ * A publish that is not acknowledged in time fails the load. A whole window of individually synced records may precede
+ * it.
+ */
+const WINDOW_TIMEOUT_MS = 60_000
+/** The library's default, so that a single record is retried soon after its server has died. */
+const SINGLE_TIMEOUT_MS = 5_000
+const CONNECTION_OPTIONS = {
+  /** When its server has died, a client tries the next immediately, not after the library's two seconds. */
+  reconnectTimeWait: 50,
+  maxReconnectAttempts: -1,
+  /** Otherwise each publish keeps a stack trace, which takes half of the client's time or more. */
+  noAsyncTraces: true,
+}
+/** Records that a consumer requests ahead. */
+const READ_AHEAD = 10_000
+
+export function streamOf(topic: string, partition: number): string {
+  return `${topic}-${partition}`
+}
+
+export function subjectOf(topic: string, partition: number): string {
+  return `${topic}.${partition}`
+}
+
+export const natsClient: Client = {
+  openWriter: async (target) => {
+    const { connection, jetStream } = await connect(target)
+    const publishWithin = (timeout: number) => (partition: number, value: Buffer) =>
+      jetStream.publish(subjectOf(target.topic, partition), value, { timeout })
+    return new WindowWriter({
+      partitionCount: target.partitionCount,
+      windowMax: WINDOW_MAX * target.partitionCount,
+      sendRecord: publishWithin(WINDOW_TIMEOUT_MS),
+      sendSingle: publishWithin(SINGLE_TIMEOUT_MS),
+      close: () => connection.close(),
+    })
+  },
+  openReader: async (target) => {
+    const { connection, jetStream } = await connect(target)
+    const { topic, partitionCount } = target
+    const consume = async (partition: number, give: TakeValue): Promise<void> => {
+      const consumer = await jetStream.consumers.get(streamOf(topic, partition))
+      const callback = ({ data }: { readonly data: Uint8Array }): void => {
+        give(partition, Buffer.from(data.buffer, data.byteOffset, data.length))
+      }
+      await consumer.consume({ max_messages: READ_AHEAD, callback })
+    }
+    return {
+      read: (take) =>
+        readByCallback(take, (give) =>
+          Promise.all(Array.from({ length: partitionCount }, (_, partition) => consume(partition, give))),
+        ),
+      [Symbol.asyncDispose]: () => connection.close(),
+    }
+  },
+}
+
+async function connect({ address }: ClientTarget): Promise<{ connection: Connection; jetStream: JetStream }> {
+  const transport = await importPeerPackage<{ connect(options: object): Promise<Connection> }>(
+    '@nats-io/transport-node',
+  )
+  const { jetstream } = await importPeerPackage<{ jetstream(connection: Connection): JetStream }>('@nats-io/jetstream')
+  const connection = await transport.connect({ servers: address.split(','), ...CONNECTION_OPTIONS })
+  return { connection, jetStream: jetstream(connection) }
+}

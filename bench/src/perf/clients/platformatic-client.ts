@@ -1,0 +1,94 @@
+/** `@platformatic/kafka`, a client library for Apache Kafka, from the peers directory. */
+import { randomUUID } from 'node:crypto'
+import { partitionForKey } from '@stratalog/proto'
+import { retried } from '../../retried.ts'
+import { importPeerPackage } from '../competitors/peers-folder.ts'
+import { type Client, type Reader, readByCallback } from './client.ts'
+import { type PlacedRecord, RequestWriter } from './request-writer.ts'
+
+interface PlatformaticKafka {
+  readonly Producer: new (options: object) => PlatformaticProducer
+  readonly Consumer: new (options: object) => PlatformaticConsumer
+}
+
+interface PlatformaticProducer {
+  metadata(options: { readonly topics: readonly string[] }): Promise<{
+    readonly topics: ReadonlyMap<string, { readonly partitions: readonly { readonly leader: number }[] }>
+  }>
+  send(options: { readonly messages: readonly object[]; readonly compression: string }): Promise<unknown>
+  close(): Promise<void>
+}
+
+interface PlatformaticConsumer {
+  consume(options: object): Promise<MessageStream>
+  close(force: boolean): Promise<void>
+}
+
+interface MessageStream {
+  on(event: 'data', listener: (message: { readonly partition: number; readonly value: Buffer }) => void): void
+  on(event: 'error', listener: (error: Error) => void): void
+}
+
+/** The default of Kafka's own clients: a request that takes longer is sent again. */
+const REQUEST_TIMEOUT_MS = 30_000
+/** The default of Kafka's own clients; the library's, a second, would be part of every failover. */
+const RETRY_DELAY_MS = 100
+const FETCH_PARTITION_BYTES_MAX = 1024 * 1024
+
+export const platformaticClient: Client = {
+  openWriter: async ({ address, topic, partitionCount, batching }) => {
+    const { Producer } = await load()
+    const producer = new Producer({ ...connectionOf(address), idempotent: true })
+    const { topics } = await producer.metadata({ topics: [topic] })
+    const messageOf = ({ partition, key, value }: PlacedRecord) =>
+      key === null ? { topic, partition, value } : { topic, partition, key, value }
+    return new RequestWriter({
+      batching,
+      leaders: (topics.get(topic)?.partitions ?? []).map(({ leader }) => leader),
+      partitionOfKey: (key) => partitionForKey(key ?? Buffer.alloc(0), partitionCount),
+      sendRequest: async (records) => {
+        await producer.send({ messages: records.map(messageOf), compression: batching.compression })
+      },
+      close: () => producer.close(),
+    })
+  },
+  openReader: ({ address, topic }) => retried(() => joinedReader(address, topic)),
+}
+
+/** Rejects while the group's broker is not ready: a new cluster first creates a topic for groups. */
+async function joinedReader(address: string, topic: string): Promise<Reader> {
+  const { Consumer } = await load()
+  const consumer = new Consumer({ ...connectionOf(address), groupId: randomUUID() })
+  const options = { autocommit: false, minBytes: 1, maxBytesPerPartition: FETCH_PARTITION_BYTES_MAX }
+  try {
+    const stream = await consumer.consume({ topics: [topic], mode: 'earliest', ...options })
+    return {
+      read: (take) =>
+        readByCallback(
+          take,
+          (give) =>
+            new Promise((_, reject) => {
+              stream.on('error', reject)
+              stream.on('data', ({ partition, value }) => give(partition, value))
+            }),
+        ),
+      [Symbol.asyncDispose]: () => consumer.close(true),
+    }
+  } catch (error) {
+    await consumer.close(true).catch(() => {})
+    throw error
+  }
+}
+
+function load(): Promise<PlatformaticKafka> {
+  return importPeerPackage<PlatformaticKafka>('@platformatic/kafka')
+}
+
+function connectionOf(address: string): object {
+  return {
+    clientId: 'bench',
+    bootstrapBrokers: address.split(','),
+    timeout: REQUEST_TIMEOUT_MS,
+    retryDelay: RETRY_DELAY_MS,
+  }
+}

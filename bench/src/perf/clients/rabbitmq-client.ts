@@ -1,0 +1,128 @@
+/**
+ * `rabbitmq-client`, from the peers directory, with quorum queues, or with streams, which speak the same protocol
+ * (AMQP). Streams have a faster one of their own, but its only library for Node needs RabbitMQ 3.11, which Debian does
+ * not have.
+ *
+ * Queue `i` has its leader on node `i` modulo the nodes, where it was declared, and is written and read there, so that
+ * records are not forwarded. Window and prefetch are those of RabbitMQ's own measurements; its protocol has no batches.
+ */
+import { importPeerPackage } from '../competitors/peers-folder.ts'
+import { type Client, type ClientTarget, readByCallback, type TakeValue } from './client.ts'
+import { WindowWriter } from './window-writer.ts'
+
+interface Connection {
+  acquire(): Promise<Channel>
+  close(): Promise<void>
+  on(event: 'error', listener: (error: Error) => void): void
+}
+
+interface Channel {
+  confirmSelect(): Promise<void>
+  queueDeclare(options: object): Promise<unknown>
+  basicQos(options: { readonly prefetchCount: number }): Promise<void>
+  basicPublish(envelope: object, body: Buffer): Promise<void>
+  basicConsume(options: object, take: (message: Message) => void): Promise<unknown>
+  basicAck(options: { readonly deliveryTag: number; readonly multiple: true }): void
+  close(): Promise<void>
+}
+
+interface Message {
+  readonly deliveryTag: number
+  readonly body: Buffer
+}
+
+const WINDOW_MAX = 3000
+const PREFETCH_COUNT = 3000
+/** Records that one acknowledgement of a consumer covers. */
+const ACKNOWLEDGED_AT_ONCE = PREFETCH_COUNT / 4
+
+const QUEUE_KINDS = {
+  quorum: { copiesArgument: 'x-quorum-initial-group-size', consumeArguments: {} },
+  stream: { copiesArgument: 'x-initial-cluster-size', consumeArguments: { 'x-stream-offset': 'first' } },
+} as const
+
+type QueueKind = keyof typeof QUEUE_KINDS
+
+export const rabbitmqClient = clientOf('quorum')
+export const rabbitmqStreamClient = clientOf('stream')
+
+function clientOf(kind: QueueKind): Client {
+  return {
+    openWriter: async (target) => {
+      const { channels, close } = await openChannels(target)
+      await Promise.all(channels.map((channel) => channel.confirmSelect()))
+      const envelopes = channels.map((_, partition) => ({
+        routingKey: queueOf(target.topic, partition),
+        durable: true,
+      }))
+      return new WindowWriter({
+        partitionCount: target.partitionCount,
+        windowMax: WINDOW_MAX * target.partitionCount,
+        sendRecord: (partition, value) => channels[partition]!.basicPublish(envelopes[partition]!, value),
+        close,
+      })
+    },
+    openReader: async (target) => {
+      const { channels, close } = await openChannels(target)
+      const { consumeArguments } = QUEUE_KINDS[kind]
+      const consume = async (channel: Channel, partition: number, give: TakeValue): Promise<void> => {
+        await channel.basicQos({ prefetchCount: PREFETCH_COUNT })
+        const source = { queue: queueOf(target.topic, partition), arguments: consumeArguments }
+        await channel.basicConsume(source, ({ deliveryTag, body }) => {
+          if (deliveryTag % ACKNOWLEDGED_AT_ONCE === 0) channel.basicAck({ deliveryTag, multiple: true })
+          give(partition, body)
+        })
+      }
+      return {
+        read: (take) =>
+          readByCallback(take, (give) =>
+            Promise.all(channels.map((channel, partition) => consume(channel, partition, give))),
+          ),
+        [Symbol.asyncDispose]: close,
+      }
+    },
+  }
+}
+
+/** Declares a queue for each partition, with a replica on each of `copies` nodes. */
+export async function declareQueues(
+  kind: QueueKind,
+  target: Omit<ClientTarget, 'batching'>,
+  copies: number,
+): Promise<void> {
+  const { channels, close } = await openChannels(target)
+  const settings = {
+    'x-queue-type': kind,
+    [QUEUE_KINDS[kind].copiesArgument]: copies,
+    'x-queue-leader-locator': 'client-local',
+  }
+  for (const [partition, channel] of channels.entries()) {
+    await channel.queueDeclare({ queue: queueOf(target.topic, partition), durable: true, arguments: settings })
+  }
+  await close()
+}
+
+function queueOf(topic: string, partition: number): string {
+  return `${topic}-${partition}`
+}
+
+/** A channel for each partition, over one connection to each node. */
+async function openChannels({ address, partitionCount }: Omit<ClientTarget, 'batching'>): Promise<{
+  readonly channels: readonly Channel[]
+  readonly close: () => Promise<void>
+}> {
+  const { Connection } = await importPeerPackage<{ Connection: new (url: string) => Connection }>('rabbitmq-client')
+  const connections = address.split(',').map((node) => new Connection(`amqp://guest:guest@${node}`))
+  // Pending calls fail too. A reader has none, but notices that nothing comes any more.
+  for (const connection of connections) connection.on('error', (error) => console.error(error))
+  const channels: Channel[] = []
+  for (let partition = 0; partition < partitionCount; partition++) {
+    channels.push(await connections[partition % connections.length]!.acquire())
+  }
+  const close = async (): Promise<void> => {
+    // To close, a connection waits for its channels.
+    await Promise.all(channels.map((channel) => channel.close()))
+    await Promise.all(connections.map((connection) => connection.close()))
+  }
+  return { channels, close }
+}

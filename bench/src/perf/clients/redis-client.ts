@@ -1,0 +1,76 @@
+/**
+ * `ioredis`, from the peers directory: a record is an entry of its partition's stream.
+ *
+ * A batch is one call of a script that adds its records. It was measured at 3 to 7 times the rate of a pipeline of
+ * `XADD`, which the server processes, and with `appendfsync always` syncs, 16 KiB at a time.
+ */
+import { partitionForKey } from '@stratalog/proto'
+import { importPeerPackage } from '../competitors/peers-folder.ts'
+import type { Client, ClientTarget, TakeValue } from './client.ts'
+import { RequestWriter } from './request-writer.ts'
+
+interface Redis {
+  call(command: string, args: readonly (string | number | Buffer)[]): Promise<unknown>
+  /** Strings of the reply as buffers. Null when nothing came in time. */
+  xreadBuffer(...args: readonly (string | number)[]): Promise<readonly StreamReply[] | null>
+  disconnect(): void
+}
+
+type StreamReply = readonly [name: Buffer, entries: readonly (readonly [id: Buffer, fields: readonly Buffer[]])[]]
+
+const ADD_ALL = "for _, value in ipairs(ARGV) do redis.call('XADD', KEYS[1], '*', 'v', value) end"
+const BEGINNING = '0'
+const READ_COUNT = 1000
+const FOREVER_MS = 0
+
+export const redisClient: Client = {
+  openWriter: async (target) => {
+    const { partitionCount, batching } = target
+    const redis = await connect(target)
+    const streams = streamsOf(target)
+    return new RequestWriter({
+      batching,
+      // Each partition has requests of its own: a call of the script writes to one stream.
+      leaders: streams.map((_, partition) => partition),
+      requestsMax: batching.inFlightMax,
+      partitionOfKey: (key) => partitionForKey(key ?? Buffer.alloc(0), partitionCount),
+      sendRequest: async (records) => {
+        await redis.call('EVAL', [ADD_ALL, 1, streams[records[0]!.partition]!, ...records.map(({ value }) => value)])
+      },
+      close: async () => redis.disconnect(),
+    })
+  },
+  openReader: async (target) => {
+    const redis = await connect(target)
+    return {
+      read: (take) => readStreams(redis, streamsOf(target), take),
+      [Symbol.asyncDispose]: async () => redis.disconnect(),
+    }
+  },
+}
+
+async function connect({ address }: ClientTarget): Promise<Redis> {
+  const { Redis } = await importPeerPackage<{ Redis: new (options: object) => Redis }>('ioredis')
+  const [host, port] = address.split(':')
+  return new Redis({ host, port: Number(port) })
+}
+
+function streamsOf({ topic, partitionCount }: ClientTarget): string[] {
+  return Array.from({ length: partitionCount }, (_, partition) => `${topic}-${partition}`)
+}
+
+async function readStreams(redis: Redis, streams: readonly string[], take: TakeValue): Promise<void> {
+  const lastIds = streams.map(() => BEGINNING)
+  const readNext = () => redis.xreadBuffer('COUNT', READ_COUNT, 'BLOCK', FOREVER_MS, 'STREAMS', ...streams, ...lastIds)
+  let next = readNext()
+  for (;;) {
+    const reply = (await next) ?? []
+    const partitions = reply.map(([name]) => streams.indexOf(name.toString()))
+    for (const [i, [, entries]] of reply.entries()) lastIds[partitions[i]!] = entries.at(-1)![0].toString()
+    // The server sends the next ones while these are processed.
+    next = readNext()
+    for (const [i, [, entries]] of reply.entries()) {
+      for (const [, fields] of entries) if (!take(partitions[i]!, fields[1]!)) return void next.catch(() => {})
+    }
+  }
+}

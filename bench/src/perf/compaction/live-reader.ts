@@ -1,0 +1,60 @@
+/**
+ * Reads a compacted topic from beginning to end, repeatedly, while it is written and compacted, and checks each pass.
+ * The last pass begins when everything is written.
+ */
+import { createConsumer } from '@stratalog/consumer'
+import { retried } from '../../retried.ts'
+import type { KeyWriter } from './key-writer.ts'
+import { assertSuperseded, PassCheck } from './pass-check.ts'
+
+export interface LiveReads {
+  readonly passCount: number
+  readonly recordCount: number
+}
+
+export class LiveReader {
+  readonly #bootstrap: string
+  readonly #topic: string
+  readonly #writer: Pick<KeyWriter, 'last' | 'answered'>
+  #stopped = false
+
+  /** @param topic of one partition */
+  constructor(bootstrap: string, topic: string, writer: Pick<KeyWriter, 'last' | 'answered'>) {
+    this.#bootstrap = bootstrap
+    this.#topic = topic
+    this.#writer = writer
+  }
+
+  /** To be called when everything is written: {@link run} resolves after the present pass and one more. */
+  stop(): void {
+    this.#stopped = true
+  }
+
+  /** Rejects when a pass finds a record missing or out of order. */
+  async run(): Promise<LiveReads> {
+    let [passCount, recordCount] = [0, 0]
+    for (let isLast = false; !isLast; passCount++) {
+      isLast = this.#stopped
+      recordCount += await this.#pass()
+    }
+    return { passCount, recordCount }
+  }
+
+  async #pass(): Promise<number> {
+    const acknowledged = new Map(this.#writer.last)
+    const check = new PassCheck()
+    await using consumer = createConsumer({ bootstrap: this.#bootstrap })
+    const everything = { topics: [this.#topic], from: 'earliest', until: 'end' } as const
+    // On a busy machine brokers may restart more slowly than a client waits.
+    const subscription = await retried(() => consumer.assign(everything))
+    const endOffset = subscription.assignment[0]?.endOffset ?? 0
+    for await (const record of subscription) check.take(record)
+    const unseen = check.unseen(acknowledged)
+    if (unseen.size > 0) {
+      // The updates that replaced them may be in the log and not acknowledged yet.
+      await this.#writer.answered()
+      assertSuperseded(unseen, this.#writer.last, endOffset)
+    }
+    return check.recordCount
+  }
+}

@@ -1,0 +1,53 @@
+/** `npm run bench -- compare A.json B.json`: compares two runs of a workload and separates changes from noise. */
+import { Command } from 'commander'
+import { renderTable } from '../../terminal/text-table.ts'
+import { FIGURES } from '../results/figures.ts'
+import { numberCell } from '../results/statistics.ts'
+import { readRun } from '../results/stored-runs.ts'
+import { BAND_MIN, type Change, compareSamples, ROUNDS_MIN } from './compare.ts'
+
+interface CompareFlags {
+  readonly beside?: string
+  readonly failOnWorse: boolean
+}
+
+const PERCENT = 100
+const RATIO_DIGITS = 3
+
+export function compareCommand(): Command {
+  return new Command('compare')
+    .description('compare two runs of a workload, allowing for the noise between their rounds')
+    .argument('<before>', 'JSON file of a run')
+    .argument('<after>', 'JSON file of a run')
+    .option('--beside <contender>', 'compare ratios to this contender; needed for runs made at different times')
+    .option('--fail-on-worse', 'exit with status 1 when a figure got worse by more than the noise', false)
+    .action(async (beforePath: string, afterPath: string, { beside, failOnWorse }: CompareFlags) => {
+      const [before, after] = [await readRun(beforePath), await readRun(afterPath)]
+      if (before.workload.name !== after.workload.name || before.scale !== after.scale) {
+        console.error('warning: the runs are not of the same workload and scale')
+      }
+      const changes = compareSamples(before.samples, after.samples, beside)
+      if (changes.length === 0) throw new RangeError('the runs have no figure in common')
+      console.log(renderChanges(changes, beside))
+      if (failOnWorse && changes.some(({ verdict }) => verdict === 'worse')) process.exitCode = 1
+    })
+}
+
+function renderChanges(changes: readonly Change[], beside?: string): string {
+  const title = beside === undefined ? 'Medians' : `Medians of the ratios to ${beside}`
+  const head = ['case', 'contender', 'figure', 'before', 'after', 'change', 'noise', 'verdict']
+  const rows = changes.map(({ cell, durabilityClass, contender, figure, ...change }) => {
+    const digits = beside === undefined ? FIGURES[figure].digits : RATIO_DIGITS
+    return [
+      ...[cell, `${contender} ${durabilityClass}`, FIGURES[figure].title],
+      ...[numberCell(change.before, digits), numberCell(change.after, digits), signed(change.change)],
+      ...[change.band === null ? '' : `± ${numberCell(change.band * PERCENT, 1)} %`, change.verdict],
+    ]
+  })
+  const band = `Noise: the mean of both runs' ranges from the least to the most round, at least ${BAND_MIN * PERCENT} %.`
+  return `${renderTable({ title, head, rows })}\n${band} It takes ${ROUNDS_MIN} rounds on both sides.`
+}
+
+function signed(change: number): string {
+  return `${change < 0 ? '-' : '+'}${numberCell(Math.abs(change) * PERCENT, 1)} %`
+}

@@ -1,0 +1,112 @@
+/** Administration of a Kafka cluster, through the admin client of `@platformatic/kafka`. */
+import { readFile } from 'node:fs/promises'
+import { firstLeader } from '../../../first-leader.ts'
+import { retried } from '../../../retried.ts'
+import { importPeerPackage } from '../peers-folder.ts'
+
+interface Partition {
+  readonly leader: number
+  readonly replicas: readonly number[]
+  readonly isr: readonly number[]
+}
+
+interface Admin {
+  metadata(options: { readonly topics: readonly string[]; readonly forceUpdate: true }): Promise<{
+    readonly brokers: ReadonlyMap<number, unknown>
+    readonly topics: ReadonlyMap<string, { readonly partitions: readonly Partition[] }>
+  }>
+  createTopics(options: object): Promise<unknown>
+  createPartitions(options: object): Promise<unknown>
+  deleteTopics(options: object): Promise<unknown>
+  close(): Promise<void>
+}
+
+interface PlatformaticKafka {
+  readonly Admin: new (options: object) => Admin
+}
+
+export interface KafkaTopic {
+  readonly name: string
+  readonly partitionCount: number
+  readonly replicationFactor: number
+  readonly configs: Readonly<Record<string, string>>
+}
+
+const NO_LEADER = -1
+/** Kafka's controller refuses to create 10,000 in one request. */
+const CREATED_COUNT_MAX = 5000
+
+/** Each call has a connection of its own, because brokers come and go. */
+export class KafkaAdmin {
+  readonly #address: string
+  readonly #caPath: string | null
+
+  /** @param caPath PEM file with the CA of the brokers' certificates; null = without TLS */
+  constructor(address: string, caPath: string | null) {
+    this.#address = address
+    this.#caPath = caPath
+  }
+
+  /** Resolves when the cluster has `count` brokers; rejects after a minute. */
+  async waitForBrokers(count: number): Promise<void> {
+    await retried(async () => {
+      const { brokers } = await this.#with((admin) => admin.metadata({ topics: [], forceUpdate: true }))
+      if (brokers.size !== count) throw new Error(`Kafka has ${brokers.size} of ${count} brokers`)
+    })
+  }
+
+  /** Resolves when every partition has a leader. */
+  async createTopic({ name, partitionCount, replicationFactor, configs }: KafkaTopic): Promise<void> {
+    const settings = Object.entries(configs).map(([key, value]) => ({ name: key, value }))
+    let count = Math.min(partitionCount, CREATED_COUNT_MAX)
+    const topic = { topics: [name], partitions: count, replicas: replicationFactor, configs: settings }
+    await this.#with((admin) => admin.createTopics(topic))
+    while (count < partitionCount) {
+      count = Math.min(partitionCount, count + CREATED_COUNT_MAX)
+      await this.#with((admin) => admin.createPartitions({ topics: [{ name, count }] }))
+    }
+    await retried(async () => {
+      const ledCount = (await this.#partitionsOf(name)).filter(({ leader }) => leader !== NO_LEADER).length
+      if (ledCount !== partitionCount) throw new Error(`${ledCount} of ${partitionCount} partitions have a leader`)
+    })
+  }
+
+  /** Node that leads partition 0. */
+  leaderOf(topic: string): Promise<number> {
+    return firstLeader(topic, () => this.leadersOf(topic))
+  }
+
+  /** By partition; null = it has none. */
+  async leadersOf(topic: string): Promise<readonly (number | null)[]> {
+    return (await this.#partitionsOf(topic)).map(({ leader }) => (leader === NO_LEADER ? null : leader))
+  }
+
+  async deleteTopic(topic: string): Promise<void> {
+    await this.#with((admin) => admin.deleteTopics({ topics: [topic] }))
+  }
+
+  async waitForReplicas(topic: string): Promise<void> {
+    await retried(async () => {
+      const partitions = await this.#partitionsOf(topic)
+      const isInSync = partitions.every(({ isr, replicas }) => isr.length === replicas.length)
+      if (partitions.length === 0 || !isInSync) throw new Error(`not every replica of ${topic} is in sync`)
+    })
+  }
+
+  async #partitionsOf(topic: string): Promise<readonly Partition[]> {
+    const { topics } = await this.#with((admin) => admin.metadata({ topics: [topic], forceUpdate: true }))
+    return topics.get(topic)?.partitions ?? []
+  }
+
+  async #with<Result>(use: (admin: Admin) => Promise<Result>): Promise<Result> {
+    const library = await importPeerPackage<PlatformaticKafka>('@platformatic/kafka')
+    const tls = this.#caPath === null ? {} : { tls: { ca: await readFile(this.#caPath) } }
+    const bootstrapBrokers = this.#address.split(',')
+    const admin = new library.Admin({ clientId: 'bench-admin', bootstrapBrokers, retries: 0, ...tls })
+    try {
+      return await use(admin)
+    } finally {
+      await admin.close()
+    }
+  }
+}

@@ -1,0 +1,79 @@
+/** Administration of NATS servers, through `@nats-io/jetstream`. */
+
+import { retried } from '../../../retried.ts'
+import { streamOf, subjectOf } from '../../clients/nats-client.ts'
+import type { SystemTopic } from '../../systems/system.ts'
+import { importPeerPackage } from '../peers-folder.ts'
+
+interface StreamManager {
+  readonly streams: {
+    add(config: object): Promise<unknown>
+    info(stream: string): Promise<{ readonly cluster?: StreamCluster }>
+  }
+}
+
+interface StreamCluster {
+  /** Name of its server; absent while there is none. */
+  readonly leader?: string
+  readonly replicas?: readonly { readonly current: boolean; readonly offline?: boolean }[]
+}
+
+/** Each call has a connection of its own, because servers come and go. */
+export class NatsAdmin {
+  readonly #address: string
+  readonly #copyCount: number
+
+  constructor(address: string, copyCount: number) {
+    this.#address = address
+    this.#copyCount = copyCount
+  }
+
+  async createTopic({ name, partitionCount }: SystemTopic): Promise<void> {
+    const common = { storage: 'file', num_replicas: this.#copyCount }
+    await this.#with(async ({ streams }) => {
+      for (let partition = 0; partition < partitionCount; partition++) {
+        const stream = { name: streamOf(name, partition), subjects: [subjectOf(name, partition)], ...common }
+        // A cluster refuses streams until it has elected a meta leader.
+        await retried(() => streams.add(stream))
+      }
+    })
+  }
+
+  /** Name of the server that leads partition 0. */
+  leaderOf(topic: string): Promise<string> {
+    return retried(async () => {
+      const { leader } = await this.#clusterOf(topic)
+      if (leader === undefined) throw new Error(`partition 0 of ${topic} has no leader`)
+      return leader
+    })
+  }
+
+  /** Resolves when all replicas of partition 0 are live and caught up. */
+  async untilReplicated(topic: string): Promise<void> {
+    await retried(async () => {
+      const { replicas = [] } = await this.#clusterOf(topic)
+      const liveCount = replicas.filter(({ current, offline }) => current && offline !== true).length
+      // The leader is not in `replicas`.
+      if (liveCount < this.#copyCount - 1) throw new Error(`${topic} has ${1 + liveCount} of ${this.#copyCount} copies`)
+    })
+  }
+
+  async #clusterOf(topic: string): Promise<StreamCluster> {
+    return (await this.#with(({ streams }) => streams.info(streamOf(topic, 0)))).cluster ?? {}
+  }
+
+  async #with<Result>(use: (manager: StreamManager) => Promise<Result>): Promise<Result> {
+    const transport = await importPeerPackage<{ connect(options: object): Promise<{ close(): Promise<void> }> }>(
+      '@nats-io/transport-node',
+    )
+    const { jetstreamManager } = await importPeerPackage<{
+      jetstreamManager(connection: object): Promise<StreamManager>
+    }>('@nats-io/jetstream')
+    const connection = await transport.connect({ servers: this.#address.split(',') })
+    try {
+      return await use(await retried(() => jetstreamManager(connection)))
+    } finally {
+      await connection.close()
+    }
+  }
+}

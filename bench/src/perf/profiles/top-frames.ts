@@ -1,0 +1,100 @@
+/**
+ * The functions that took the most time in V8's profiles, and those that allocated the most, without what they called.
+ */
+
+export interface Frame {
+  readonly name: string
+  /** File and line, relative to the repository or the package; empty for the engine's own work. */
+  readonly place: string
+  readonly share: number
+}
+
+interface CallFrame {
+  readonly functionName: string
+  readonly url: string
+  readonly lineNumber: number
+}
+
+/** The used part of a `.cpuprofile`; times in microseconds. */
+export interface CpuProfile {
+  readonly nodes: readonly { readonly id: number; readonly callFrame: CallFrame }[]
+  readonly samples: readonly number[]
+  readonly timeDeltas: readonly number[]
+}
+
+/** A node of a `.heapprofile`; sizes in bytes. */
+export interface AllocationNode {
+  readonly callFrame: CallFrame
+  readonly selfSize: number
+  readonly children: readonly AllocationNode[]
+}
+
+export interface TopFrames {
+  /** Seconds with work, or bytes. */
+  readonly total: number
+  readonly frames: readonly Frame[]
+}
+
+const MICROSECONDS = 1e6
+
+/** Over profiles of the same process or kind of process. Idle time does not count. */
+export function topByTime(profiles: readonly CpuProfile[], frameCount: number): TopFrames {
+  const sums = new FrameSums()
+  for (const { nodes, samples, timeDeltas } of profiles) {
+    const frames = new Map(nodes.map(({ id, callFrame }) => [id, callFrame]))
+    for (const [index, id] of samples.entries()) {
+      const frame = frames.get(id)
+      if (frame !== undefined && frame.functionName !== '(idle)') {
+        sums.add(frame, (timeDeltas[index] ?? 0) / MICROSECONDS)
+      }
+    }
+  }
+  return sums.top(frameCount)
+}
+
+export function topByBytes(heads: readonly AllocationNode[], frameCount: number): TopFrames {
+  const sums = new FrameSums()
+  const open = [...heads]
+  for (let node = open.pop(); node !== undefined; node = open.pop()) {
+    sums.add(node.callFrame, node.selfSize)
+    for (const child of node.children) open.push(child)
+  }
+  return sums.top(frameCount)
+}
+
+class FrameSums {
+  readonly #sums = new Map<string, { readonly frame: CallFrame; sum: number }>()
+  #total = 0
+
+  add(frame: CallFrame, value: number): void {
+    this.#total += value
+    const id = `${frame.functionName}\n${frame.url}\n${frame.lineNumber}`
+    const known = this.#sums.get(id)
+    if (known === undefined) this.#sums.set(id, { frame, sum: value })
+    else known.sum += value
+  }
+
+  top(frameCount: number): TopFrames {
+    const frames = [...this.#sums.values()]
+      .sort((a, b) => b.sum - a.sum)
+      .slice(0, frameCount)
+      .filter(({ sum }) => sum > 0)
+      .map(({ frame, sum }) => ({
+        name: frame.functionName || '(anonymous)',
+        place: placeOf(frame),
+        share: sum / this.#total,
+      }))
+    return { total: this.#total, frames }
+  }
+}
+
+const PACKAGES = 'node_modules/'
+const ROOT = new URL('../../../../', import.meta.url).href
+
+/** Without the path of the repository on this machine. */
+function placeOf({ url, lineNumber }: CallFrame): string {
+  if (url === '') return ''
+  const packageAt = url.lastIndexOf(PACKAGES)
+  const short = packageAt === -1 ? url.replace(ROOT, '') : url.slice(packageAt + PACKAGES.length)
+  return `${short}:${lineNumber + 1}`
+}

@@ -1,0 +1,77 @@
+/** `npm run bench -- NAME...`: runs workloads, prints their tables and leaves a JSON file for each. */
+import { join, resolve } from 'node:path'
+import { Command, InvalidArgumentError } from 'commander'
+import { renderRun } from '../terminal/run-text.ts'
+import { profileFlags } from './profiles/profile-flags.ts'
+import { writeRun } from './results/run-file.ts'
+import { runWorkload } from './run-workload.ts'
+import { readTargets, type Target } from './targets/target.ts'
+import { readWorkloads, selectWorkloads, type Workload } from './workload/workload.ts'
+
+/** Settings of docs/config.md by name. */
+type Settings = Readonly<Record<string, string>>
+
+interface RunFlags {
+  readonly rounds?: number
+  readonly scale: number
+  readonly only: string[]
+  readonly set: Settings
+  readonly out: string
+  readonly profile: boolean
+}
+
+export function runCommand(): Command {
+  return new Command('run')
+    .description('run workloads, by name or set: smoke, core, all; `list` shows them')
+    .argument('[names...]', 'workloads and sets', ['smoke'])
+    .option('--rounds <n>', "number of rounds; default: the workload's", positive)
+    .option('--scale <share>', "fraction of the workload's data and time", share, 1)
+    .option('--only <names>', 'run only these systems, comma-separated', (text: string) => text.split(','), [])
+    .option('--set <name=value>', "a setting of Stratalog's brokers; repeatable", setting, {})
+    .option(
+      '--out <dir>',
+      'directory for data and results, on the disk to be measured',
+      (dir: string) => resolve(dir),
+      join(import.meta.dirname, '../../out'),
+    )
+    .option('--profile', 'write CPU profiles and allocation samples of every process to OUT/profiles', false)
+    .action(async (names: string[], flags: RunFlags) => {
+      const targets = await readTargets()
+      for (const workload of selectWorkloads(await readWorkloads(), names)) {
+        try {
+          await runOne(workload, targets, flags)
+        } catch (error) {
+          // A workload that fails has no figures; the others keep theirs.
+          console.error(`${workload.name} failed:`, error)
+          process.exitCode = 1
+        }
+      }
+    })
+}
+
+async function runOne(workload: Workload, targets: readonly Target[], flags: RunFlags): Promise<void> {
+  const { rounds, scale, only, out: outDirectory, set: brokerSettings } = flags
+  const nodeFlags = flags.profile ? profileFlags(join(outDirectory, 'profiles')) : []
+  const options = { rounds, scale, only, outDirectory, brokerSettings, nodeFlags }
+  const run = await runWorkload(workload, options)
+  const path = await writeRun(flags.out, workload.name, run)
+  console.log(`${renderRun(run, targets)}\nEvery figure: ${path}\n`)
+}
+
+function positive(text: string): number {
+  const value = Number(text)
+  if (!Number.isInteger(value) || value < 1) throw new InvalidArgumentError('a whole number from 1 is needed')
+  return value
+}
+
+function setting(text: string, previous: Settings): Settings {
+  const at = text.indexOf('=')
+  if (at < 1) throw new InvalidArgumentError('name=value is needed')
+  return { ...previous, [text.slice(0, at)]: text.slice(at + 1) }
+}
+
+function share(text: string): number {
+  const value = Number(text)
+  if (!(value > 0)) throw new InvalidArgumentError('a number above 0 is needed')
+  return value
+}

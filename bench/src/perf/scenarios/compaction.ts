@@ -1,0 +1,199 @@
+/**
+ * The scenario `compaction`: a topic of one partition and three replicas gets many updates of few keys and is compacted
+ * at the same time, while a reader reads it repeatedly, brokers are killed and leaderships move.
+ *
+ * In the end every replica must have the last update of every key at its acknowledged offset, deleted keys must not
+ * come back, and all replicas must have the same batches at the same offsets.
+ */
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { createClient } from '@stratalog/client'
+import type { DevCluster } from 'stratalog'
+import { z } from 'zod'
+import { retried } from '../../retried.ts'
+import { waitForPartitions } from '../cluster/partition-health.ts'
+import { createTopic } from '../cluster/topics.ts'
+import { type CompactedFolder, readCompactedFolder } from '../compaction/compacted-folder.ts'
+import { type KeyUpdate, KeyWriter } from '../compaction/key-writer.ts'
+import { LiveReader } from '../compaction/live-reader.ts'
+import { ownCluster } from '../systems/stratalog-system.ts'
+import { count, defineScenario, MEBIBYTE, MS_PER_SECOND } from './scenario.ts'
+import { inTurns, type TurnSample } from './turns.ts'
+
+const parametersSchema = z.strictObject({
+  updateCount: count,
+  keyCount: count,
+  valueBytes: count.default(100),
+  /** Number of kill -9, spread over the writing. */
+  killCount: z.int().min(0).default(0),
+  segmentMebibytes: z.number().positive().default(4),
+})
+
+type Parameters = z.infer<typeof parametersSchema>
+
+const TOPIC = 'keyed'
+const CLEANER = { 'log.cleaner.backoff.ms': '200', 'retention.check.ms': '500' }
+/** Segments are also rolled by time, so that in the end all records are compacted. */
+const TOPIC_CONFIGS = {
+  'cleanup.policy': 'compact',
+  'segment.ms': '2000',
+  'min.cleanable.dirty.ratio': '0.3',
+  'delete.retention.ms': '1000',
+}
+const SETTLE_POLL_MS = 500
+/** Compaction is finished when sizes stay the same for this many checks. */
+const SETTLED_POLL_COUNT = 8
+const SETTLE_DEADLINE_MS = 120_000
+
+export const compactionScenario = defineScenario(parametersSchema, (parameters, context) =>
+  inTurns({ ...context, brokerSettings: { ...CLEANER, ...context.brokerSettings } }, async ({ system, directory }) => {
+    const updateCount = Math.ceil(parameters.updateCount * context.scale)
+    const run = new Run({ ...parameters, updateCount }, ownCluster(system), directory, context.onProgress)
+    return [{ cell: `${updateCount} updates of ${parameters.keyCount} keys`, figures: await run.run() }]
+  }),
+)
+
+class Run {
+  readonly #parameters: Parameters
+  readonly #cluster: DevCluster
+  readonly #brokerIds: readonly number[]
+  readonly #directory: string
+  readonly #bootstrap: string
+  readonly #onProgress: (line: string) => void
+
+  constructor(parameters: Parameters, cluster: DevCluster, directory: string, onProgress: (line: string) => void) {
+    this.#parameters = parameters
+    this.#cluster = cluster
+    this.#brokerIds = cluster.brokers.map(({ brokerId }) => brokerId)
+    this.#directory = directory
+    this.#bootstrap = cluster.bootstrap
+    this.#onProgress = onProgress
+  }
+
+  async run(): Promise<TurnSample['figures']> {
+    const { updateCount, keyCount, valueBytes, segmentMebibytes } = this.#parameters
+    const bootstrap = this.#bootstrap
+    const configs = { ...TOPIC_CONFIGS, 'segment.bytes': String(segmentMebibytes * MEBIBYTE) }
+    const replicationFactor = this.#brokerIds.length
+    await createTopic(bootstrap, { name: TOPIC, partitionCount: 1, replicationFactor, configs })
+    await waitForPartitions(bootstrap, TOPIC, 1)
+    const writer = new KeyWriter({ bootstrap, topic: TOPIC, updateCount, keyCount, valueBytes, tombstoneEvery: 97 })
+    const reader = new LiveReader(bootstrap, TOPIC, writer)
+    const reading = reader.run()
+    reading.catch(() => undefined)
+    const startedMs = performance.now()
+    await Promise.all([writer.run(), this.#disturb(writer)])
+    const writtenSeconds = (performance.now() - startedMs) / MS_PER_SECOND
+    reader.stop()
+    const { passCount } = await reading
+    this.#onProgress(`  all updates are acknowledged, and were read ${passCount} times meanwhile`)
+    await waitForPartitions(bootstrap, TOPIC, 1)
+    const settledMs = await this.#settled()
+    await this.#cluster.stop()
+    const replicas = await this.#replicas(writer.last)
+    return {
+      writeRecordsPerSecond: updateCount / writtenSeconds,
+      compactSeconds: settledMs / MS_PER_SECOND,
+      recordsLeftShare: Math.max(...replicas.map(({ recordCount }) => recordCount)) / updateCount,
+    }
+  }
+
+  /**
+   * Kills brokers at even intervals of the writing, every other time the leader, and restarts them: a leader only after
+   * another one was elected.
+   */
+  async #disturb(writer: KeyWriter): Promise<void> {
+    const { killCount, updateCount } = this.#parameters
+    for (let kill = 1; kill <= killCount; kill++) {
+      const due = Math.floor((updateCount * kill) / (killCount + 1))
+      while (writer.writtenCount < due) await sleep(20)
+      const leaderId = await this.#leader()
+      const ids = this.#brokerIds
+      const brokerId = kill % 2 === 1 ? leaderId : ids[(ids.indexOf(leaderId) + 1) % ids.length]!
+      await this.#cluster.broker(brokerId).kill()
+      this.#onProgress(`  after ${writer.writtenCount} updates: kill -9 of broker ${brokerId}, leader is ${leaderId}`)
+      if (brokerId === leaderId) await this.#otherLeader(leaderId)
+      await this.#cluster.restart(brokerId)
+      await waitForPartitions(this.#bootstrap, TOPIC, 1)
+    }
+  }
+
+  #leader(): Promise<number> {
+    return this.#otherLeader(null)
+  }
+
+  /** Resolves with a leader other than `formerId`; rejects when there is none after a minute. */
+  async #otherLeader(formerId: number | null): Promise<number> {
+    await using client = createClient({ bootstrap: this.#bootstrap })
+    // A broker that was just killed or started may respond with an error.
+    return await retried(async () => {
+      const [topic] = await client.admin.describeTopics([TOPIC])
+      const leaderId = topic?.partitions[0]?.leaderId ?? null
+      if (leaderId === null || leaderId === formerId) throw new Error(`${TOPIC} has no new leader`)
+      return leaderId
+    })
+  }
+
+  /** Waits until no replica changes any more. @returns ms until the last change */
+  async #settled(): Promise<number> {
+    const startedMs = performance.now()
+    let [lastSizes, sameCount, changedMs] = ['', 0, startedMs]
+    while (sameCount < SETTLED_POLL_COUNT) {
+      if (performance.now() - startedMs > SETTLE_DEADLINE_MS) throw new Error('compaction does not come to an end')
+      const folders = await Promise.all(this.#brokerIds.map((id) => this.#sizeOf(id)))
+      const sizes = folders.join(' ')
+      sameCount = sizes === lastSizes ? sameCount + 1 : 0
+      if (sameCount === 0) changedMs = performance.now()
+      lastSizes = sizes
+      await sleep(SETTLE_POLL_MS)
+    }
+    return changedMs - startedMs
+  }
+
+  async #sizeOf(brokerId: number): Promise<number> {
+    try {
+      return (await readCompactedFolder(this.#folderOf(brokerId))).sizeBytes
+    } catch {
+      // A file was replaced during the read.
+      return -1
+    }
+  }
+
+  #folderOf(brokerId: number): string {
+    return join(this.#directory, `broker-${brokerId}`, 'topics', `${TOPIC}-0`)
+  }
+
+  async #replicas(last: ReadonlyMap<string, KeyUpdate>): Promise<CompactedFolder[]> {
+    const replicas: CompactedFolder[] = []
+    for (const brokerId of this.#brokerIds) {
+      const folder = await readCompactedFolder(this.#folderOf(brokerId))
+      const problems = [...folder.problems, ...differences(folder, last)]
+      const other = replicas[0]?.batches ?? folder.batches
+      // After the common part come only control batches of leaders that were elected while the brokers stopped.
+      const common = Math.min(folder.batches.length, other.length)
+      const differing = folder.batches.findIndex((batch, index) => index < common && batch !== other[index])
+      if (differing !== -1) {
+        problems.push(`batch ${differing} is ${folder.batches[differing]}, elsewhere ${other[differing]}`)
+      }
+      if (problems.length > 0) throw new Error(`broker ${brokerId}: ${problems.slice(0, 5).join('; ')}`)
+      replicas.push(folder)
+    }
+    return replicas
+  }
+}
+
+/** Describes the keys whose last record is not their last update. */
+function differences({ lastRecords }: CompactedFolder, last: ReadonlyMap<string, KeyUpdate>): string[] {
+  const sentences: string[] = []
+  for (const [key, { value, offset }] of last) {
+    const found = lastRecords.get(key)
+    // A tombstone may have been removed with all that it deleted.
+    if (value === null && found === undefined) continue
+    if (found === undefined) sentences.push(`${key} has no record, its last is at ${offset}`)
+    else if (found.value !== value || (offset >= 0 && found.offset !== offset)) {
+      sentences.push(`${key} is at ${found.offset}: ${found.value}, and was last written at ${offset}: ${value}`)
+    }
+  }
+  for (const key of lastRecords.keys()) if (!last.has(key)) sentences.push(`${key} was never written`)
+  return sentences
+}

@@ -1,0 +1,95 @@
+/**
+ * The scenario `latency`: records are due at a fixed rate, the same for every contender, and are sent regardless of
+ * earlier ones (an open loop). One process writes and measures from when a record was due to its acknowledgement,
+ * another one reads and measures to its delivery. The bare limit is the lowest possible latency: see
+ * perf/systems/bare-system.ts.
+ */
+import { z } from 'zod'
+import type { LoadResult } from '../load/job.ts'
+import { STAMPED_VALUE_BYTES_MIN } from '../load/payload.ts'
+import type { SystemLoad } from '../systems/system.ts'
+import { batchingSchema } from '../workload/batching-schema.ts'
+import { crashable } from './crashes.ts'
+import { serverSecondsOf } from './load-figures.ts'
+import { defineScenario } from './scenario.ts'
+import { withSlowFollower } from './slow-follower.ts'
+import { inTurns, type TurnSample } from './turns.ts'
+import { type WrittenAndRead, writeAndRead } from './write-and-read.ts'
+
+const cellSchema = z.strictObject({
+  /** Such as `1 KiB, 2,000/s`. */
+  name: z.string().min(1),
+  valueBytes: z.int().min(STAMPED_VALUE_BYTES_MIN),
+  partitionCount: z.int().min(1),
+  ratePerSecond: z.number().positive(),
+})
+
+const parametersSchema = z.strictObject({
+  batching: batchingSchema,
+  warmUpSeconds: z.number().min(0).default(10),
+  measuredSeconds: z.number().positive().default(30),
+  /**
+   * One follower is stopped and resumed in turn, for these times. Needs one partition, so that the follower leads
+   * none.
+   */
+  slowFollower: z.strictObject({ stoppedMs: z.number().positive(), runningMs: z.number().positive() }).optional(),
+  cells: z.array(cellSchema).min(1),
+})
+
+type Figures = TurnSample['figures']
+
+export const latencyScenario = defineScenario(parametersSchema, (parameters, context) =>
+  inTurns(context, async ({ system, directory }) => {
+    const samples: TurnSample[] = []
+    for (const [index, { name, ratePerSecond, ...cell }] of parameters.cells.entries()) {
+      context.onProgress(`  ${name}`)
+      const recordsIn = (seconds: number) => Math.ceil(seconds * context.scale * ratePerSecond)
+      const warmUpCount = recordsIn(parameters.warmUpSeconds)
+      const recordCount = warmUpCount + recordsIn(parameters.measuredSeconds)
+      const { batching } = parameters
+      const load = { ...cell, directory, topic: `cell-${index}`, batching, ratePerSecond, warmUpCount, recordCount }
+      await system.createTopic({ name: load.topic, partitionCount: load.partitionCount })
+      const measure = () => writeAndRead(system, ...pacedLoads(load))
+      const { slowFollower } = parameters
+      const found =
+        slowFollower === undefined
+          ? await measure()
+          : await withSlowFollower(crashable(system), load.topic, slowFollower, measure)
+      samples.push({ cell: name, figures: latencyFigures(found) })
+    }
+    return samples
+  }),
+)
+
+function pacedLoads(load: Omit<SystemLoad, 'kind'>): [SystemLoad, SystemLoad] {
+  return [
+    { ...load, kind: 'paced-produce' },
+    { ...load, kind: 'timed-consume' },
+  ]
+}
+
+/** Percentiles of both, and the cores that servers and clients used. */
+export function latencyFigures({ written, read }: WrittenAndRead): Figures {
+  if (written === null) return {}
+  const { produce, sendDelay } = written.latencies
+  const endToEnd = read?.latencies['endToEnd']
+  const serverSeconds = serverSecondsOf(written)
+  return {
+    ...(produce && {
+      produceP50Microseconds: produce.p50,
+      produceP99Microseconds: produce.p99,
+      produceP999Microseconds: produce.p999,
+    }),
+    ...(endToEnd && {
+      endToEndP50Microseconds: endToEnd.p50,
+      endToEndP99Microseconds: endToEnd.p99,
+      endToEndP999Microseconds: endToEnd.p999,
+    }),
+    ...(sendDelay && { sendDelayP50Microseconds: sendDelay.p50, sendDelayP99Microseconds: sendDelay.p99 }),
+    ...(read && { serverCores: serverSeconds / written.seconds, clientCores: coresOf(written) + coresOf(read) }),
+  }
+}
+
+function coresOf({ cpuSeconds, seconds }: LoadResult): number {
+  return cpuSeconds / seconds
+}

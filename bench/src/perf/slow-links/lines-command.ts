@@ -1,0 +1,91 @@
+/**
+ * `npm run bench -- lines`: throughput over slow and distant links, for clients and between brokers, as Markdown
+ * tables.
+ *
+ * The relay, the client and the broker at its other end share this process; brokers far from each other are processes.
+ */
+import { join } from 'node:path'
+import { Command, InvalidArgumentError } from 'commander'
+import { measureBrokers } from './broker-lines.ts'
+import { type ClientOnLine, measureClient } from './client-lines.ts'
+
+interface Flags {
+  readonly rates: number[]
+  readonly delays: number[]
+  readonly brokerDelays: number[]
+  readonly seconds: number
+  readonly out: string
+}
+
+/** Minimum link utilization. */
+const SHARE_BAR = 0.7
+const BROKER_HEAD = [
+  'between brokers, round trip',
+  'written',
+  'one record: median',
+  'slowest',
+  'leader killed: no writes',
+]
+
+export function linesCommand(): Command {
+  return new Command('lines')
+    .description(
+      'measure throughput over links of different rates and delays; exit with status 1 below 70 % utilization',
+    )
+    .option('--rates <list>', 'Mbit/s between client and broker; none: skip', numbers, [0.3, 2.4, 10, 100])
+    .option('--delays <list>', 'round trips between client and broker, ms', numbers, [0, 50, 200, 600])
+    .option('--broker-delays <list>', 'round trips between brokers, ms; none: skip', numbers, [0, 200])
+    .option('--seconds <n>', 'duration of each measurement', (text) => numbers(text)[0]!, 10)
+    .option('--out <dir>', 'directory for broker data', join(import.meta.dirname, '../../../out/lines'))
+    .action(run)
+}
+
+async function run({ rates, delays, brokerDelays, seconds, out }: Flags): Promise<void> {
+  const all: ClientOnLine[] = []
+  if (rates.length > 0) {
+    print(['client, round trip', ...delays.map((ms) => `${ms} ms`)])
+    print(['---', ...delays.map(() => '---')])
+  }
+  for (const megabitsPerSecond of rates) {
+    const row: ClientOnLine[] = []
+    for (const roundTripMs of delays) row.push(await measureClient({ megabitsPerSecond, roundTripMs }, seconds))
+    print([`${megabitsPerSecond} Mbit/s`, ...row.map(clientCell)])
+    all.push(...row)
+  }
+  if (brokerDelays.length > 0) {
+    console.log('')
+    print(BROKER_HEAD)
+    print(BROKER_HEAD.map(() => '---'))
+  }
+  for (const roundTripMs of brokerDelays) {
+    const { bytesPerSecond, ackMs, slowestAckMs, gapMs } = await measureBrokers(roundTripMs, seconds, out)
+    const figures = [`${(bytesPerSecond / 1e6).toFixed(1)} MB/s`, ...[ackMs, slowestAckMs, gapMs].map(milliseconds)]
+    print([`${roundTripMs} ms`, ...figures])
+  }
+  if (all.some(({ writeShare, readShare }) => Math.min(writeShare, readShare) < SHARE_BAR)) process.exitCode = 1
+}
+
+function print(cells: readonly string[]): void {
+  console.log(`| ${cells.join(' | ')} |`)
+}
+
+function clientCell({ writeShare, readShare, ackMs }: ClientOnLine): string {
+  return `${percent(writeShare)} / ${percent(readShare)}, ${(ackMs / 1000).toFixed(1)} s`
+}
+
+function percent(share: number): string {
+  return `${(share * 100).toFixed(0)} %`
+}
+
+function milliseconds(ms: number): string {
+  return `${ms.toFixed(0)} ms`
+}
+
+function numbers(text: string): number[] {
+  if (text === 'none') return []
+  return text.split(',').map((part) => {
+    const value = Number(part)
+    if (part.trim() === '' || !(value >= 0)) throw new InvalidArgumentError('numbers from 0 on are needed')
+    return value
+  })
+}

@@ -1,0 +1,47 @@
+/**
+ * The bare limit: one process that writes the same bytes to a file for each replica, with the syncs that the class
+ * requires (perf/load/bare-write-load.ts). No network, no checks, no index, nothing to read back.
+ *
+ * For latencies it is the lowest possible one (perf/load/floor-load.ts), one record at a time whatever the rate.
+ */
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { LoadResult } from '../load/job.ts'
+import { runLoad } from '../load/load-process.ts'
+import { isFsynced, type StartOptions, type SystemKind, type SystemLoad } from './system.ts'
+
+/** Enough for a p99. */
+const FLOOR_COUNT_MAX = 2000
+
+export const bareSystem: SystemKind = {
+  name: 'bare',
+  title: 'bare limit',
+  classes: ['D1', 'D2', 'D3', 'D4'],
+  clients: ['files'],
+  recipe: null,
+  installation: async () => ({ kind: 'installed', version: process.version }),
+  start: async (options) => ({
+    settings: { copies: options.brokerCount },
+    pids: () => ({}),
+    createTopic: async () => {},
+    load: (load, signal) => runBareLoad(load, options, signal),
+    [Symbol.asyncDispose]: async () => {},
+  }),
+}
+
+async function runBareLoad(
+  load: SystemLoad,
+  { brokerCount: copyCount, directory, durabilityClass, nodeFlags }: StartOptions,
+  signal: AbortSignal | undefined,
+): Promise<LoadResult | null> {
+  const isSynced = isFsynced(durabilityClass)
+  const job = { ...load, address: '', directory, copyCount, isSynced, warmUpCount: 0 }
+  const recordCount = load.recordCount - (load.warmUpCount ?? 0)
+  if (load.kind === 'paced-produce') {
+    return runLoad({ ...job, kind: 'floor', recordCount: Math.min(recordCount, FLOOR_COUNT_MAX) }, nodeFlags, signal)
+  }
+  if (load.kind !== 'produce') return null
+  const result = await runLoad({ ...job, kind: 'bare-write', recordCount }, nodeFlags, signal)
+  for (let copy = 0; copy < copyCount; copy++) await rm(join(directory, `bare-${copy}.log`))
+  return result
+}

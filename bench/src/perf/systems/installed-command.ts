@@ -1,0 +1,53 @@
+/**
+ * Starts the brokers of a checkout like those of the installed package: their modules are bundled into a few files,
+ * which load in a third of the CPU time.
+ */
+import { execFile } from 'node:child_process'
+import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+import { promisify } from 'node:util'
+
+const ROOT = fileURLToPath(new URL('../../../..', import.meta.url))
+const COMMAND = join(ROOT, 'deploy', 'dist', 'main.js')
+/** Makes processes start from bundled programs, as in `npm test`. */
+const HOOK = join(ROOT, 'deploy', 'checks', 'quick-imports.mjs')
+const JOIN = join(ROOT, 'deploy', 'packaging', 'join-command.mjs')
+/** Has a directory for each run, named after its process. */
+const JOINED = join(ROOT, 'node_modules', '.cache', 'installed-command')
+
+let flags: Promise<readonly string[]> | null = null
+
+/** Node flags that make this checkout's CLI start from the bundles, which are built once per run. */
+export function installedCommandFlags(): Promise<readonly string[]> {
+  flags ??= joinCommand()
+  return flags
+}
+
+async function joinCommand(): Promise<readonly string[]> {
+  // From source the brokers do not run what was built.
+  if (import.meta.filename.endsWith('.ts')) return []
+  const outdir = join(JOINED, String(process.pid))
+  await mkdir(outdir, { recursive: true })
+  for (const run of await readdir(JOINED)) {
+    if (!isRunning(Number(run))) await rm(join(JOINED, run), { recursive: true, force: true })
+  }
+  await promisify(execFile)(process.execPath, [JOIN, outdir])
+  const programs = join(outdir, 'programs.json')
+  await writeFile(programs, JSON.stringify({ [urlOf(COMMAND)]: urlOf(join(outdir, 'main.js')) }))
+  // Read by the hook, in the processes that begin with it.
+  process.env['TEST_PROGRAMS'] = programs
+  return ['--import', urlOf(HOOK)]
+}
+
+function urlOf(path: string): string {
+  return pathToFileURL(path).href
+}
+
+function isRunning(pid: number): boolean {
+  try {
+    return process.kill(pid, 0)
+  } catch {
+    return false
+  }
+}

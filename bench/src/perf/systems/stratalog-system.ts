@@ -1,0 +1,151 @@
+/** Stratalog as one of the systems: a cluster of broker processes on this machine. */
+import { createClient } from '@stratalog/client'
+import { DevCluster } from 'stratalog'
+import { firstLeader } from '../../first-leader.ts'
+import { waitForPartitions } from '../cluster/partition-health.ts'
+import { TLS_CLUSTER_ID, writeTlsFiles } from '../cluster/tls-files.ts'
+import { createTopic, deleteTopic } from '../cluster/topics.ts'
+import { isKafkaClient, KAFKA_CLIENTS, runKafkaLoad, usesTls } from '../competitors/kafka/kafka-clients.ts'
+import { kafkaInstallation } from '../competitors/kafka/kafka-recipe.ts'
+import type { LoadResult } from '../load/job.ts'
+import { runLoad } from '../load/load-process.ts'
+import { profiledAs } from '../profiles/profile-flags.ts'
+import { ownVersion } from '../results/run-file.ts'
+import { installedCommandFlags } from './installed-command.ts'
+import {
+  type CrashableSystem,
+  type Installation,
+  isFsynced,
+  type PartitionAdmin,
+  type RunningSystem,
+  type StartOptions,
+  type SystemKind,
+  type SystemLoad,
+  type SystemTopic,
+} from './system.ts'
+
+export const stratalogSystem: SystemKind = {
+  name: 'stratalog',
+  title: 'Stratalog',
+  classes: ['D1', 'D2', 'D3', 'D4'],
+  clients: ['stratalog', ...KAFKA_CLIENTS],
+  recipe: null,
+  installation: ownInstallation,
+  start: async (options) => {
+    const { brokerCount, client, directory, brokerSettings, nodeFlags } = options
+    const commandFlags = await installedCommandFlags()
+    const tlsSettings = usesTls(client) ? await securedBy(directory) : {}
+    const cluster = await DevCluster.start({
+      ...{ brokerCount, dataDir: directory, basePort: 0 },
+      settings: { 'log.level': 'warn', ...tlsSettings, ...brokerSettings },
+      nodeFlags: (brokerId) => [...commandFlags, ...profiledAs(nodeFlags, nameOf(brokerId))],
+    })
+    return new StratalogSystem(cluster, options)
+  },
+}
+
+/** For scenarios that need what only Stratalog has. Throws for other systems. */
+export function ownCluster(system: RunningSystem): DevCluster {
+  if (!(system instanceof StratalogSystem)) throw new RangeError('this scenario runs with stratalog only')
+  return system.cluster
+}
+
+class StratalogSystem implements CrashableSystem {
+  readonly cluster: DevCluster
+  readonly settings: Readonly<Record<string, string>>
+  readonly partitions: PartitionAdmin = {
+    deleteTopic: (name) => deleteTopic(this.cluster.bootstrap, name),
+    leadersOf: (topic) => this.#leadersOf(topic),
+  }
+  readonly #options: StartOptions
+  readonly #partitionCounts = new Map<string, number>()
+  readonly #killAtExit = (): void => {
+    for (const broker of this.cluster.brokers) void broker.kill()
+  }
+
+  constructor(cluster: DevCluster, options: StartOptions) {
+    this.cluster = cluster
+    this.#options = options
+    const tls = usesTls(options.client) ? TLS_MODES : {}
+    this.settings = { 'flush.policy': flushPolicyOf(options), ...tls, ...options.brokerSettings }
+    // Before all other listeners: while brokers write, removing their directory at exit would never finish.
+    process.prependOnceListener('exit', this.#killAtExit)
+  }
+
+  pids(): Record<string, number> {
+    return Object.fromEntries(this.cluster.brokers.map(({ brokerId, pid }) => [nameOf(brokerId), pid]))
+  }
+
+  async createTopic({ name, partitionCount }: SystemTopic): Promise<void> {
+    this.#partitionCounts.set(name, partitionCount)
+    const replicationFactor = this.#options.brokerCount
+    const configs = { 'flush.policy': flushPolicyOf(this.#options) }
+    await createTopic(this.cluster.bootstrap, { name, partitionCount, replicationFactor, configs })
+  }
+
+  load(load: SystemLoad, signal?: AbortSignal): Promise<LoadResult | null> {
+    const { client, directory, nodeFlags } = this.#options
+    const target = { address: this.cluster.bootstrap, serverPids: this.pids() }
+    if (isKafkaClient(client)) return runKafkaLoad(client, load, { ...target, directory, nodeFlags, signal })
+    return runLoad({ ...load, ...target }, nodeFlags, signal)
+  }
+
+  leaderOf(topic: string): Promise<string> {
+    return firstLeader(topic, () => this.#leadersOf(topic))
+  }
+
+  async #leadersOf(topic: string): Promise<readonly (string | null)[]> {
+    await using client = createClient({ bootstrap: this.cluster.bootstrap })
+    const [described] = await client.admin.describeTopics([topic])
+    return (described?.partitions ?? []).map(({ leaderId }) => (leaderId === null ? null : nameOf(leaderId)))
+  }
+
+  kill(process: string): Promise<void> {
+    return this.cluster.broker(idOf(process)).kill()
+  }
+
+  restart(process: string): Promise<void> {
+    return this.cluster.restart(idOf(process))
+  }
+
+  async untilReplicated(topic: string): Promise<void> {
+    await waitForPartitions(this.cluster.bootstrap, topic, this.#partitionCounts.get(topic) ?? 1)
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.cluster.stop()
+    process.off('exit', this.#killAtExit)
+  }
+}
+
+/** Loads use TLS. Topics are created without it. */
+const TLS_MODES = { tls: 'optional', 'peer.tls': 'required' }
+
+async function securedBy(directory: string): Promise<Record<string, string>> {
+  const { ca, certificate, key } = await writeTlsFiles(directory)
+  return {
+    ...TLS_MODES,
+    ...{ 'tls.ca.file': ca, 'tls.cert.file': certificate, 'tls.key.file': key },
+    ...{ 'cluster.id': TLS_CLUSTER_ID, 'peer.tls.shared': 'true' },
+  }
+}
+
+/** Needs nothing else, unless it is used through another client. */
+async function ownInstallation(client = ''): Promise<Installation> {
+  const needed = isKafkaClient(client) ? await kafkaInstallation() : null
+  return needed?.kind === 'missing' ? needed : { kind: 'installed', version: await ownVersion() }
+}
+
+function flushPolicyOf({ durabilityClass }: StartOptions): 'fsync' | 'replicated' {
+  return isFsynced(durabilityClass) ? 'fsync' : 'replicated'
+}
+
+const NAME_PREFIX = 'broker '
+
+function nameOf(brokerId: number): string {
+  return `${NAME_PREFIX}${brokerId}`
+}
+
+function idOf(process: string): number {
+  return Number(process.slice(NAME_PREFIX.length))
+}

@@ -1,0 +1,104 @@
+/**
+ * A system that can be measured: Stratalog, a peer, or a bare limit of the machine.
+ *
+ * A `SystemKind` knows whether it is installed and starts a `RunningSystem`: server processes with their data in one
+ * directory. Loads run against it through one of the kind's client libraries or tools.
+ */
+
+import type { Recipe } from '../competitors/install.ts'
+import type { LoadJob, LoadResult } from '../load/job.ts'
+
+/** The guarantee of an acknowledgement, see {@link CLASS_MEANINGS}. Figures are compared only within a class. */
+export type DurabilityClass = (typeof DURABILITY_CLASSES)[number]
+export const DURABILITY_CLASSES = ['D0', 'D1', 'D2', 'D3', 'D4'] as const
+
+export const CLASS_MEANINGS: Readonly<Record<DurabilityClass, string>> = {
+  D0: 'an acknowledgement promises nothing',
+  D1: 'one copy, in memory',
+  D2: 'one copy, fsynced',
+  D3: 'a majority of copies, in memory',
+  D4: 'a majority of copies, fsynced',
+}
+
+export function isFsynced(durabilityClass: DurabilityClass): boolean {
+  return durabilityClass === 'D2' || durabilityClass === 'D4'
+}
+
+export function isReplicated(durabilityClass: DurabilityClass): boolean {
+  return durabilityClass === 'D3' || durabilityClass === 'D4'
+}
+
+export type Installation =
+  | { readonly kind: 'installed'; readonly version: string }
+  | { readonly kind: 'missing'; readonly installWith: string }
+
+export interface StartOptions {
+  readonly durabilityClass: DurabilityClass
+  /** Server processes, and replicas of each topic. 1 in the classes with one replica. */
+  readonly brokerCount: number
+  /** Empty, on the disk to be measured. */
+  readonly directory: string
+  readonly client: string
+  /** Settings of docs/config.md for Stratalog's brokers. */
+  readonly brokerSettings: Readonly<Record<string, string>>
+  /** Flags of every Node process that is started: brokers and loads. */
+  readonly nodeFlags: readonly string[]
+}
+
+export interface SystemKind {
+  /** Name in workload files: lower case letters and hyphens. */
+  readonly name: string
+  readonly title: string
+  readonly classes: readonly DurabilityClass[]
+  /** Clients through which loads can run; the first is the default. */
+  readonly clients: readonly string[]
+  /** How `npm run bench -- peers install` installs it; null when nothing is needed. */
+  readonly recipe: Recipe | null
+  /** @param client one of `clients`; default: the first */
+  installation(client?: string): Promise<Installation>
+  /** Resolves when the servers accept requests. When they cannot start, nothing is left running. */
+  start(options: StartOptions): Promise<RunningSystem>
+}
+
+/** A load without what the system decides: client, address, servers. */
+export type SystemLoad = Omit<LoadJob, 'client' | 'address' | 'serverPids'>
+
+/** A topic, a queue or a stream. */
+export interface SystemTopic {
+  readonly name: string
+  readonly partitionCount: number
+}
+
+/** Disposing stops its processes; the directory stays. */
+export interface RunningSystem extends AsyncDisposable {
+  /** The settings that affect performance, for the report. */
+  readonly settings: Readonly<Record<string, string | number | boolean>>
+  /** Process ids of the servers by name, such as `broker 1`. */
+  pids(): Readonly<Record<string, number>>
+  createTopic(topic: SystemTopic): Promise<void>
+  /** Runs in processes of its own. Null when this client does not support the load. */
+  load(load: SystemLoad, signal?: AbortSignal): Promise<LoadResult | null>
+}
+
+/** A system whose servers can be killed. */
+export interface CrashableSystem extends RunningSystem {
+  /** Name of the server that leads partition 0 of the topic. */
+  leaderOf(topic: string): Promise<string>
+  kill(process: string): Promise<void>
+  /** Starts a killed server on its data. May resolve before the server responds. */
+  restart(process: string): Promise<void>
+  /** Absent where topics have no partitions with leaders. */
+  readonly partitions?: PartitionAdmin
+  /** Resolves when all replicas of the topic are live and caught up. Without this method the caller waits for a fixed time. */
+  untilReplicated?(topic: string): Promise<void>
+}
+
+export interface PartitionAdmin {
+  deleteTopic(name: string): Promise<void>
+  /** Names of the servers that lead the topic's partitions, in their order; null = none does. */
+  leadersOf(topic: string): Promise<readonly (string | null)[]>
+}
+
+export function isCrashable(system: RunningSystem): system is CrashableSystem {
+  return 'kill' in system
+}

@@ -1,0 +1,42 @@
+/** Stratalog's targets, from bench/targets.json. */
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { z } from 'zod'
+import { OURS } from '../results/figure-tables.ts'
+import { FIGURES, type FigureName } from '../results/figures.ts'
+import { DURABILITY_CLASSES } from '../systems/system.ts'
+
+const targetSchema = z.strictObject({
+  /** A description of the target. */
+  says: z.string().min(1),
+  workload: z.string().min(1),
+  /** Default: the worst case of the workload. */
+  case: z.string().optional(),
+  class: z.enum(DURABILITY_CLASSES),
+  figure: z.enum(Object.keys(FIGURES) as [FigureName, ...FigureName[]]),
+  of: z.string().default(OURS),
+  /**
+   * Divisor of the figure: a constant, or the same figure in the same round, of the best of some contenders (default:
+   * `of`) in some case (default: the same). Default: none.
+   */
+  over: z
+    .union([
+      z.number().positive(),
+      z.strictObject({ contenders: z.array(z.string()).min(1).optional(), case: z.string().optional() }),
+    ])
+    .optional(),
+  direction: z.enum(['at least', 'at most']),
+  bar: z.number().positive(),
+  /** Would be better than every other system. */
+  aim: z.number().positive().optional(),
+})
+
+export type Target = z.infer<typeof targetSchema>
+
+const TARGETS_FILE = join(import.meta.dirname, '../../../targets.json')
+
+export async function readTargets(path = TARGETS_FILE): Promise<Target[]> {
+  const parsed = z.array(targetSchema).safeParse(JSON.parse(await readFile(path, 'utf8')))
+  if (!parsed.success) throw new RangeError(`targets.json: ${z.prettifyError(parsed.error)}`)
+  return parsed.data
+}

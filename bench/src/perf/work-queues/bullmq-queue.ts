@@ -1,0 +1,63 @@
+/** BullMQ on Redis. Its jobs are JSON, so a value goes as a string. Jobs are removed when they are done, as everywhere here. */
+
+import { withResolvers } from '@stratalog/proto'
+import { importPeerPackage } from '../competitors/peers-folder.ts'
+import type { OpenWorkQueue } from './work-queue.ts'
+
+interface BullJob {
+  readonly data: { readonly value: string }
+  moveToCompleted(result: unknown, token: string, fetchNext: boolean): Promise<unknown>
+}
+
+interface BullWorker {
+  getNextJob(token: string): Promise<BullJob | undefined>
+  close(): Promise<void>
+}
+
+interface BullModule {
+  readonly Queue: new (
+    name: string,
+    options: object,
+  ) => { add(name: string, data: object, options: object): Promise<unknown>; close(): Promise<void> }
+  readonly Worker: new (
+    name: string,
+    processor: ((job: BullJob) => Promise<void>) | null,
+    options: object,
+  ) => BullWorker
+}
+
+const ENCODING = 'latin1'
+const TOKEN = 'worker'
+
+export const openBullmqQueue: OpenWorkQueue = async ({ address, queue: name }) => {
+  const { Queue, Worker } = await importPeerPackage<BullModule>('bullmq')
+  const [host, port] = address.split(':')
+  const connection = { host, port: Number(port), maxRetriesPerRequest: null }
+  const queue = new Queue(name, { connection })
+  let byHand: BullWorker | null = null
+  return {
+    put: async (value) => {
+      await queue.add('job', { value: value.toString(ENCODING) }, { removeOnComplete: true })
+    },
+    takeOne: async () => {
+      byHand ??= new Worker(name, null, { connection, autorun: false })
+      const job = await byHand.getNextJob(TOKEN)
+      if (job === undefined) throw new Error('BullMQ has no job')
+      await job.moveToCompleted(null, TOKEN, false)
+      return Buffer.from(job.data.value, ENCODING)
+    },
+    work: async (concurrency, handle) => {
+      const over = withResolvers<void>()
+      const process = async ({ data }: BullJob): Promise<void> => {
+        if (!handle(Buffer.from(data.value, ENCODING))) over.resolve()
+      }
+      const worker = new Worker(name, process, { connection, concurrency })
+      await over.promise
+      await worker.close()
+    },
+    [Symbol.asyncDispose]: async () => {
+      await byHand?.close()
+      await queue.close()
+    },
+  }
+}

@@ -1,0 +1,102 @@
+/**
+ * Puts jobs with due times spread evenly over some minutes into a queue of a running cluster and processes them.
+ * Reports their lateness, duplicate deliveries and the brokers' memory use:
+ *
+ *     npm run node -- bench/src/perf/work-queues/delays.ts --bootstrap 127.0.0.1:9400 --jobs 1000000 --minutes 10
+ */
+import { setTimeout as delay } from 'node:timers/promises'
+import { createClient, createQueue } from '@stratalog/consumer'
+import { Command, InvalidArgumentError } from 'commander'
+import { noiseBetween, readCpuTimes } from '../host-usage/cpu-times.ts'
+import { percentile } from '../results/statistics.ts'
+
+interface DueJob {
+  readonly number: number
+  readonly dueMs: number
+}
+
+const TOGETHER = 250
+const CALLS = 4
+const MEMORY_EVERY_MS = 15_000
+const MIB = 1024 * 1024
+
+const { bootstrap, jobs, minutes, lead } = new Command('delays')
+  .requiredOption('--bootstrap <host:port>', 'a broker of the cluster')
+  .option('--jobs <n>', 'number of jobs', positive, 1_000_000)
+  .option('--minutes <n>', 'period over which the jobs become due', positive, 10)
+  .option('--lead <seconds>', 'time until the first job is due; all must be put by then', positive, 120)
+  .parse()
+  .opts<{ readonly bootstrap: string; readonly jobs: number; readonly minutes: number; readonly lead: number }>()
+
+await using client = createClient({ bootstrap, requestTimeoutMs: 60_000 })
+await using queue = createQueue<DueJob>(client, `delays-${Date.now()}`)
+const beginMs = Date.now() + lead * 1000
+const stepMs = (minutes * 60_000 * TOGETHER) / jobs
+
+await putAll()
+if (Date.now() > beginMs) throw new Error(`not all jobs were put after ${lead} s: give more time with --lead`)
+console.log(`${jobs} jobs are put; the first is due in ${Math.round((beginMs - Date.now()) / 1000)} s`)
+const watching = new AbortController()
+const watched = watchMemory(watching.signal)
+const cpuTimes = readCpuTimes()
+const { latenessMs, earlyCount, repeatedCount } = await work()
+const noise = noiseBetween(cpuTimes, readCpuTimes())
+watching.abort()
+await watched
+const at = (share: number): string => `${Math.round(percentile(latenessMs, share))} ms`
+console.log(`late by ${at(0.5)} (median), ${at(0.99)} (p99), ${at(1)} (at most)`)
+if (noise !== null) console.log(`other guests of the machine took ${Math.round(noise.stealShare * 100)} % of its time`)
+console.log(`${earlyCount} early, ${repeatedCount} more than once`)
+process.exitCode = earlyCount + repeatedCount === 0 ? 0 : 1
+
+async function putAll(): Promise<void> {
+  let next = 0
+  const put = async (): Promise<void> => {
+    while (next < jobs) {
+      const first = next
+      next += TOGETHER
+      const dueMs = Math.round(beginMs + (first / TOGETHER) * stepMs)
+      const values = Array.from({ length: Math.min(TOGETHER, jobs - first) }, (_, i) => ({ number: first + i, dueMs }))
+      await queue.putMany(values, { at: new Date(dueMs) })
+    }
+  }
+  await Promise.all(Array.from({ length: CALLS }, put))
+}
+
+async function work() {
+  const seen = new Uint8Array(jobs)
+  const latenessMs: number[] = []
+  const stop = new AbortController()
+  let [earlyCount, repeatedCount] = [0, 0]
+  await queue.run({
+    concurrency: 1000,
+    signal: stop.signal,
+    handler: ({ value: { number, dueMs } }) => {
+      const lateMs = Date.now() - dueMs
+      if (lateMs < 0) earlyCount++
+      if (seen[number] === 1) repeatedCount++
+      else latenessMs.push(lateMs)
+      seen[number] = 1
+      if (latenessMs.length === jobs) stop.abort()
+    },
+  })
+  return { latenessMs, earlyCount, repeatedCount }
+}
+
+async function watchMemory(signal: AbortSignal): Promise<void> {
+  while (!signal.aborted) {
+    const { hosts } = await client.admin.describeHosts()
+    const { scheduled } = await queue.stats()
+    const memory = hosts.map(
+      ({ brokerId, processMemoryBytes }) => `${brokerId}: ${Math.round(processMemoryBytes / MIB)}`,
+    )
+    console.log(`${new Date().toISOString()}  ${scheduled} to come; MiB of broker ${memory.join(', ')}`)
+    await delay(MEMORY_EVERY_MS, undefined, { signal }).catch(() => undefined)
+  }
+}
+
+function positive(text: string): number {
+  const value = Number(text)
+  if (!(value > 0)) throw new InvalidArgumentError('It must be a number above 0.')
+  return value
+}

@@ -1,0 +1,67 @@
+/**
+ * Redis as a work queue, in the two ways that keep a job when its worker dies: a list of jobs in flight in addition to
+ * the queue (`LMOVE`, `LREM`), and a stream with a group (`XREADGROUP`, `XACK`).
+ */
+import { importPeerPackage } from '../competitors/peers-folder.ts'
+import { type OpenWorkQueue, workInLanes } from './work-queue.ts'
+
+type Argument = string | number | Buffer
+
+interface Redis {
+  callBuffer(command: string, ...args: readonly Argument[]): Promise<unknown>
+  disconnect(): void
+}
+
+type StreamReply = readonly (readonly [name: Buffer, entries: readonly (readonly [id: Buffer, fields: Buffer[]])[]])[]
+
+const GROUP = 'workers'
+
+async function connect(address: string): Promise<Redis> {
+  const { Redis } = await importPeerPackage<{ Redis: new (options: object) => Redis }>('ioredis')
+  const [host, port] = address.split(':')
+  return new Redis({ host, port: Number(port) })
+}
+
+export const openRedisList: OpenWorkQueue = async ({ address, queue }) => {
+  const redis = await connect(address)
+  const underWay = `${queue}:under-way`
+  const takeOne = async (): Promise<Buffer> => {
+    const value = (await redis.callBuffer('LMOVE', queue, underWay, 'RIGHT', 'LEFT')) as Buffer
+    await redis.callBuffer('LREM', underWay, -1, value)
+    return value
+  }
+  return {
+    put: async (value) => void (await redis.callBuffer('LPUSH', queue, value)),
+    takeOne,
+    work: (prefetch, handle) => workInLanes(prefetch, takeOne, handle),
+    [Symbol.asyncDispose]: async () => redis.disconnect(),
+  }
+}
+
+export const openRedisStream: OpenWorkQueue = async ({ address, queue }) => {
+  const redis = await connect(address)
+  await redis.callBuffer('XGROUP', 'CREATE', queue, GROUP, 0, 'MKSTREAM').catch((error: Error) => {
+    if (!error.message.startsWith('BUSYGROUP')) throw error
+  })
+  const take = async (count: number): Promise<{ readonly ids: Buffer[]; readonly values: Buffer[] }> => {
+    const args = ['GROUP', GROUP, 'worker', 'COUNT', count, 'STREAMS', queue, '>'] as const
+    const [[, entries]] = (await redis.callBuffer('XREADGROUP', ...args)) as [StreamReply[number]]
+    return { ids: entries.map(([id]) => id), values: entries.map(([, fields]) => fields[1]!) }
+  }
+  return {
+    put: async (value) => void (await redis.callBuffer('XADD', queue, '*', 'v', value)),
+    takeOne: async () => {
+      const { ids, values } = await take(1)
+      await redis.callBuffer('XACK', queue, GROUP, ...ids)
+      return values[0]!
+    },
+    work: async (prefetch, handle) => {
+      for (let isOver = false; !isOver; ) {
+        const { ids, values } = await take(prefetch)
+        for (const value of values) if (!handle(value)) isOver = true
+        await redis.callBuffer('XACK', queue, GROUP, ...ids)
+      }
+    },
+    [Symbol.asyncDispose]: async () => redis.disconnect(),
+  }
+}

@@ -1,0 +1,62 @@
+/**
+ * A workload: a file of bench/workloads with a scenario, its parameters, the contenders, and the sets that it belongs
+ * to.
+ */
+import { readdir, readFile } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import { z } from 'zod'
+
+/**
+ * `smoke` takes less than two minutes, `core` covers the write path, `all` has every workload except long ones, which
+ * run by name only.
+ */
+export const WORKLOAD_SETS = ['smoke', 'core', 'all'] as const
+export type WorkloadSet = (typeof WORKLOAD_SETS)[number]
+
+const workloadSchema = z.strictObject({
+  /** A heading that names what it measures. */
+  title: z.string().min(1),
+  /** A description of the workload in a sentence or two. */
+  description: z.string().min(1),
+  scenario: z.string(),
+  /** Besides `all`, in which every workload is unless it is long. */
+  sets: z.array(z.enum(['smoke', 'core'])).default([]),
+  isLong: z.boolean().default(false),
+  rounds: z.int().min(1).default(5),
+  /** `system@class` or `system/client@class`; those that are not installed are skipped. */
+  contenders: z.array(z.string()).min(1),
+  parameters: z.unknown(),
+})
+
+export interface Workload extends z.infer<typeof workloadSchema> {
+  readonly name: string
+}
+
+export const WORKLOADS_DIRECTORY = join(import.meta.dirname, '../../../workloads')
+
+export async function readWorkloads(directory = WORKLOADS_DIRECTORY): Promise<Workload[]> {
+  const files = (await readdir(directory)).filter((file) => file.endsWith('.json')).sort()
+  return Promise.all(files.map((file) => readWorkload(join(directory, file))))
+}
+
+async function readWorkload(path: string): Promise<Workload> {
+  const parsed = workloadSchema.safeParse(JSON.parse(await readFile(path, 'utf8')))
+  if (!parsed.success) throw new RangeError(`${basename(path)}: ${z.prettifyError(parsed.error)}`)
+  return { name: basename(path, '.json'), ...parsed.data }
+}
+
+export function selectWorkloads(workloads: readonly Workload[], names: readonly string[]): Workload[] {
+  for (const name of names) {
+    if (WORKLOAD_SETS.some((set) => set === name) || workloads.some((workload) => workload.name === name)) continue
+    throw new RangeError(
+      `workload ${name}: must be ${[...WORKLOAD_SETS, ...workloads.map((each) => each.name)].join(', ')}`,
+    )
+  }
+  return workloads.filter(
+    ({ name, ...each }) => names.includes(name) || setsOf(each).some((set) => names.includes(set)),
+  )
+}
+
+export function setsOf({ sets, isLong }: Pick<Workload, 'sets' | 'isLong'>): WorkloadSet[] {
+  return isLong ? [...sets] : [...sets, 'all']
+}

@@ -1,0 +1,110 @@
+/**
+ * Measures how long a partition is unavailable for writes: repeatedly kills leaders and transfers leadership while a
+ * producer sends a value every millisecond.
+ */
+import { mkdir, rm } from 'node:fs/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { percentile } from '../../perf/results/statistics.ts'
+import { ChaosCluster } from './broker/chaos-cluster.ts'
+import { waitForHealth } from './broker/cluster-health.ts'
+import { renderGaps } from './gap-histogram.ts'
+import { Probe } from './workload/probe.ts'
+
+export interface FailoverOptions {
+  /** Number of kills, and of transfers. */
+  readonly rounds: number
+  readonly brokerCount: number
+  readonly folder: string
+  readonly log: (line: string) => void
+}
+
+const TOPIC = 'probe'
+const PARTITION = { topic: TOPIC, partition: 0 }
+const HEALTH_TIMEOUT_MS = 60_000
+/** How long each event is watched, ms. */
+const DEATH_WINDOW_MS = 4000
+const TRANSFER_WINDOW_MS = 1000
+/** Highest allowed p99 of a leader's death and of a planned transfer, ms. */
+const DEATH_BAR_MS = 300
+const TRANSFER_BAR_MS = 50
+
+/** @returns the exit status: 0 if both limits are met */
+export async function runFailover(options: FailoverOptions): Promise<number> {
+  const { folder, brokerCount, rounds, log } = options
+  await rm(folder, { recursive: true, force: true })
+  await mkdir(folder, { recursive: true })
+  await using cluster = await ChaosCluster.start({ brokerCount, folder, hasProxy: false })
+  const { admin } = cluster.client
+  await admin.createTopic({ name: TOPIC, partitionCount: 1, replicationFactor: Math.min(3, brokerCount) })
+  await waitForHealth(cluster, [PARTITION], HEALTH_TIMEOUT_MS)
+  const probe = new Probe(cluster.bootstrap, PARTITION)
+  try {
+    await sleep(TRANSFER_WINDOW_MS)
+    const calm: Window[] = []
+    for (let round = 0; round < rounds; round++) calm.push(await windowOf(probe, TRANSFER_WINDOW_MS, async () => {}))
+    log(renderGaps('seconds without a fault, what the machine adds', gapsOf(calm)))
+    const transfers: Window[] = []
+    if (brokerCount > 1) {
+      for (let round = 0; round < rounds; round++) {
+        transfers.push(await windowOf(probe, TRANSFER_WINDOW_MS, () => transfer(cluster)))
+      }
+    }
+    const deaths: Window[] = []
+    for (let round = 0; round < rounds; round++) {
+      const leader = cluster.broker((await cluster.leaderOf(TOPIC, 0)) ?? 1)
+      deaths.push(await windowOf(probe, DEATH_WINDOW_MS, () => leader.kill()))
+      await leader.start()
+      await waitForHealth(cluster, [PARTITION], HEALTH_TIMEOUT_MS)
+      log(`death ${round + 1} of broker ${leader.brokerId}: ${deaths.at(-1)!.gapMs.toFixed(0)} ms`)
+    }
+    return summary(transfers, deaths, probe.counts, log)
+  } finally {
+    await probe.stop()
+  }
+}
+
+type Window = ReturnType<Probe['takeGap']>
+
+function gapsOf(windows: readonly Window[]): number[] {
+  return windows.map(({ gapMs }) => gapMs)
+}
+
+async function windowOf(probe: Probe, windowMs: number, event: () => Promise<void>): Promise<Window> {
+  probe.takeGap()
+  await event()
+  await sleep(windowMs)
+  return probe.takeGap()
+}
+
+/** Transfers leadership to the replica with the next broker id. */
+async function transfer(cluster: ChaosCluster): Promise<void> {
+  const leader = (await cluster.leaderOf(TOPIC, 0)) ?? 1
+  const followers = cluster.ids.filter((brokerId) => brokerId !== leader)
+  const to = followers.find((brokerId) => brokerId > leader) ?? followers[0]!
+  await cluster.client.admin.transferLeader(TOPIC, 0, to, { timeoutMs: 10_000 })
+}
+
+function summary(
+  transfers: readonly Window[],
+  deaths: readonly Window[],
+  counts: Readonly<Record<string, number>>,
+  log: (line: string) => void,
+): number {
+  if (transfers.length > 0) log(renderGaps('planned transfers', gapsOf(transfers)))
+  log(renderGaps("leaders' deaths", gapsOf(deaths)))
+  const transferErrors = transfers.flatMap(({ errorCodes }) => errorCodes)
+  const deathErrors = deaths.flatMap(({ errorCodes }) => errorCodes)
+  log(
+    `values: ${JSON.stringify(counts)}; failed in transfers ${transferErrors.length}, in deaths ${deathErrors.length}`,
+  )
+  const isMet =
+    percentile(gapsOf(deaths), 0.99) <= DEATH_BAR_MS &&
+    (transfers.length === 0 || percentile(gapsOf(transfers), 0.99) <= TRANSFER_BAR_MS) &&
+    transferErrors.length === 0
+  log(
+    isMet
+      ? 'the bars are met'
+      : `MISSED a bar: deaths ${DEATH_BAR_MS} ms, transfers ${TRANSFER_BAR_MS} ms and no error`,
+  )
+  return isMet ? 0 : 1
+}

@@ -1,0 +1,45 @@
+/** A member of a group run that uses Kafka's Java client or librdkafka: a program of bench/drivers that writes its own history. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { closeSync, mkdirSync, openSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { boundCommand } from '../../../perf/competitors/bound-command.ts'
+import { type ClientProgram, programCommand } from '../../../perf/competitors/kafka/client-programs.ts'
+import type { GroupMemberJob, RunningClient } from '../workload/job.ts'
+
+const HEARTBEATS_PER_SESSION = 6
+
+export async function kafkaMember(job: GroupMemberJob, program: ClientProgram): Promise<RunningClient> {
+  const { bootstrap, historyPath, name, group, topic, instanceId, sessionTimeoutMs, autoCommitIntervalMs } = job
+  const settings = {
+    'bootstrap.servers': bootstrap,
+    'client.id': name,
+    'group.id': group,
+    ...(instanceId === null ? {} : { 'group.instance.id': instanceId }),
+    'session.timeout.ms': sessionTimeoutMs,
+    'heartbeat.interval.ms': Math.round(sessionTimeoutMs / HEARTBEATS_PER_SESSION),
+    'enable.auto.commit': false,
+    'auto.offset.reset': 'earliest',
+  }
+  const { command, env } = await programCommand(program, 'member')
+  const args = [topic, String(autoCommitIntervalMs), ...Object.entries(settings).map((each) => each.join('='))]
+  const [file, ...rest] = [...command, ...args]
+  mkdirSync(dirname(historyPath), { recursive: true })
+  const history = openSync(historyPath, 'w')
+  const child = spawn(...boundCommand(file!, rest), {
+    stdio: ['pipe', history, 'inherit'],
+    env: { ...process.env, ...env },
+  })
+  closeSync(history)
+  const ended = once(child, 'exit').then(([status, signal]) => {
+    if (status !== 0) throw new Error(`${name} ended with ${signal ?? `status ${status}`}`)
+  })
+  return {
+    ended,
+    stop: async () => {
+      child.stdin?.end()
+      await ended
+      return {}
+    },
+  }
+}

@@ -1,0 +1,130 @@
+/**
+ * Mostly idle partitions, in addition to the loaded ones. Every second one gets a record before the faults begin;
+ * during the faults they are written one after another; at the end each gets a record and everything is read back.
+ *
+ * Each write is awaited for two minutes, so every record must be present, once and in order.
+ */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { createConsumer } from '@stratalog/consumer'
+import { createProducer, type Producer } from '@stratalog/producer'
+import { createTopic } from '../../perf/cluster/topics.ts'
+
+export interface IdleReport {
+  readonly partitionCount: number
+  readonly createMs: number
+  /** Records written during the faults. */
+  readonly wokenCount: number
+  /** How long it took to write a record to each, and to read all records. */
+  readonly writeMs: number
+  readonly readMs: number
+}
+
+const TOPIC = 'idle'
+const WAKE_EVERY_MS = 100
+const READ_TIMEOUT_MS = 180_000
+const STALL_TIMEOUT_MS = 5000
+const DIFFERENCES_SHOWN_MAX = 5
+
+export class IdlePartitions implements AsyncDisposable {
+  readonly #bootstrap: string
+  readonly #random: () => number
+  readonly #producer: Producer
+  /** Values by partition, in the order in which they were sent. */
+  readonly #sent: string[][]
+  readonly #createMs: number
+  readonly #waking = new AbortController()
+  #woken: Promise<number> = Promise.resolve(0)
+
+  private constructor(bootstrap: string, random: () => number, partitionCount: number, createMs: number) {
+    this.#bootstrap = bootstrap
+    this.#random = random
+    this.#createMs = createMs
+    this.#sent = Array.from({ length: partitionCount }, () => [])
+    this.#producer = createProducer({ bootstrap, clientId: 'chaos-idle' })
+  }
+
+  /** Creates them. */
+  static async create(
+    bootstrap: string,
+    { partitionCount, replicationFactor }: { readonly partitionCount: number; readonly replicationFactor: number },
+    random: () => number,
+  ): Promise<IdlePartitions> {
+    const startedMs = performance.now()
+    await createTopic(bootstrap, { name: TOPIC, partitionCount, replicationFactor })
+    return new IdlePartitions(bootstrap, random, partitionCount, performance.now() - startedMs)
+  }
+
+  /** Writes a record to every second one. */
+  async fill(): Promise<void> {
+    await this.#writeEach((partition) => partition % 2 === 0)
+  }
+
+  /** From now on one after another gets a record, until {@link finish}. */
+  wake(): void {
+    this.#woken = this.#wakeSome()
+    // Reported by finish.
+    this.#woken.catch(() => {})
+  }
+
+  /** Errors: a record was not written in two minutes, or what was read is not what was written. */
+  async finish(): Promise<IdleReport> {
+    this.#waking.abort()
+    const wokenCount = await this.#woken
+    const startedMs = performance.now()
+    await this.#writeEach(() => true)
+    const writtenMs = performance.now()
+    this.#compare(await this.#readAll())
+    const readMs = performance.now() - writtenMs
+    const partitionCount = this.#sent.length
+    return { partitionCount, createMs: this.#createMs, wokenCount, writeMs: writtenMs - startedMs, readMs }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#waking.abort()
+    await this.#producer.close({ timeoutMs: 0 })
+  }
+
+  async #wakeSome(): Promise<number> {
+    const written: Promise<void>[] = []
+    while (!this.#waking.signal.aborted) {
+      written.push(this.#write(Math.floor(this.#random() * this.#sent.length)))
+      written.at(-1)!.catch(() => {})
+      await sleep(WAKE_EVERY_MS)
+    }
+    await Promise.all(written)
+    return written.length
+  }
+
+  async #writeEach(isMeant: (partition: number) => boolean): Promise<void> {
+    await Promise.all([...this.#sent.keys()].filter(isMeant).map((partition) => this.#write(partition)))
+  }
+
+  async #write(partition: number): Promise<void> {
+    const values = this.#sent[partition]!
+    const value = `${partition}/${values.length}`
+    values.push(value)
+    await this.#producer.send({ topic: TOPIC, partition, value })
+  }
+
+  async #readAll(): Promise<readonly string[][]> {
+    const signal = AbortSignal.timeout(READ_TIMEOUT_MS)
+    const read: string[][] = this.#sent.map(() => [])
+    const partitions = [...this.#sent.keys()].map((partition) => ({ topic: TOPIC, partition, offset: 0 }))
+    const client = { bootstrap: this.#bootstrap, clientId: 'chaos-idle' }
+    await using consumer = createConsumer(client, { stallTimeoutMs: STALL_TIMEOUT_MS })
+    const subscription = await consumer.assign({ partitions, until: 'end' }, { signal })
+    for await (const batch of subscription.batches()) {
+      for (const { rawValue } of batch) read[batch.partition]!.push(String(rawValue && Buffer.from(rawValue)))
+    }
+    return read
+  }
+
+  #compare(read: readonly string[][]): void {
+    const differing = [...this.#sent.keys()].filter((each) => String(read[each]) !== String(this.#sent[each]))
+    if (differing.length === 0) return
+    const shown = differing
+      .slice(0, DIFFERENCES_SHOWN_MAX)
+      .map((each) => `partition ${each} has ${read[each]} instead of ${this.#sent[each]}`)
+    throw new Error(`${differing.length} idle partitions do not hold what was written: ${shown.join('; ')}`)
+  }
+}

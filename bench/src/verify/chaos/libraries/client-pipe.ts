@@ -1,0 +1,38 @@
+/** Runs a client program of bench/drivers as a child process, with one command or response per line. */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { createInterface } from 'node:readline'
+import { boundCommand } from '../../../perf/competitors/bound-command.ts'
+import type { ProgramCommand } from '../../../perf/competitors/kafka/client-programs.ts'
+
+export class ClientPipe {
+  readonly #child: ChildProcess
+  readonly #exited: Promise<unknown>
+  /** For a single reader, until the program exits. */
+  readonly answers: AsyncIterable<string>
+
+  constructor({ command, env }: ProgramCommand, args: readonly string[]) {
+    const [file, ...rest] = [...command, ...args]
+    const child = spawn(...boundCommand(file!, rest), {
+      stdio: ['pipe', 'pipe', 'inherit'],
+      env: { ...process.env, ...env },
+    })
+    this.#child = child
+    this.#exited = once(child, 'exit')
+    this.answers = createInterface(child.stdout)
+    // Commands to a program that has exited are lost; the exit is reported separately.
+    child.stdin.on('error', () => {})
+  }
+
+  order(...words: readonly (string | number)[]): void {
+    this.#child.stdin?.write(`${words.join(' ')}\n`)
+  }
+
+  /** Closes its input and waits for it to exit. */
+  async close(): Promise<void> {
+    this.#child.stdin?.end()
+    // Unread output would keep it from exiting.
+    this.#child.stdout?.resume()
+    await this.#exited
+  }
+}

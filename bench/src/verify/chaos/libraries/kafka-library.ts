@@ -1,0 +1,158 @@
+/**
+ * Kafka's Java client and librdkafka, each in a process of its own behind a pipe; bench/drivers/KafkaPipe.java
+ * describes the protocol.
+ */
+import { StratalogError } from '@stratalog/client'
+import {
+  type ClientProgram,
+  type ProgramCommand,
+  programCommand,
+} from '../../../perf/competitors/kafka/client-programs.ts'
+import type {
+  ClientLibrary,
+  Outcome,
+  Place,
+  ReadBatch,
+  Reading,
+  ReadingOptions,
+  Sender,
+  SenderOptions,
+  SentRecord,
+} from './client-library.ts'
+import { ClientPipe } from './client-pipe.ts'
+import { PolledBatch, recordOf } from './polled-batch.ts'
+
+const REQUEST_TIMEOUT_MS = 10_000
+/** Below the topics' record size limit, so that an oversized value does not make others in its batch fail. */
+const BATCH_BYTES_MAX = 16 * 1024
+const ENDED: Outcome = { kind: 'info', error: 'CLIENT_CLOSED', isFatal: true }
+
+export async function kafkaLibrary(program: ClientProgram): Promise<ClientLibrary> {
+  const command = await programCommand(program, 'pipe')
+  return {
+    // librdkafka then begins a new epoch, and sends again what other partitions may have written under the old one.
+    bearsFailures: program === 'java',
+    openSender: (options) => new PipedSender(command, options),
+    openReading: async (options) => new PipedReading(command, program, options),
+  }
+}
+
+class PipedSender implements Sender {
+  readonly #pipe: ClientPipe
+  readonly #waiting = new Map<string, (outcome: Outcome) => void>()
+  readonly #reading: Promise<void>
+  #lastId = 0
+  #hasEnded = false
+
+  constructor(command: ProgramCommand, { bootstrap, clientId, deliveryTimeoutMs }: SenderOptions) {
+    const settings = {
+      'bootstrap.servers': bootstrap,
+      'client.id': clientId,
+      acks: 'all',
+      'enable.idempotence': true,
+      'linger.ms': 0,
+      'batch.size': BATCH_BYTES_MAX,
+      'delivery.timeout.ms': deliveryTimeoutMs,
+      'request.timeout.ms': Math.min(REQUEST_TIMEOUT_MS, deliveryTimeoutMs),
+    }
+    this.#pipe = new ClientPipe(command, ['produce', ...settingArguments(settings)])
+    this.#reading = this.#readAnswers()
+  }
+
+  async send({ topic, partition, value }: SentRecord): Promise<Outcome> {
+    if (this.#hasEnded) return ENDED
+    const id = String(++this.#lastId)
+    this.#pipe.order('send', id, topic, partition, value.toString('base64'))
+    return await new Promise((resolve) => this.#waiting.set(id, resolve))
+  }
+
+  /** The program itself waits, for as long as its delivery timeout allows. */
+  async close(): Promise<void> {
+    await this.#pipe.close()
+    await this.#reading
+  }
+
+  async #readAnswers(): Promise<void> {
+    for await (const line of this.#pipe.answers) {
+      const [kind, id = '', what = ''] = line.split(' ')
+      const resolve = this.#waiting.get(id)
+      this.#waiting.delete(id)
+      if (kind === 'ok') resolve?.({ kind, offset: Number(what), isDuplicate: false })
+      else resolve?.({ kind: kind === 'fail' ? kind : 'info', error: what, isFatal: kind === 'fatal' })
+    }
+    this.#hasEnded = true
+    for (const resolve of this.#waiting.values()) resolve(ENDED)
+    this.#waiting.clear()
+  }
+}
+
+class PipedReading implements Reading {
+  readonly #pipe: ClientPipe
+  readonly #signal: AbortSignal
+  /** Partitions that were sought since the last poll: what came before is no longer wanted. */
+  readonly #moved = new Set<string>()
+
+  constructor(
+    command: ProgramCommand,
+    program: ClientProgram,
+    { bootstrap, clientId, partitions, signal }: ReadingOptions,
+  ) {
+    this.#signal = signal
+    const settings = {
+      'bootstrap.servers': bootstrap,
+      'client.id': clientId,
+      'enable.auto.commit': false,
+      'isolation.level': 'read_committed',
+      // An offset reached by reading must exist: an automatic reset would hide that it does not.
+      'auto.offset.reset': program === 'java' ? 'none' : 'error',
+      ...(program === 'java' ? {} : { 'group.id': clientId }),
+    }
+    this.#pipe = new ClientPipe(command, ['consume', ...settingArguments(settings)])
+    for (const { topic, partition, offset } of partitions) this.#pipe.order('seek', topic, partition, offset)
+  }
+
+  async *batches(): AsyncIterable<ReadBatch> {
+    this.#pipe.order('poll')
+    let batch = null as PolledBatch | null
+    for await (const line of this.#pipe.answers) {
+      const [kind, ...words] = line.split(' ')
+      if (kind === 'error') throw readingError(words)
+      if (kind === 'record') {
+        const record = recordOf(words)
+        if (batch?.add(record) === true) continue
+        if (batch !== null && this.#isWanted(batch)) yield batch
+        batch = new PolledBatch(record)
+        continue
+      }
+      if (batch !== null && this.#isWanted(batch)) yield batch
+      batch = null
+      this.#moved.clear()
+      if (this.#signal.aborted) return
+      this.#pipe.order('poll')
+    }
+    throw new StratalogError('NETWORK_EXCEPTION', 'the client program has ended')
+  }
+
+  async seek({ topic, partition }: Place, offset: number): Promise<void> {
+    this.#moved.add(`${topic}/${partition}`)
+    this.#pipe.order('seek', topic, partition, offset)
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#pipe.close()
+  }
+
+  #isWanted({ topic, partition }: Place): boolean {
+    return !this.#moved.has(`${topic}/${partition}`)
+  }
+}
+
+function readingError([name = '', topic = '', partition = '', ...text]: readonly string[]): StratalogError {
+  const message = `${name}: ${text.join(' ')}`
+  if (name !== 'OFFSET_OUT_OF_RANGE') return new StratalogError('NETWORK_EXCEPTION', message)
+  return new StratalogError('OFFSET_OUT_OF_RANGE', message, { topic, partition: Number(partition) })
+}
+
+function settingArguments(settings: Readonly<Record<string, string | number | boolean>>): string[] {
+  return Object.entries(settings).map(([name, value]) => `${name}=${value}`)
+}

@@ -1,0 +1,283 @@
+/** `npm run chaos`: runs the failure suite on real processes, prints what was found, and exits with 1 on a violation. */
+import { randomInt } from 'node:crypto'
+import { once } from 'node:events'
+import { rm } from 'node:fs/promises'
+import { join, resolve } from 'node:path'
+import { spawnWithSmallDisks, whyNoSmallDisks } from '@stratalog/broker/testing'
+import { Command, InvalidArgumentError, Option } from 'commander'
+import { runFailover } from './failover.ts'
+import type { FaultRunOptions, FaultRunReport } from './fault-run.ts'
+import { groupFaults } from './groups/group-faults.ts'
+import { renderGroupReport } from './groups/groups-report.ts'
+import { runGroups } from './groups/run-groups.ts'
+import { LIBRARY_NAMES, type LibraryName } from './libraries/client-library.ts'
+import { FAULTS } from './nemesis/faults.ts'
+import { PROCESS_FAULTS } from './nemesis/process-faults.ts'
+import { queueFaults } from './queues/queue-faults.ts'
+import { renderQueueReport } from './queues/queues-report.ts'
+import { runQueues } from './queues/run-queues.ts'
+import { renderReport } from './report.ts'
+import { runChaos } from './run-chaos.ts'
+import { runServices } from './services/run-services.ts'
+import { renderServiceReport } from './services/services-report.ts'
+import { runTransactions } from './transactions/run-transactions.ts'
+import { transactionFaults } from './transactions/transaction-faults.ts'
+import { renderTransactionReport } from './transactions/transactions-report.ts'
+
+interface Flags {
+  readonly minutes: number
+  readonly seed?: number
+  readonly faults?: string
+  readonly brokers: number
+  readonly clients: readonly LibraryName[]
+  readonly rounds?: number
+  readonly rate: number
+  readonly lossy?: number
+  readonly scenario: (typeof SCENARIOS)[number]
+  readonly idlePartitions?: number
+  readonly members: number
+  readonly partitions: number
+  readonly records: number
+  readonly sessionTimeout: number
+  readonly input?: string
+  readonly out: string
+  readonly keep: boolean
+}
+
+const SCENARIOS = [
+  'chaos',
+  'failover',
+  'power-loss',
+  'full-disk',
+  'partitions',
+  'groups',
+  'queues',
+  'transactions',
+  'services',
+] as const
+/** Default for the scenario `partitions`. */
+const IDLE_PARTITION_COUNT = 10_000
+/** Without lossy disks, a power loss is the same as killing all brokers. */
+const RESTARTS = Object.keys(PROCESS_FAULTS).filter((name) => name !== 'power-loss')
+const POWER_LOSS_ROUNDS = 50
+const FAILOVER_ROUNDS = 30
+/** Longest time in which a cluster recovers from any fault, ms. */
+const HEALTH_TIMEOUT_MS = 180_000
+const GROUPS_HEALTH_TIMEOUT_MS = 60_000
+const SESSION_TIMEOUT_MS = 6000
+const SETTLE_BAR_MS = 5000
+const QUEUE = { workerCount: 4, partitionCount: 2, lockMs: 3000, waitMsMax: 1000, rate: 40 }
+const TRANSACTIONS = {
+  writerCount: 2,
+  laneCount: 4,
+  pauseMs: 100,
+  copierCount: 2,
+  sessionTimeoutMs: SESSION_TIMEOUT_MS,
+}
+/** Three at a time take partitions from one another. */
+const SERVICES = { serviceCount: 3, sessionTimeoutMs: 1000, rate: 200 }
+const SERVICE_KILLS = 200
+/** A value with its share of batch, index and history, roughly. */
+const VALUE_BYTES = 700
+const DISK_BYTES_MIN = 128 * 1024 * 1024
+/** Set in the environment of a process that may mount disks. */
+const OWN_MOUNTS = 'CHAOS_OWN_MOUNTS'
+/** Time for which the feed continues after the last fault. */
+const CALM_MS = 20_000
+
+const program = new Command('chaos')
+  .description('Runs a cluster of broker processes through faults under load, and checks its guarantees.')
+  .option('--minutes <n>', 'duration of the fault phase', positive, 2)
+  .option('--seed <n>', 'seed of the fault plan; random by default', whole)
+  .option(
+    '--faults <list>',
+    `comma-separated, out of: ${list(FAULTS)}; groups: ${list(groupFaults(SESSION_TIMEOUT_MS))}; queues: ${list(queueFaults(QUEUE.lockMs))}; transactions: ${list(transactionFaults(SESSION_TIMEOUT_MS))}`,
+  )
+  .option('--brokers <n>', 'number of brokers', positive, 3)
+  .option(
+    '--clients <list>',
+    `comma-separated client libraries, assigned to client processes in rotation: ${LIBRARY_NAMES.join(', ')}`,
+    libraryNames,
+    ['stratalog'],
+  )
+  .option('--rounds <n>', 'end after that many faults; services: after that many kills', positive)
+  .option('--rate <n>', 'values written per second', positive, 2000)
+  .option('--lossy <chance>', 'probability that a broker loses unsynced data at a power cut, 0..1', fraction)
+  .addOption(
+    new Option(
+      '--scenario <name>',
+      'chaos: all faults; failover: write gaps after leader failures and planned transfers; full-disk: disks fill up and empty, and all brokers restart; partitions: brokers with thousands of idle partitions are killed, paused and restarted; groups: a consumer group under faults; queues: a work queue under faults; transactions: transactions over several partitions under faults; services: processes that read and write in transactions, killed 200 times',
+    )
+      .choices(SCENARIOS)
+      .default('chaos'),
+  )
+  .option(
+    '--idle-partitions <n>',
+    `additional partitions that are written only occasionally; default: ${IDLE_PARTITION_COUNT} with --scenario partitions, else none`,
+    whole,
+  )
+  .option('--members <n>', 'groups: number of member processes', positive, 8)
+  .option('--partitions <n>', 'groups: partitions of the topic', positive, 64)
+  .option('--records <n>', 'groups: number of records to write', positive, 1_000_000)
+  .option('--session-timeout <ms>', 'groups: session timeout of the members', positive, SESSION_TIMEOUT_MS)
+  .option(
+    '--input <dir>',
+    'groups: directory of .log files whose lines are the records; default: the flights of the demo',
+  )
+  .option('--out <dir>', 'directory for data, logs and histories', join(import.meta.dirname, '../../../out/chaos'))
+  .option('--keep', 'keep the output directory even without a violation', false)
+
+process.exitCode = await main()
+
+async function main(): Promise<number> {
+  const flags = program.parse().opts<Flags>()
+  const { scenario, brokers: brokerCount, rounds } = flags
+  const folder = resolve(flags.out)
+  const log = (line: string): void => console.log(line)
+  if (scenario === 'failover') return runFailover({ rounds: rounds ?? FAILOVER_ROUNDS, brokerCount, folder, log })
+  if (scenario === 'full-disk' && !hasOwnMounts()) {
+    const reason = whyNoSmallDisks()
+    if (reason === null) return await againWithOwnMounts()
+    log(`NO REAL DISKS: none can be mounted here (${reason}). The brokers' disks only simulate being full.`)
+  }
+  const seed = flags.seed ?? randomInt(2 ** 31)
+  const again = `to run it again: ${replay(flags, seed)}`
+  log(`seed ${seed}; ${again}`)
+  const common: FaultRunOptions = {
+    seed,
+    brokerCount,
+    faultCount: rounds ?? Number.POSITIVE_INFINITY,
+    durationMs: flags.minutes * 60_000,
+    faults: flags.faults?.split(',') ?? null,
+    isFixedOrder: false,
+    healthTimeoutMs: HEALTH_TIMEOUT_MS,
+    folder,
+    log,
+  }
+  const own = { groups, queues, transactions, services }
+  const run = scenario in own ? own[scenario as keyof typeof own] : chaos
+  const report = await run(flags, common)
+  if (!report.valid) log(again)
+  else if (!flags.keep) await rm(folder, { recursive: true, force: true })
+  return report.valid ? 0 : 1
+}
+
+function hasOwnMounts(): boolean {
+  return process.env[OWN_MOUNTS] === '1'
+}
+
+/** Reruns the same command with permission to mount disks that no other process sees. */
+async function againWithOwnMounts(): Promise<number> {
+  const env = { ...process.env, [OWN_MOUNTS]: '1' }
+  const child = spawnWithSmallDisks([...process.execArgv, ...process.argv.slice(1)], { stdio: 'inherit', env })
+  const [status] = await once(child, 'exit')
+  return status ?? 1
+}
+
+async function groups(flags: Flags, options: FaultRunOptions): Promise<FaultRunReport> {
+  const { members, partitions, records, sessionTimeout, input, clients } = flags
+  const report = await runGroups({
+    ...options,
+    healthTimeoutMs: GROUPS_HEALTH_TIMEOUT_MS,
+    memberCount: members,
+    libraries: clients,
+    partitionCount: partitions,
+    recordCount: records,
+    rate: (records * 1000) / (options.durationMs + CALM_MS),
+    sessionTimeoutMs: sessionTimeout,
+    settleBarMs: SETTLE_BAR_MS,
+    input: input === undefined ? null : resolve(input),
+  })
+  console.log(renderGroupReport(report))
+  return report
+}
+
+async function queues(_: Flags, options: FaultRunOptions): Promise<FaultRunReport> {
+  const report = await runQueues({ ...options, ...QUEUE, healthTimeoutMs: GROUPS_HEALTH_TIMEOUT_MS })
+  console.log(renderQueueReport(report))
+  return report
+}
+
+async function transactions({ clients: libraries }: Flags, options: FaultRunOptions): Promise<FaultRunReport> {
+  const healthTimeoutMs = GROUPS_HEALTH_TIMEOUT_MS
+  const report = await runTransactions({ ...options, ...TRANSACTIONS, libraries, healthTimeoutMs })
+  console.log(renderTransactionReport(report))
+  return report
+}
+
+async function services({ rounds = SERVICE_KILLS }: Flags, options: FaultRunOptions): Promise<FaultRunReport> {
+  const report = await runServices({ ...options, ...SERVICES, killCount: rounds })
+  console.log(renderServiceReport(report))
+  return report
+}
+
+/** The scenarios `chaos`, `power-loss`, `full-disk` and `partitions`, which differ in their faults, disks and idle partitions. */
+async function chaos(flags: Flags, options: FaultRunOptions): Promise<FaultRunReport> {
+  const { scenario, lossy, rate, clients: libraries, rounds = POWER_LOSS_ROUNDS, idlePartitions = 0 } = flags
+  const own = {
+    chaos: { lossyChance: lossy ?? 0.3 },
+    'power-loss': {
+      faults: ['power-loss'],
+      lossyChance: lossy ?? 1,
+      faultCount: rounds,
+      durationMs: Number.POSITIVE_INFINITY,
+    },
+    'full-disk': { faults: ['disks-fill'], lossyChance: 0, diskBytes: hasOwnMounts() ? diskBytesFor(flags) : null },
+    partitions: {
+      faults: options.faults ?? RESTARTS,
+      lossyChance: lossy ?? 0,
+      idlePartitionCount: flags.idlePartitions ?? IDLE_PARTITION_COUNT,
+    },
+  }[scenario as 'chaos' | 'power-loss' | 'full-disk' | 'partitions']
+  const report = await runChaos({ ...options, rate, libraries, idlePartitionCount: idlePartitions, ...own })
+  console.log(renderReport(report))
+  return report
+}
+
+/** Space for all that is written in a run, and for the free space below which a broker warns. */
+function diskBytesFor({ rate, minutes }: Flags): number {
+  return Math.ceil(rate * (minutes + 1) * 60 * VALUE_BYTES + DISK_BYTES_MIN)
+}
+
+function replay(flags: Flags, seed: number): string {
+  const { scenario, minutes, brokers, clients, rate, faults, rounds, lossy } = flags
+  const { members, partitions, records, sessionTimeout, input, idlePartitions } = flags
+  const groupFlags = { members, partitions, records, 'session-timeout': sessionTimeout, input }
+  const given = { scenario, seed, minutes, brokers, clients, rate, faults, rounds, lossy }
+  const ownFlags = scenario === 'groups' ? groupFlags : { 'idle-partitions': idlePartitions }
+  const all = Object.entries({ ...given, ...ownFlags })
+  return [
+    'npm run chaos --',
+    ...all.flatMap(([name, value]) => (value === undefined ? [] : [`--${name} ${value}`])),
+  ].join(' ')
+}
+
+function list(kinds: object): string {
+  return Object.keys(kinds).join(', ')
+}
+
+function libraryNames(text: string): readonly LibraryName[] {
+  return text.split(',').map((name) => {
+    const known = LIBRARY_NAMES.find((each) => each === name)
+    if (known === undefined) throw new InvalidArgumentError(`clients are ${LIBRARY_NAMES.join(', ')}`)
+    return known
+  })
+}
+
+function whole(text: string): number {
+  const value = Number(text)
+  if (!Number.isInteger(value) || value < 0) throw new InvalidArgumentError('a whole number from 0 is needed')
+  return value
+}
+
+function positive(text: string): number {
+  const value = Number(text)
+  if (!(value > 0)) throw new InvalidArgumentError('a number above 0 is needed')
+  return value
+}
+
+function fraction(text: string): number {
+  const value = Number(text)
+  if (!(value >= 0 && value <= 1)) throw new InvalidArgumentError('a number from 0 to 1 is needed')
+  return value
+}

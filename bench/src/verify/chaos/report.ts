@@ -1,0 +1,81 @@
+/** The report of the scenario `chaos` as text. */
+
+import { plainTable } from '../../terminal/text-table.ts'
+import { ANOMALIES, type Verdict } from '../history/index.ts'
+import type { FaultGaps } from '../history/unavailability.ts'
+import type { FaultRunReport } from './fault-run.ts'
+import type { IdleReport } from './idle-partitions.ts'
+import { FAULTS_BY_NAME } from './nemesis/faults.ts'
+
+export interface ChaosReport extends FaultRunReport {
+  readonly verdict: Verdict
+  readonly faults: readonly FaultGaps[]
+  readonly recoveriesMs: readonly { readonly fault: string; readonly tookMs: number }[]
+  /** The clients' counters, by name. */
+  readonly notes: Readonly<Record<string, number>>
+  readonly comparedBatches: number
+  readonly comparedBytes: number
+  /** Null without idle partitions, and when they failed. */
+  readonly idle: IdleReport | null
+}
+
+export function renderReport(report: ChaosReport): string {
+  const { verdict, notes, comparedBatches, comparedBytes, faults } = report
+  const { totals } = verdict
+  const lines = [
+    renderFaults(report),
+    '',
+    faultsLine(report, faults.length, new Set(faults.map(({ fault }) => fault)).size),
+    `${totals.invoked} values sent: ${totals.ok} acknowledged, ${totals.failed} refused, ${totals.unknown} unknown (${totals.unknownRead} of them read)`,
+    `${totals.read} records read; ${totals.events} events checked; ${notes['duplicates'] ?? 0} retries found their record written`,
+    `${notes['seeks'] ?? 0} seeks, ${notes['subscriptions'] ?? 0} subscriptions, ${notes['answers'] ?? 0} answers on where partitions end`,
+    `${comparedBatches} batches (${(comparedBytes / 1e6).toFixed(1)} MB) compared between replicas`,
+    ...(report.idle === null ? [] : [idleLine(report.idle)]),
+    '',
+    ...anomalyLines(verdict),
+  ]
+  return ['', ...lines, ...findingLines(report)].join('\n')
+}
+
+export function anomalyLines({ anomalies }: Verdict): string[] {
+  return anomalies.flatMap(({ kind, illegal, count, examples }) => {
+    const line = `${illegal ? 'ILLEGAL' : 'allowed'} ${kind}: ${count} (${ANOMALIES[kind].text})`
+    return illegal ? [line, ...examples.map((example) => `    ${example}`)] : [line]
+  })
+}
+
+function idleLine({ partitionCount, createMs, wokenCount, writeMs, readMs }: IdleReport): string {
+  const [created, written, read] = [createMs, writeMs, readMs].map((ms) => (ms / 1000).toFixed(1))
+  return (
+    `${partitionCount} idle partitions created in ${created} s; ${wokenCount} records written to them under faults; ` +
+    `in the end a record written to each in ${written} s, and all read in ${read} s`
+  )
+}
+
+export function faultsLine({ tookMs, seed }: FaultRunReport, faultCount: number, kindCount: number): string {
+  return `${faultCount} faults of ${kindCount} kinds in ${Math.round(tookMs / 1000)} s, seed ${seed}`
+}
+
+export function findingLines({ problems, valid, folder }: FaultRunReport): string[] {
+  const verdict = valid ? 'no violation' : `VIOLATED; everything is kept in ${folder}`
+  return [...problems.map((problem) => `VIOLATION ${problem}`), verdict]
+}
+
+/** A row for each kind of fault: how often, and the longest time without a write. */
+function renderFaults({ faults, recoveriesMs }: ChaosReport): string {
+  const names = [...new Set(faults.map(({ fault }) => fault))].sort()
+  const rows = names.map((name) => {
+    const those = faults.filter(({ fault }) => fault === name)
+    const recoveries = recoveriesMs.filter(({ fault }) => fault === name).map(({ tookMs }) => tookMs)
+    return [
+      name,
+      those.length,
+      Math.round(Math.max(...those.map(({ overallMs }) => overallMs))),
+      Math.round(Math.max(...those.map(({ partitionMs }) => partitionMs))),
+      recoveries.length === 0 ? '-' : Math.round(Math.max(...recoveries)),
+      FAULTS_BY_NAME[name]?.text ?? '',
+    ]
+  })
+  const head = ['fault', 'times', 'no write at all, ms', 'a partition, ms', 'recovered after, ms', 'what']
+  return plainTable(head, rows, [0, 5])
+}

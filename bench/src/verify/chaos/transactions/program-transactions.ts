@@ -1,0 +1,160 @@
+/**
+ * Transactions of Kafka's Java client or librdkafka, each in a program of its own; bench/drivers/KafkaTransactions.java
+ * describes the protocol.
+ */
+import { StratalogError } from '@stratalog/client'
+import { type ClientProgram, programCommand } from '../../../perf/competitors/kafka/client-programs.ts'
+import type { Place, SentRecord } from '../libraries/client-library.ts'
+import { ClientPipe } from '../libraries/client-pipe.ts'
+import { PolledBatch, recordOf } from '../libraries/polled-batch.ts'
+import { OutcomeGivenUp, type SendingTransaction, type TransactionSource } from './transaction-lane.ts'
+
+const REQUEST_TIMEOUT_MS = 10_000
+
+export interface ProgramOptions {
+  readonly program: ClientProgram
+  readonly bootstrap: string
+  readonly name: string
+  readonly transactionTimeoutMs: number
+  readonly deliveryTimeoutMs: number
+  /** Null = it does not read. */
+  readonly member: { readonly group: string; readonly topic: string; readonly sessionTimeoutMs: number } | null
+}
+
+export interface ProgramTransaction extends SendingTransaction {
+  /** Commits an offset of the group with the transaction. */
+  commitOffset(place: Place, offset: number): void
+}
+
+export interface Poll {
+  /** Partitions that the group has given to this member since the last poll. */
+  readonly assigned: readonly Place[]
+  readonly batches: readonly PolledBatch[]
+  /** Null on success. */
+  readonly error: string | null
+}
+
+export class ProgramTransactions {
+  readonly #pipe: ClientPipe
+  readonly #reading: Promise<void>
+  /** Callbacks of the transactions that are ending, by lane. */
+  readonly #ending = new Map<string, (answer: readonly string[]) => void>()
+  #assigned: Place[] = []
+  #batches: PolledBatch[] = []
+  #polled: ((poll: Poll) => void) | null = null
+
+  private constructor(pipe: ClientPipe) {
+    this.#pipe = pipe
+    this.#reading = this.#readAnswers()
+  }
+
+  static async start(options: ProgramOptions): Promise<ProgramTransactions> {
+    const { program, name, member } = options
+    const args = [name, member?.topic ?? '-', ...settingsOf(options)]
+    return new ProgramTransactions(new ClientPipe(await programCommand(program, 'transactions'), args))
+  }
+
+  /** A lane runs one transaction after another, concurrently with other lanes. */
+  lane(number: number): TransactionSource<ProgramTransaction> {
+    const lane = String(number)
+    return {
+      transaction: async (work) => {
+        this.#pipe.order('begin', lane)
+        try {
+          await work({
+            send: async ({ topic, partition, value }: SentRecord) => {
+              this.#pipe.order('send', lane, topic, partition, value.toString('base64'))
+            },
+            commitOffset: ({ topic, partition }, offset) => this.#pipe.order('offset', lane, topic, partition, offset),
+          })
+        } catch (error) {
+          await this.#end('abort', lane)
+          throw error
+        }
+        const [outcome, why] = await this.#end('commit', lane)
+        if (outcome === 'unknown') throw new OutcomeGivenUp(why)
+        if (outcome === 'failed') throw new StratalogError('TRANSACTION_ABORTED', why)
+      },
+    }
+  }
+
+  /** To be called again when it has resolved. */
+  poll(): Promise<Poll> {
+    return new Promise((resolve) => {
+      this.#polled = resolve
+      this.#pipe.order('poll')
+    })
+  }
+
+  /** The next poll begins at what the group has committed. */
+  rewind(): void {
+    this.#pipe.order('rewind')
+  }
+
+  async close(): Promise<void> {
+    await this.#pipe.close()
+    await this.#reading
+  }
+
+  #end(how: 'commit' | 'abort', lane: string): Promise<readonly string[]> {
+    return new Promise((resolve) => {
+      this.#ending.set(lane, resolve)
+      this.#pipe.order(how, lane)
+    })
+  }
+
+  async #readAnswers(): Promise<void> {
+    for await (const line of this.#pipe.answers) {
+      const [kind, ...words] = line.split(' ')
+      if (kind === 'ended') {
+        const [lane = '', ...answer] = words
+        this.#ending.get(lane)?.(answer)
+        this.#ending.delete(lane)
+      } else if (kind === 'assigned') this.#assigned.push({ topic: words[0]!, partition: Number(words[1]) })
+      else if (kind === 'record') {
+        const record = recordOf(words)
+        if (this.#batches.at(-1)?.add(record) !== true) this.#batches.push(new PolledBatch(record))
+      } else this.#endPoll(kind === 'error' ? (words[0] ?? '') : null)
+    }
+    if (this.#ending.size > 0 || this.#polled !== null) throw new Error('the client program has ended by itself')
+  }
+
+  #endPoll(error: string | null): void {
+    const poll = { assigned: this.#assigned, batches: error === null ? this.#batches : [], error }
+    this.#assigned = []
+    this.#batches = []
+    const resolve = this.#polled
+    this.#polled = null
+    resolve?.(poll)
+  }
+}
+
+function settingsOf(options: ProgramOptions): string[] {
+  const { program, bootstrap, name, transactionTimeoutMs, deliveryTimeoutMs, member } = options
+  const settings = {
+    'bootstrap.servers': bootstrap,
+    'client.id': name,
+    'transaction.timeout.ms': transactionTimeoutMs,
+    'linger.ms': 0,
+  }
+  const ofJava = {
+    'delivery.timeout.ms': deliveryTimeoutMs,
+    'request.timeout.ms': Math.min(REQUEST_TIMEOUT_MS, deliveryTimeoutMs),
+    'max.block.ms': REQUEST_TIMEOUT_MS,
+  }
+  const ofProgram = program === 'java' ? ofJava : { 'socket.timeout.ms': REQUEST_TIMEOUT_MS }
+  const ofConsumer = member === null ? {} : memberSettings(member)
+  return Object.entries({ ...settings, ...ofProgram, ...ofConsumer }).map(([key, value]) => `${key}=${value}`)
+}
+
+function memberSettings({ group, sessionTimeoutMs }: NonNullable<ProgramOptions['member']>): object {
+  const settings = {
+    'group.id': group,
+    'session.timeout.ms': sessionTimeoutMs,
+    'heartbeat.interval.ms': Math.round(sessionTimeoutMs / 6),
+    'isolation.level': 'read_committed',
+    'enable.auto.commit': false,
+    'auto.offset.reset': 'earliest',
+  }
+  return Object.fromEntries(Object.entries(settings).map(([key, value]) => [`consumer:${key}`, value]))
+}

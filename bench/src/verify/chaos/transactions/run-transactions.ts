@@ -1,0 +1,405 @@
+/**
+ * The scenario `transactions`: clients write to several partitions atomically, and copy records together with their
+ * offsets, while clients and brokers are killed, paused and cut off; at the end everything is read and the histories
+ * are checked.
+ *
+ * ```
+ *  fault ─> heal ─> a transaction over all partitions is committed, none is left over ─> next fault ...
+ *        ─> writers end ─> copying continues ─> copiers end ─> two last transactions ─> final reads ─> check
+ * ```
+ */
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { seededRandom } from '@stratalog/broker/testing'
+import { formatAddress, isStratalogError } from '@stratalog/client'
+import { createProducer, type Producer, type Transaction } from '@stratalog/producer'
+import { TransactionsService } from '@stratalog/proto'
+import { programCommand } from '../../../perf/competitors/kafka/client-programs.ts'
+import type { Verdict } from '../../history/index.ts'
+import type { FaultGaps } from '../../history/unavailability.ts'
+import type { ChaosBroker } from '../broker/chaos-broker.ts'
+import { partitionsOf } from '../broker/cluster-health.ts'
+import { FaultRun, type FaultRunOptions, type FaultRunReport } from '../fault-run.ts'
+import { GroupMember } from '../groups/members.ts'
+import type { LibraryName } from '../libraries/client-library.ts'
+import { CLOCK_FAULTS } from '../nemesis/clock-faults.ts'
+import { FakeClocks } from '../nemesis/fake-clocks.ts'
+import { pick } from '../nemesis/fault.ts'
+import { checkFaultNames } from '../nemesis/faults.ts'
+import { checkHistories } from '../verify/check-histories.ts'
+import type { ClientProcess } from '../workload/client-process.ts'
+import { HistoryFile } from '../workload/history-file.ts'
+import type { CopyRecordsJob, RunPartition, SendTransactionsJob } from '../workload/job.ts'
+import { awaitCommitted } from './committed-count.ts'
+import { type TransactionFaultContext, transactionFaults } from './transaction-faults.ts'
+import { TRANSACTION_TIMEOUT_MS, TransactionLane } from './transaction-lane.ts'
+
+export interface TransactionRunOptions extends FaultRunOptions {
+  readonly writerCount: number
+  /** Transactions of a writer that run at the same time. */
+  readonly laneCount: number
+  /** Mean time between two transactions of a lane, ms. */
+  readonly pauseMs: number
+  /** Members of each of the two groups. */
+  readonly copierCount: number
+  readonly sessionTimeoutMs: number
+  /** Client libraries, assigned to the client processes in rotation. */
+  readonly libraries: readonly LibraryName[]
+  /** After the last fault, the clients continue until this many transactions are committed. */
+  readonly committedCountMin?: number
+}
+
+export interface TransactionReport extends FaultRunReport {
+  readonly verdict: Verdict
+  readonly faults: readonly FaultGaps[]
+}
+
+type OwnFields = 'bootstrap' | 'historyPath' | 'startCount' | 'name' | 'client' | 'partitions'
+type ClientSpec = Omit<SendTransactionsJob, OwnFields> | Omit<CopyRecordsJob, OwnFields>
+
+const TOPICS = ['alpha', 'beta'] as const
+const PARTITION_COUNT = 3
+/** All partitions, with their numbers in the history. */
+const PARTITIONS: readonly RunPartition[] = TOPICS.flatMap((topic) => partitionsOf(topic, PARTITION_COUNT)).map(
+  (each, number) => ({ number, ...each }),
+)
+/** Each group copies what the other has written. One drops most of it, so that no value circulates indefinitely. */
+const COPIES = [
+  { group: 'alpha-to-beta', from: 'alpha', to: 'beta', share: 1 },
+  { group: 'beta-to-alpha', from: 'beta', to: 'alpha', share: 0.25 },
+] as const
+const READERS = [1, 2]
+const FINAL_READER = 9
+/** Time by which the cluster must have aborted an abandoned transaction. */
+const OVERDUE_MS = TRANSACTION_TIMEOUT_MS + 2000
+/** Timeout of a transaction while there is no fault. */
+const PROBE_TIMEOUT_MS = 30_000
+const PROBE_VALUE_BYTES = 64
+const LOOK_EVERY_MS = 200
+/** Time without progress that counts as stuck, even on a slow machine. */
+const STUCK_MS = 30_000
+/** A client may have to start a Java program first. */
+const CLIENT_STUCK_MS = 60_000
+
+/** Errors: the run could not be set up or executed. */
+export async function runTransactions(options: TransactionRunOptions): Promise<TransactionReport> {
+  const { sessionTimeoutMs, brokerCount, libraries, folder } = options
+  // Compiles it once, before all clients need it.
+  if (libraries.includes('java')) await programCommand('java', 'transactions')
+  const names = faultNames(options)
+  const clocks = names.some((name) => name in CLOCK_FAULTS) ? FakeClocks.find(join(folder, 'clocks')) : null
+  const settings = { 'group.min.session.timeout.ms': String(sessionTimeoutMs) }
+  const cluster = { hasProxy: brokerCount > 1, settings, environmentFor: environmentBy(clocks) }
+  await using run = await FaultRun.start(options, PARTITIONS, cluster)
+  await using transactionRun = new TransactionRun(options, run, names, clocks)
+  return await transactionRun.run()
+}
+
+function environmentBy(clocks: FakeClocks | null): (name: string) => Readonly<Record<string, string>> {
+  return (name) => clocks?.environmentFor(name) ?? {}
+}
+
+/** Errors: an unknown name; a clock fault where clocks cannot be set. */
+function faultNames({ sessionTimeoutMs, brokerCount, faults, folder, log }: TransactionRunOptions): readonly string[] {
+  const kinds = transactionFaults(sessionTimeoutMs)
+  checkFaultNames(faults ?? [], Object.keys(kinds), (name) => name in kinds)
+  const names = faults ?? Object.keys(kinds).filter((name) => (kinds[name]!.brokersMin ?? 1) <= brokerCount)
+  if (!names.some((name) => name in CLOCK_FAULTS) || FakeClocks.find(folder) !== null) return names
+  const text = 'libfaketime is not installed (Debian: apt-get install faketime)'
+  if (faults !== null) throw new Error(`clocks cannot be set: ${text}`)
+  log(`NO CLOCK FAULTS: ${text}`)
+  return names.filter((name) => !(name in CLOCK_FAULTS))
+}
+
+class TransactionRun implements AsyncDisposable {
+  readonly #options: TransactionRunOptions
+  readonly #run: FaultRun
+  readonly #history: HistoryFile
+  readonly #random: () => number
+  readonly #producer: Producer
+  readonly #lane: TransactionLane<Transaction>
+  readonly #writers: readonly GroupMember[]
+  readonly #copiers: readonly GroupMember[]
+  readonly #faultNames: readonly string[]
+  readonly #clocks: FakeClocks | null
+  #coordinator: ChaosBroker
+
+  constructor(options: TransactionRunOptions, run: FaultRun, names: readonly string[], clocks: FakeClocks | null) {
+    const { writerCount, laneCount, pauseMs, copierCount, sessionTimeoutMs, seed, libraries } = options
+    const libraryOf = (turn: number): LibraryName => libraries[turn % libraries.length]!
+    this.#options = options
+    this.#run = run
+    this.#faultNames = names
+    this.#clocks = clocks
+    this.#history = new HistoryFile(run.historyPath('run'))
+    this.#random = seededRandom(seed ^ 0x7a5)
+    this.#producer = createProducer(run.cluster.client, { deliveryTimeoutMs: PROBE_TIMEOUT_MS })
+    this.#lane = new TransactionLane({
+      producer: this.#producer,
+      number: 0,
+      history: this.#history,
+      pause: null,
+      signal: AbortSignal.abort(),
+    })
+    this.#writers = Array.from({ length: writerCount }, (_, index) => {
+      // Every second writer times out early, and then has to query the outcome.
+      const deliveryTimeoutMs = index % 2 === 0 ? 120_000 : 3000
+      const library = libraryOf(index)
+      const job = { kind: 'send-transactions', library, laneCount, pauseMs, deliveryTimeoutMs } as const
+      return this.#client('writer', index, job)
+    })
+    this.#copiers = Array.from({ length: copierCount * COPIES.length }, (_, index) => {
+      const copy = COPIES[index % COPIES.length]!
+      // So that each group has members of all libraries.
+      const drawn = libraryOf(index + Math.floor(index / COPIES.length))
+      // Its transactions hang when they commit offsets and the group's coordinator goes away: see kafka_transactions.py.
+      const library = drawn === 'librdkafka' ? 'stratalog' : drawn
+      return this.#client('copier', writerCount + index, { kind: 'copy-records', library, ...copy, sessionTimeoutMs })
+    })
+    this.#coordinator = run.cluster.brokers[0]!
+  }
+
+  async run(): Promise<TransactionReport> {
+    const run = this.#run
+    const { brokerCount, sessionTimeoutMs } = this.#options
+    await this.#findCoordinator()
+    const replicationFactor = Math.min(3, brokerCount)
+    for (const name of TOPICS) {
+      const topic = { name, partitionCount: PARTITION_COUNT, replicationFactor }
+      await run.cluster.client.admin.createTopic(topic, { timeoutMs: 30_000 })
+    }
+    await this.#calm('the start')
+    const members = [...this.#writers, ...this.#copiers]
+    await Promise.all(members.map((member) => member.start()))
+    const reader = await run.startClient('reader', {
+      kind: 'consume',
+      library: this.#options.libraries.at(-1)!,
+      partitions: PARTITIONS,
+      consumers: READERS,
+    })
+    await run.inflictFaults<TransactionFaultContext>({
+      names: this.#faultNames,
+      kinds: transactionFaults(sessionTimeoutMs),
+      contextOf: (context) => {
+        return { ...context, members, coordinator: () => this.#coordinator, clocks: this.#clocks }
+      },
+      recovered: (after) => this.#calm(after),
+      history: this.#history,
+    })
+    await run.cluster.heal()
+    for (const member of members) {
+      member.resume()
+      await member.start()
+    }
+    await this.#calm('the last fault')
+    const { committedCountMin, folder } = this.#options
+    if (committedCountMin !== undefined) await awaitCommitted(join(folder, 'history'), committedCountMin)
+    await this.#readAll(reader)
+    await run.stopCluster()
+    this.#history.close()
+    run.log('checking')
+    const { verdict, faults: gaps } = await checkHistories(join(folder, 'history'), 'fsynced')
+    return { ...run.report(verdict.valid), verdict, faults: gaps }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all([...this.#writers, ...this.#copiers].map((member) => member.kill().catch(() => {})))
+    await this.#producer.close({ timeoutMs: 0 })
+  }
+
+  #client(name: string, client: number, job: ClientSpec): GroupMember {
+    const { bootstrap } = this.#run.cluster
+    // Java waits by the system clock, so it would hang for an hour when the clock is set back by one.
+    const clock = { neverGoesBack: job.library === 'java' }
+    return new GroupMember({
+      folder: this.#options.folder,
+      // Changes to a client process are already recorded as faults.
+      history: { append: () => {} },
+      job: { ...job, bootstrap, name: `${name}-${client}`, client, partitions: PARTITIONS },
+      onUnexpectedEnd: (sentence) => this.#run.problems.push(sentence),
+      environment: this.#clocks?.environmentFor(`${name}-${client}`, clock) ?? {},
+    })
+  }
+
+  /** The coordinator of some transaction, or of a group that copies. */
+  async #findCoordinator(): Promise<void> {
+    const { client, brokers } = this.#run.cluster
+    const coordinatorId = await this.#transactionCoordinatorId()
+    const { group } = pick(this.#random, COPIES)
+    const address = formatAddress(await client.groups.findCoordinator(group, {}))
+    const isOfGroup = this.#random() < 0.5
+    this.#coordinator = brokers.find(({ brokerId, options }) => {
+      return isOfGroup ? options.address === address : brokerId === coordinatorId
+    })!
+  }
+
+  /** Retries as a producer does: leadership returns to the preferred brokers even in a healthy cluster. */
+  async #transactionCoordinatorId(): Promise<number> {
+    const untilMs = performance.now() + STUCK_MS
+    for (;;) {
+      try {
+        return (await this.#run.cluster.client.call(TransactionsService.init, { count: 1 })).coordinatorId
+      } catch (error) {
+        if (!isStratalogError(error) || !error.retriable || performance.now() > untilMs) throw error
+      }
+      await sleep(LOOK_EVERY_MS)
+    }
+  }
+
+  /** Waits until nothing is left of a fault, and commits a transaction, which must succeed. */
+  async #calm(after: string): Promise<void> {
+    const run = this.#run
+    await run.clusterRecovered(after)
+    await run.attempt(`finding a coordinator after ${after}`, () => this.#findCoordinator())
+    await this.#commitEverywhere(after)
+    await this.#noneOpen(after, OVERDUE_MS)
+    await this.#clientsGoOn(after)
+  }
+
+  /** Waits until all clients that run have written something to their histories. */
+  async #clientsGoOn(after: string): Promise<void> {
+    const waiting = [...this.#writers, ...this.#copiers].map((member) => ({ member, bytes: member.historyBytes }))
+    const untilMs = performance.now() + CLIENT_STUCK_MS
+    for (;;) {
+      const stuck = waiting.filter(({ member, bytes }) => bytes !== null && member.historyBytes === bytes)
+      if (stuck.length === 0) return
+      if (performance.now() > untilMs) {
+        const names = stuck.map(({ member }) => member.name).join(', ')
+        this.#run.problems.push(`${names} did nothing for ${CLIENT_STUCK_MS} ms after ${after}`)
+        return
+      }
+      await sleep(LOOK_EVERY_MS)
+    }
+  }
+
+  /** Writes a value to each partition in one transaction. */
+  async #commitEverywhere(after: string): Promise<void> {
+    await this.#run.attempt(`a transaction after ${after}`, async () => {
+      const startedMs = performance.now()
+      const outcome = await this.#lane.run(async (transaction) => {
+        for (const partition of PARTITIONS) await transaction.send(partition, [PROBE_VALUE_BYTES])
+      })
+      if (outcome !== 'ok') throw new Error(`its outcome is: ${outcome}`)
+      const tookMs = performance.now() - startedMs
+      if (tookMs > 1000) this.#run.log(`  a transaction took ${Math.round(tookMs)} ms`)
+    })
+  }
+
+  /** Waits until the cluster has by itself ended all transactions that are at least `ageMsMin` old. */
+  async #noneOpen(after: string, ageMsMin: number): Promise<void> {
+    const untilMs = performance.now() + OVERDUE_MS
+    let last = ''
+    while (performance.now() < untilMs) {
+      try {
+        const { transactions, errors } = await this.#run.cluster.client.admin.transactions.list()
+        const old = transactions.filter(({ ageMs }) => ageMs >= ageMsMin)
+        if (old.length === 0 && errors.length === 0) return
+        last = JSON.stringify({ transactions: old, errors })
+      } catch (error) {
+        if (!isStratalogError(error)) throw error
+        last = String(error)
+      }
+      await sleep(LOOK_EVERY_MS)
+    }
+    this.#run.problems.push(`transactions are open ${OVERDUE_MS} ms after ${after}: ${last}`)
+  }
+
+  /** Waits for copying to progress, stops the clients, and reads all partitions from the beginning. */
+  async #readAll(reader: ClientProcess): Promise<void> {
+    const run = this.#run
+    for (const writer of this.#writers) await run.attempt(`the end of ${writer.name}`, () => writer.stop())
+    await this.#copiesGoOn()
+    for (const copier of this.#copiers) await run.attempt(`the end of ${copier.name}`, () => copier.stop())
+    await this.#noneOpen('the end of all clients', 0)
+    await run.attempt('a transaction behind those of the clients', () => this.#commitBehindAll())
+    await run.attempt('reading the committed offsets', () => this.#noteGroupOffsets())
+    // Each partition must end with a value: a trailing abort marker would count towards the end but never be read.
+    await run.attempt('the last transaction', () => this.#commitBehindAll())
+    run.log('final reads')
+    await run.attempt('final reads', async () => {
+      const timeoutMs = this.#options.healthTimeoutMs
+      const job = { kind: 'final-read', partitions: PARTITIONS, consumer: FINAL_READER, timeoutMs } as const
+      await (await run.startClient('final', job)).done
+    })
+    await run.attempt('the end of the reader', () => reader.stop())
+  }
+
+  /**
+   * Commits a transaction and waits until readers can see it. A killed client's transaction may block them although it
+   * is not listed: a new coordinator learns of it only when its partitions query it again.
+   */
+  async #commitBehindAll(): Promise<void> {
+    const before = await this.#ends()
+    await this.#commitEverywhere('the end of all clients')
+    const untilMs = performance.now() + STUCK_MS
+    for (;;) {
+      const ends = await this.#ends()
+      const held = PARTITIONS.filter(({ number }) => ends[number]!.visibleEnd <= before[number]!.highWatermark)
+      if (held.length === 0) return
+      if (performance.now() > untilMs)
+        throw new Error(`readers still wait after ${STUCK_MS} ms: ${JSON.stringify(held)}`)
+      await sleep(LOOK_EVERY_MS)
+    }
+  }
+
+  /** In the order of PARTITIONS. */
+  async #ends(): Promise<readonly { readonly visibleEnd: number; readonly highWatermark: number }[]> {
+    const queries = PARTITIONS.map(({ topic, partition }) => ({ topic, partition, position: 'latest' as const }))
+    const ends = await this.#run.cluster.client.admin.listOffsets(queries, { timeoutMs: STUCK_MS })
+    for (const { error } of ends) if (error !== null) throw error
+    return ends
+  }
+
+  /**
+   * Waits until each partition with records left to copy has progressed or finished; copying everything may take
+   * minutes.
+   */
+  async #copiesGoOn(): Promise<void> {
+    const first = new Map<string, number | null>()
+    let progress = { left: '', atMs: performance.now() }
+    for (;;) {
+      const left = await this.#leftToCopy(first)
+      if (left === '') return
+      if (left !== progress.left) progress = { left, atMs: performance.now() }
+      if (performance.now() - progress.atMs > STUCK_MS) {
+        this.#run.problems.push(`nothing was copied for ${STUCK_MS} ms: ${left}`)
+        return
+      }
+      await sleep(LOOK_EVERY_MS)
+    }
+  }
+
+  /**
+   * @param first committed offsets at the first call, by group and partition @returns the partitions that have not
+   * progressed; empty = none
+   */
+  async #leftToCopy(first: Map<string, number | null>): Promise<string> {
+    try {
+      const groups = await Promise.all(COPIES.map(({ group }) => this.#run.cluster.client.admin.describeGroup(group)))
+      const behind = groups.flatMap(({ groupId, partitions }) => {
+        return partitions.flatMap(({ partition, committedOffset, visibleEnd, lagRecords }) => {
+          const name = `${groupId}: partition ${partition}`
+          const stoodAt = first.get(name)
+          if (stoodAt === undefined) first.set(name, committedOffset)
+          const isDone = lagRecords === 0 || (stoodAt !== undefined && stoodAt !== committedOffset)
+          return isDone ? [] : [`${name} at ${committedOffset} of ${visibleEnd}`]
+        })
+      })
+      return first.size < TOPICS.length * PARTITION_COUNT ? 'the groups do not have all partitions' : behind.join('; ')
+    } catch (error) {
+      if (!isStratalogError(error)) throw error
+      return `${error.code}: ${error.message}`
+    }
+  }
+
+  async #noteGroupOffsets(): Promise<void> {
+    for (const { group } of COPIES) {
+      for (const { topic, partition, offset, error } of await this.#run.cluster.client.admin.fetchOffsets(group)) {
+        if (error !== null) throw error
+        const place = PARTITIONS.find((each) => each.topic === topic && each.partition === partition)
+        if (place === undefined || offset === null) continue
+        this.#history.append({ kind: 'group-offset', group, partition: place.number, offset })
+      }
+    }
+  }
+}

@@ -1,0 +1,107 @@
+/**
+ * Runs transactions that write to several partitions, some at the same time. Some throw when they have sent everything; some send
+ * nothing; some send so much that it does not stay in the client until the commit.
+ */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { createProducer } from '@stratalog/producer'
+import type { ClientProgram } from '../../../perf/competitors/kafka/client-programs.ts'
+import { HistoryFile } from '../workload/history-file.ts'
+import type { RunningClient, SendTransactionsJob } from '../workload/job.ts'
+import { CommitPause } from './commit-pause.ts'
+import { ProgramTransactions } from './program-transactions.ts'
+import {
+  type LaneTransaction,
+  laneNumber,
+  type SendingTransaction,
+  TRANSACTION_TIMEOUT_MS,
+  TransactionLane,
+  type TransactionSource,
+} from './transaction-lane.ts'
+
+const PARTITIONS_MAX = 4
+const VALUES_MAX = 3
+const VALUE_BYTES_MIN = 32
+const VALUE_BYTES_MAX = 1024
+const FAIL_CHANCE = 0.1
+const EMPTY_CHANCE = 0.02
+const BUFFER_BYTES = 1024 * 1024
+const REQUEST_TIMEOUT_MS = 10_000
+/** Beyond the buffer. */
+const LARGE = { chance: 0.01, failChance: 0.5, valueCount: 40, valueBytes: 32 * 1024 }
+
+export async function sendTransactions(job: SendTransactionsJob): Promise<RunningClient> {
+  const { historyPath, client, startCount, laneCount } = job
+  const history = new HistoryFile(historyPath, 0)
+  const transactions = job.library === 'stratalog' ? ownClient(job) : await programClient(job, job.library)
+  const pause = new CommitPause()
+  const stopping = new AbortController()
+  const { signal } = stopping
+  const counts = { ok: 0, failed: 0, unknown: 0 }
+  const run = async (index: number): Promise<void> => {
+    const number = laneNumber(client, startCount, index)
+    const lane = new TransactionLane({ producer: transactions.lane(index), number, history, pause, signal })
+    while (!signal.aborted) {
+      counts[await lane.run((transaction) => work(transaction, job))]++
+      await sleep(Math.random() * 2 * job.pauseMs)
+    }
+  }
+  const ended = Promise.all(Array.from({ length: laneCount }, (_, index) => run(index))).then(() => {})
+  return {
+    ended,
+    pauseAtCommit: () => pause.ask(),
+    stop: async () => {
+      stopping.abort()
+      await ended
+      await transactions.close()
+      history.close()
+      return counts
+    },
+  }
+}
+
+interface TransactionsClient {
+  lane(index: number): TransactionSource<SendingTransaction>
+  close(): Promise<void>
+}
+
+/** All lanes share a producer. */
+function ownClient({ bootstrap, name: clientId, deliveryTimeoutMs }: SendTransactionsJob): TransactionsClient {
+  const requestTimeoutMs = Math.min(REQUEST_TIMEOUT_MS, deliveryTimeoutMs)
+  const producer = createProducer(
+    { bootstrap, clientId },
+    { deliveryTimeoutMs, bufferMemoryBytes: BUFFER_BYTES, requestTimeoutMs },
+  )
+  return { lane: () => producer, close: () => producer.close() }
+}
+
+function programClient(
+  { bootstrap, name, deliveryTimeoutMs }: SendTransactionsJob,
+  program: ClientProgram,
+): Promise<TransactionsClient> {
+  const transactionTimeoutMs = TRANSACTION_TIMEOUT_MS
+  return ProgramTransactions.start({ program, bootstrap, name, transactionTimeoutMs, deliveryTimeoutMs, member: null })
+}
+
+async function work(
+  transaction: LaneTransaction<SendingTransaction>,
+  { partitions }: SendTransactionsJob,
+): Promise<void> {
+  if (Math.random() < EMPTY_CHANCE) return
+  const isLarge = Math.random() < LARGE.chance
+  const rest = [...partitions]
+  for (let count = below(PARTITIONS_MAX) + 1; count > 0 && rest.length > 0; count--) {
+    const [partition] = rest.splice(below(rest.length), 1)
+    await transaction.send(partition!, isLarge ? Array(LARGE.valueCount).fill(LARGE.valueBytes) : someLengths())
+  }
+  if (Math.random() < (isLarge ? LARGE.failChance : FAIL_CHANCE)) transaction.fail()
+}
+
+function someLengths(): number[] {
+  return Array.from({ length: below(VALUES_MAX) + 1 }, () => {
+    return VALUE_BYTES_MIN + below(VALUE_BYTES_MAX - VALUE_BYTES_MIN)
+  })
+}
+
+function below(count: number): number {
+  return Math.floor(Math.random() * count)
+}

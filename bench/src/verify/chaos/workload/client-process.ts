@@ -1,0 +1,119 @@
+/** A client in a process of its own, so that faults of brokers do not affect it and its load does not slow the run. */
+import { type ChildProcess, fork } from 'node:child_process'
+import { once } from 'node:events'
+import { closeSync, mkdirSync, openSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { isProcessStopped } from '../../../perf/host-usage/process-stats.ts'
+import type { ClientJob, ClientMessage, ClientOrder } from './job.ts'
+
+const EXTENSION = import.meta.filename.slice(-3)
+/** Maximum time for a transactional client to commit a transaction, whatever has happened to the brokers. */
+const COMMIT_MS = 60_000
+/** Longer than the longest delivery timeout. */
+const STOP_MS = 180_000
+
+export class ClientProcess {
+  readonly name: string
+  /** Resolves with the client's counters. Errors: its failure; an unexpected exit. */
+  readonly done: Promise<Readonly<Record<string, number>>>
+  /** Resolves when the client reports its first record; only services do. */
+  readonly working: Promise<void>
+  readonly #child: ChildProcess
+
+  private constructor(name: string, child: ChildProcess) {
+    this.name = name
+    this.#child = child
+    this.done = new Promise((resolve, reject) => {
+      child.on('message', (message: ClientMessage) => {
+        if (message.kind === 'done') resolve(message.notes)
+        else if (message.kind === 'failed') reject(new Error(`${name} failed: ${message.message}`))
+      })
+      child.once('exit', (status, signal) => reject(new Error(`${name} ended with ${signal ?? `status ${status}`}`)))
+    })
+    this.done.catch(() => {})
+    this.working = new Promise((resolve) => {
+      child.on('message', (message: ClientMessage) => {
+        if (message.kind === 'working') resolve()
+      })
+    })
+  }
+
+  /** @param environment further variables */
+  static async start(
+    name: string,
+    job: ClientJob,
+    logPath: string,
+    environment: Readonly<Record<string, string>> = {},
+  ): Promise<ClientProcess> {
+    mkdirSync(dirname(logPath), { recursive: true })
+    const log = openSync(logPath, 'a')
+    const child = fork(join(import.meta.dirname, `client-main${EXTENSION}`), [JSON.stringify(job)], {
+      execArgv: process.execArgv,
+      env: { ...process.env, ...environment },
+      stdio: ['ignore', log, log, 'ipc'],
+      // Its own process group, so that pausing the client also pauses its child programs.
+      detached: true,
+    })
+    closeSync(log)
+    const client = new ClientProcess(name, child)
+    await Promise.race([once(child, 'message'), client.done])
+    return client
+  }
+
+  /** Errors: its failure; it does not exit and is killed. */
+  async stop(): Promise<Readonly<Record<string, number>>> {
+    this.#order('stop')
+    const late = new AbortController()
+    const isLate = sleep(STOP_MS, undefined, { signal: late.signal }).then(() => {
+      const state = isProcessStopped(this.#child.pid!) ? ': it is paused' : ''
+      throw new Error(`${this.name} has not ended ${STOP_MS} ms after it was asked to${state}`)
+    })
+    isLate.catch(() => {})
+    try {
+      return await Promise.race([this.done, isLate])
+    } catch (error) {
+      await this.kill()
+      throw error
+    } finally {
+      late.abort()
+    }
+  }
+
+  /** Pauses the client while it commits its next transaction; resolves when it is paused. Errors: it commits none. */
+  async pauseAtCommit(): Promise<void> {
+    const signal = AbortSignal.timeout(COMMIT_MS)
+    const pausing = once(this.#child, 'message', { signal })
+    this.#order('pause-at-commit')
+    await pausing.catch((error: unknown) => {
+      throw new Error(`${this.name} has committed no transaction for ${COMMIT_MS} ms`, { cause: error })
+    })
+    // The client reports before it stops itself. A SIGCONT in between would be lost, and it would stay paused
+    // indefinitely.
+    while (isProcessStopped(this.#child.pid!) === false) await sleep(1, undefined, { signal })
+  }
+
+  pause(): void {
+    this.#signalGroup('SIGSTOP')
+  }
+
+  resume(): void {
+    this.#signalGroup('SIGCONT')
+  }
+
+  async kill(): Promise<void> {
+    if (this.#child.exitCode !== null || this.#child.signalCode !== null) return
+    const exited = once(this.#child, 'exit')
+    this.#signalGroup('SIGKILL')
+    await exited
+  }
+
+  #order(order: ClientOrder): void {
+    if (this.#child.connected) this.#child.send(order, () => {})
+  }
+
+  #signalGroup(signal: NodeJS.Signals): void {
+    const { pid, exitCode, signalCode } = this.#child
+    if (pid !== undefined && exitCode === null && signalCode === null) process.kill(-pid, signal)
+  }
+}

@@ -1,0 +1,59 @@
+/**
+ * A log with the cases that have broken Kafka clients on other brokers: an election in its middle, a stretch that
+ * compaction has emptied, and an election after its last record.
+ */
+import { createClient } from '@stratalog/client'
+import { createConsumer } from '@stratalog/consumer'
+import { createProducer } from '@stratalog/producer'
+import { retried } from '../../retried.ts'
+
+export interface ExpectedLog {
+  readonly topic: string
+  /** `OFFSET VALUE` of each record that is left. */
+  readonly lines: readonly string[]
+  /** One past the last record. */
+  readonly end: number
+}
+
+const KEYS = ['a', 'b', 'c', 'd']
+const ROUND_COUNT = 5
+const COMPACTED = { 'cleanup.policy': 'compact', 'segment.ms': '300', 'min.cleanable.dirty.ratio': '0' }
+
+export async function writeClientLog(bootstrap: string, topic: string): Promise<ExpectedLog> {
+  await using client = createClient({ bootstrap })
+  await client.admin.createTopic({ name: topic, partitionCount: 1, replicationFactor: 3, configs: COMPACTED })
+  const elect = () => retried(() => client.admin.transferLeader(topic, 0, null).then(() => undefined))
+  await using producer = createProducer(client)
+  const send = async (key: string, value: string) => {
+    await producer.send({ topic, partition: 0, key, value })
+  }
+  await send('first', 'first')
+  await elect()
+  for (let round = 0; round < ROUND_COUNT; round++) {
+    for (const key of KEYS) await send(key, `${key}${round}`)
+  }
+  await elect()
+  // A segment is closed when a record comes after `segment.ms`; records with keys of their own stay.
+  let number = 0
+  await retried(async () => {
+    await send(`last-${++number}`, 'last')
+    const found = await readLines(bootstrap, topic)
+    const isCompacted = found.filter((line) => /^\d+ [a-d]/.test(line)).length === KEYS.length
+    if (!isCompacted) throw new Error(`${topic} is not compacted yet: ${found.join(', ')}`)
+  })
+  await elect()
+  const [ends] = await client.admin.listOffsets([{ topic, partition: 0, position: 'latest' }])
+  if (ends === undefined || ends.error !== null) throw ends?.error ?? new Error(`${topic} has no end`)
+  if (ends.highWatermark <= ends.visibleEnd) throw new Error(`nothing follows the last record of ${topic}`)
+  return { topic, lines: await readLines(bootstrap, topic), end: ends.visibleEnd }
+}
+
+/** As Stratalog's own consumer reads them. */
+async function readLines(bootstrap: string, topic: string): Promise<string[]> {
+  await using consumer = createConsumer({ bootstrap })
+  const lines: string[] = []
+  for await (const { offset, value } of await consumer.assign({ topics: [topic], from: 'earliest', until: 'end' })) {
+    lines.push(`${offset} ${value}`)
+  }
+  return lines
+}

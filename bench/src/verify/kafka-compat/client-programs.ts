@@ -1,0 +1,129 @@
+/**
+ * Kafka's clients in exact versions, each behind a program of `bench/programs/kafka`.
+ *
+ * Those of other languages are installed once, in the peers directory, from their registries. Clients whose toolchain,
+ * such as Go, is missing are skipped.
+ */
+import { createHash } from 'node:crypto'
+import { cp, readdir, readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { PEERS_FOLDER } from '../../perf/competitors/peers-folder.ts'
+import { installedOnce } from './installed-once.ts'
+import { installJars } from './kafka-jars.ts'
+import { installPython } from './python-packages.ts'
+import { outputOf } from './run-process.ts'
+
+export interface ClientProgram {
+  /** Such as `sarama 1.62.0`. */
+  readonly name: string
+  readonly command: readonly string[]
+  readonly env?: Readonly<Record<string, string>>
+}
+
+interface KnownClient {
+  readonly name: string
+  readonly version: string
+  /** Rejects where the machine lacks what the client needs. */
+  readonly prepare: (version: string) => Promise<Omit<ClientProgram, 'name'>>
+}
+
+const PROGRAMS = fileURLToPath(new URL('../../../programs/kafka', import.meta.url))
+const FOLDER = join(PEERS_FOLDER, 'kafka-clients')
+const INSTALL_MS = 900_000
+export const GO_MODULES: Readonly<Record<string, string>> = {
+  'franz-go': 'github.com/twmb/franz-go@v1.22.4',
+  sarama: 'github.com/IBM/sarama@v1.62.0',
+  'kafka-go': 'github.com/segmentio/kafka-go@v0.4.51',
+}
+
+const CLIENTS: readonly KnownClient[] = [
+  { name: 'kafkajs', version: '2.2.4', prepare: async () => inNode('kafkajs.mjs') },
+  { name: '@platformatic/kafka', version: '2.12.1', prepare: async () => inNode('platformatic.mjs') },
+  { name: 'kcat', version: '1.7', prepare: kcat },
+  {
+    name: 'confluent-kafka',
+    version: '2.16.0',
+    prepare: (version) => inPython('confluent.py', `confluent-kafka==${version}`),
+  },
+  { name: 'aiokafka', version: '0.14.0', prepare: (version) => inPython('aio.py', `aiokafka==${version}`) },
+  {
+    name: 'kafka-python',
+    version: '3.0.13',
+    prepare: (version) => inPython('kafka_python.py', `kafka-python==${version}`),
+  },
+  ...Object.entries(GO_MODULES).map(([name, module]) => ({
+    ...{ name, version: module.slice(module.indexOf('@v') + 2) },
+    prepare: async () => ({ command: [await goProgram(), name] }),
+  })),
+  ...['2.8.2', '3.9.2', '4.4.0'].map((version) => ({ name: 'kafka-clients', version, prepare: inJava })),
+]
+
+export function clientNames(): string[] {
+  return CLIENTS.map(nameOf)
+}
+
+/** Installs the client if needed. Errors: the reason why it is unavailable on this machine. */
+export async function prepareClient(name: string): Promise<ClientProgram> {
+  const client = CLIENTS.find((each) => nameOf(each) === name)
+  if (client === undefined) throw new RangeError(`no client is called ${name}`)
+  return { name, ...(await client.prepare(client.version)) }
+}
+
+/** Our own client, called in the same way. */
+export function ownProgram(): ClientProgram {
+  return { name: 'stratalog', ...inNode('stratalog.mjs') }
+}
+
+function nameOf({ name, version }: KnownClient): string {
+  return `${name} ${version}`
+}
+
+function inNode(program: string) {
+  return { command: [process.execPath, join(PROGRAMS, program)] }
+}
+
+async function kcat() {
+  await outputOf(['kcat', '-V'])
+  return { command: ['sh', join(PROGRAMS, 'kcat.sh')] }
+}
+
+async function inPython(program: string, requirement: string) {
+  const env = { PYTHONPATH: await installPython(requirement), PYTHONDONTWRITEBYTECODE: '1' }
+  return { command: ['python3', join(PROGRAMS, program)], env }
+}
+
+/** One program has the three clients of Go, which takes minutes to compile at first. */
+async function goProgram(): Promise<string> {
+  const sources = join(PROGRAMS, 'go')
+  const files = (await readdir(sources)).sort().map((name) => join(sources, name))
+  const folder = join(FOLDER, `go-${await hashOf(files, JSON.stringify(GO_MODULES))}`)
+  await installedOnce(folder, async (fresh) => {
+    await cp(sources, fresh, { recursive: true })
+    const options = { cwd: fresh, timeoutMs: INSTALL_MS }
+    await outputOf(['go', 'mod', 'init', 'kafka'], options)
+    await outputOf(['go', 'get', ...Object.values(GO_MODULES)], options)
+    await outputOf(['go', 'get', '.'], options)
+    await outputOf(['go', 'build', '-o', 'program', '.'], options)
+  })
+  return join(folder, 'program')
+}
+
+async function inJava(version: string) {
+  const jars = await installJars(`clients-${version}`, [`org.apache.kafka:kafka-clients:${version}`])
+  const source = join(PROGRAMS, 'KafkaClient.java')
+  const classes = join(FOLDER, `java-${version}-${await hashOf([source])}`)
+  await installedOnce(classes, async (fresh) => {
+    await outputOf(['javac', '-d', fresh, '-cp', jars, source])
+  })
+  return {
+    command: ['java', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-cp', `${classes}:${jars}`, 'KafkaClient'],
+  }
+}
+
+/** A hash that identifies the build of these files. */
+async function hashOf(files: readonly string[], rest = ''): Promise<string> {
+  const hash = createHash('sha256').update(rest)
+  for (const file of files) hash.update(await readFile(file))
+  return hash.digest('hex').slice(0, 16)
+}

@@ -1,0 +1,107 @@
+/**
+ * The differential test: Kafka and Stratalog receive the same seeded random requests, and must respond alike unless docs/kafka.md lists the
+ * difference. `TEST_SEED` is the first seed, and `TEST_DEPTH` multiplies the number of trials.
+ */
+import { randomInt } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+import { inspect, isDeepStrictEqual } from 'node:util'
+import type { Report } from '../report.ts'
+import { RawConnection } from '../requests/raw-connection.ts'
+import type { RequestTarget } from '../requests/request-case.ts'
+import { adminTrial } from './admin-trials.ts'
+import { commitTrial, createCommitTopics } from './commit-trials.ts'
+import { brokerConfigTrial, groupConfigTrial, RESOURCE_TYPES, topicConfigTrial } from './config-trials.ts'
+import { listSettings } from './config-values.ts'
+import { type Difference, KNOWN_DIFFERENCES } from './known-differences.ts'
+import { createBarrier } from './metadata-barrier.ts'
+import { Choices, type Step, type Trial } from './trial.ts'
+
+const PAGE = new URL('../../../../../docs/kafka.md', import.meta.url)
+const TRIAL_COUNT = 200
+
+/** Addresses of the reference and of the broker under test. Each is the only broker of its cluster. */
+type Addresses = readonly [kafka: string, stratalog: string]
+
+export async function compareRandomRequests(
+  addresses: Addresses,
+  report: Report,
+  isChosen: (name: string) => boolean,
+): Promise<void> {
+  const firstSeed = Number(process.env['TEST_SEED'] ?? randomInt(2 ** 30))
+  const trialCount = TRIAL_COUNT * Number(process.env['TEST_DEPTH'] ?? 1)
+  const page = await readFile(PAGE, 'utf8')
+  const listed = KNOWN_DIFFERENCES.filter(({ row }) => page.includes(row))
+  for (const [family, trial] of Object.entries(await prepareTrials(addresses))) {
+    const name = `differential: ${family}, ${trialCount} trials from TEST_SEED=${firstSeed}`
+    if (!isChosen(name)) continue
+    let failedCount = 0
+    let listedCount = 0
+    for (let seed = firstSeed; seed < firstSeed + trialCount; seed++) {
+      const difference = await firstDifference(addresses, trial(new Choices(family, seed)))
+      if (difference === null) continue
+      if (listed.some(({ matches }) => matches(difference))) {
+        listedCount++
+      } else {
+        failedCount++
+        report.failed(`differential: ${family}, TEST_SEED=${seed}`, textOf(difference))
+      }
+    }
+    if (failedCount === 0) report.passed(name, `${listedCount} ended at a listed difference`)
+  }
+}
+
+async function prepareTrials(addresses: Addresses): Promise<Record<string, Trial>> {
+  for (const address of addresses) {
+    using connection = await RawConnection.open(address)
+    await createBarrier({ address, connection })
+    await createCommitTopics({ address, connection })
+  }
+  using connection = await RawConnection.open(addresses[0])
+  const kafka = { address: addresses[0], connection }
+  const settingsOf = (resourceType: number, resourceName: string) => listSettings(kafka, { resourceType, resourceName })
+  return {
+    'topic-settings': topicConfigTrial(await settingsOf(RESOURCE_TYPES.topic, 'committed')),
+    'group-settings': groupConfigTrial(await settingsOf(RESOURCE_TYPES.group, 'any')),
+    'broker-settings': brokerConfigTrial(await settingsOf(RESOURCE_TYPES.broker, '1')),
+    commits: commitTrial,
+    topics: adminTrial,
+  }
+}
+
+/** The trial ends at a difference, because the two states may differ from there on. */
+async function firstDifference(addresses: Addresses, steps: readonly Step[]): Promise<Difference | null> {
+  using toKafka = await RawConnection.open(addresses[0])
+  using toStratalog = await RawConnection.open(addresses[1])
+  for (const [index, step] of steps.entries()) {
+    const [kafka, stratalog] = await Promise.all([
+      outcomeOf(step, { address: addresses[0], connection: toKafka }),
+      outcomeOf(step, { address: addresses[1], connection: toStratalog }),
+    ])
+    // A step that fails on both brokers has compared nothing.
+    if (kafka instanceof Error || !isDeepStrictEqual(kafka, stratalog)) {
+      return { step, earlier: steps.slice(0, index), kafka, stratalog }
+    }
+  }
+  return null
+}
+
+function outcomeOf(step: Step, target: RequestTarget): Promise<unknown> {
+  return step.run(target).catch((error: Error) => error)
+}
+
+function textOf({ step, earlier, kafka, stratalog }: Difference): string {
+  const show = (value: unknown): string =>
+    inspect(value instanceof Error ? `failed: ${value.message}` : value, {
+      depth: null,
+      breakLength: Number.POSITIVE_INFINITY,
+      compact: true,
+      maxStringLength: 80,
+    })
+  const requests = [...earlier.slice(-1), step].map(({ api, input }) => `  ${api} ${show(input)}`)
+  return [
+    `step ${earlier.length + 1}`,
+    ...requests,
+    `  Kafka:     ${show(kafka)}`,
+    `  Stratalog: ${show(stratalog)}`,
+  ].join('\n')
+}

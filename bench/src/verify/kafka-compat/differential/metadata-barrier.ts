@@ -1,0 +1,26 @@
+/** Kafka acknowledges a metadata change before its broker applies it. Changes are applied in order, so a later one serves as a barrier. */
+import { DescribeConfigs, IncrementalAlterConfigs } from '@stratalog/kafka'
+import { retried } from '../../../retried.ts'
+import type { RequestTarget } from '../requests/request-case.ts'
+import { createTopic } from '../requests/topics.ts'
+
+const RESOURCE = { resourceType: 2, resourceName: 'barrier' }
+const KEY = 'retention.ms'
+let barrierCount = 0
+
+export async function createBarrier(target: RequestTarget): Promise<void> {
+  await createTopic(target, RESOURCE.resourceName)
+}
+
+/** Resolves when the broker has applied every change that was acknowledged before the call. */
+export async function passBarrier({ connection }: RequestTarget): Promise<void> {
+  const value = String(++barrierCount)
+  const configs = [{ name: KEY, configOperation: 0, value }]
+  await connection.ask(IncrementalAlterConfigs, 1, { resources: [{ ...RESOURCE, configs }] })
+  await retried(async () => {
+    const { results } = await connection.ask(DescribeConfigs, 4, {
+      resources: [{ ...RESOURCE, configurationKeys: [KEY] }],
+    })
+    if (results[0]?.configs[0]?.value !== value) throw new Error('the broker does not apply metadata changes')
+  })
+}

@@ -1,0 +1,15 @@
+/** Programs and configurations of the docs, so that the checks run what users copy. */
+import { readFile } from 'node:fs/promises'
+import { fileURLToPath } from 'node:url'
+
+const DOCS = new URL('../../../../../docs/', import.meta.url)
+const FENCED = /^```(\w+)\n(.*?)^```$/gms
+
+/** @param firstLine what the example begins with. Errors: no example of the page does. */
+export async function pageExample(page: string, language: string, firstLine: string): Promise<string> {
+  const text = await readFile(fileURLToPath(new URL(page, DOCS)), 'utf8')
+  for (const [, found, example = ''] of text.matchAll(FENCED)) {
+    if (found === language && example.startsWith(firstLine)) return example
+  }
+  throw new Error(`docs/${page} has no ${language} example that begins with "${firstLine}"`)
+}

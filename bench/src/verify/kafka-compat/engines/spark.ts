@@ -1,0 +1,155 @@
+/** Spark reads topics in parallel by offsets and by time, and a streaming query survives the death of a broker. */
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { type Client, createClient } from '@stratalog/client'
+import { PEERS_FOLDER } from '../../../perf/competitors/peers-folder.ts'
+import { installPython } from '../python-packages.ts'
+import type { Report } from '../report.ts'
+import { outputOf } from '../run-process.ts'
+import { type StratalogServer, startStratalog } from '../servers.ts'
+import { BackgroundProgram } from './background-program.ts'
+import { FIRST_TIMESTAMP_MS, readAll, STEP_MS, type StoredRecord, writeNumbered } from './numbered-records.ts'
+import { pageExample } from './page-example.ts'
+import { sameElements } from './same-elements.ts'
+
+/** The version of the examples in docs/replay.md. */
+const SPARK = 'pyspark==4.3.0'
+const TOGETHER = fileURLToPath(new URL('../../../../programs/engines/spark_together.py', import.meta.url))
+const TOPIC = 'flights'
+const TIMEOUT_MS = 900_000
+const RECORD_COUNT = 6000
+const PARTITION_COUNT = 3
+const SPLIT_COUNT = 8
+/** By time: record numbers from the first up to the last, which is not included. */
+const DAY = [1000, 4000] as const
+/** By offset, in each partition. */
+const OFFSETS = [100, 900] as const
+
+interface Spark {
+  /** Directory of the programs from the docs, and of their output. */
+  readonly folder: string
+  readonly env: Readonly<Record<string, string>>
+}
+
+export async function checkSpark(report: Report): Promise<void> {
+  const folder = await mkdtemp(join(tmpdir(), 'stratalog-spark-'))
+  try {
+    const spark = { folder, env: await sparkEnvironment(folder) }
+    for (const name of ['spark_replay.py', 'spark_follow.py']) {
+      await writeFile(join(folder, name), await pageExample('replay.md', 'python', `# ${name}`))
+    }
+    await using server = await startStratalog(3)
+    await using client = createClient({ bootstrap: server.brokers })
+    await client.admin.createTopic({ name: TOPIC, partitionCount: PARTITION_COUNT, replicationFactor: 3 })
+    await follow(spark, server, client)
+    const records = await readAll(server.brokers, TOPIC)
+    const numbers = Array.from({ length: RECORD_COUNT }, (_, number) => String(number))
+    const values = records.map(({ value }) => value)
+    sameElements(values, numbers, 'the records of the topic')
+    const rows = await replay(spark, server.brokers)
+    await report.check('a streaming query of Spark loses and repeats nothing when a broker is killed', async () =>
+      sameElements(rows.get('live') ?? [], records.map(lineOf), 'the files of the query'),
+    )
+    await report.check('Spark reads a topic in parallel, by time and by offsets, into Parquet', () =>
+      checkReplays(folder, rows, records),
+    )
+  } finally {
+    await rm(folder, { recursive: true, force: true })
+  }
+}
+
+/** @returns the environment for Spark's programs: two cores, little memory, connectors kept for the next run. */
+async function sparkEnvironment(folder: string): Promise<Record<string, string>> {
+  const settings = {
+    'spark.jars.ivy': join(PEERS_FOLDER, 'ivy'),
+    // They are in Spark itself.
+    'spark.jars.excludes': 'org.apache.hadoop:hadoop-client-api,org.apache.hadoop:hadoop-client-runtime',
+    'spark.ui.enabled': 'false',
+    'spark.driver.bindAddress': '127.0.0.1',
+    'spark.driver.host': '127.0.0.1',
+    'spark.sql.shuffle.partitions': '2',
+    'spark.local.dir': folder,
+  }
+  const java = '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC'
+  const confs = Object.entries(settings).map(([name, value]) => `--conf ${name}=${value}`)
+  return {
+    PYTHONPATH: await installPython(SPARK),
+    PYSPARK_SUBMIT_ARGS: `--master local[2] --driver-memory 600m --driver-java-options '${java}' ${confs.join(' ')} pyspark-shell`,
+  }
+}
+
+/** Runs a query that continues while the leader of a partition is killed. */
+async function follow(spark: Spark, { brokers, cluster }: StratalogServer, client: Client): Promise<void> {
+  await writeNumbered(client, TOPIC, 0, RECORD_COUNT / 2)
+  const source = [`kafka.bootstrap.servers=${brokers}`, `subscribe=${TOPIC}`, 'startingOffsets=earliest']
+  const command = ['python3', 'spark_follow.py', 'live', ...source]
+  await using query = new BackgroundProgram(command, { cwd: spark.folder, env: spark.env })
+  const positions = Array.from({ length: PARTITION_COUNT }, (_, partition) => ({ topic: TOPIC, partition }))
+  const hasWrittenAll = () =>
+    query.until('it has written all records', async () => {
+      const finished = await finishedOffsets(join(spark.folder, 'live.checkpoint'))
+      const ends = await client.admin.listOffsets(positions.map((each) => ({ ...each, position: 'latest' })))
+      return ends.every(({ partition, visibleEnd }) => finished[partition] === visibleEnd)
+    })
+  await hasWrittenAll()
+  const [description] = await client.admin.describeTopics([TOPIC])
+  await cluster.broker(description?.partitions[0]?.leaderId ?? Number.NaN).kill()
+  await writeNumbered(client, TOPIC, RECORD_COUNT / 2, RECORD_COUNT)
+  await hasWrittenAll()
+}
+
+/** By output directory. */
+const REPLAYS: Readonly<Record<string, readonly string[]>> = {
+  all: [`minPartitions=${SPLIT_COUNT}`],
+  'by-time': [`startingTimestamp=${timeOf(DAY[0])}`, `endingTimestamp=${timeOf(DAY[1])}`],
+  'by-offset': [`startingOffsets=${offsets(OFFSETS[0])}`, `endingOffsets=${offsets(OFFSETS[1])}`],
+}
+
+/** @returns lines in the format of {@link lineOf} by directory, including those of the streaming query. */
+async function replay({ folder, env }: Spark, brokers: string): Promise<Map<string, string[]>> {
+  const source = [`kafka.bootstrap.servers=${brokers}`, `subscribe=${TOPIC}`]
+  const runs = Object.entries(REPLAYS).map(([name, options]) => ['spark_replay.py', name, ...source, ...options])
+  const rows = new Map<string, string[]>(['live', ...Object.keys(REPLAYS)].map((name) => [name, []]))
+  const input = JSON.stringify({ runs, folders: [...rows.keys()] })
+  const output = await outputOf(['python3', TOGETHER], { cwd: folder, env, input, timeoutMs: TIMEOUT_MS })
+  for (const [, name = '', row = ''] of output.matchAll(/^row (\S+) (.*)$/gm)) rows.get(name)?.push(row)
+  return rows
+}
+
+async function checkReplays(
+  folder: string,
+  rows: ReadonlyMap<string, readonly string[]>,
+  records: readonly StoredRecord[],
+): Promise<void> {
+  const expected = {
+    all: records,
+    'by-time': records.filter(({ timestamp }) => timestamp >= timeOf(DAY[0]) && timestamp < timeOf(DAY[1])),
+    'by-offset': records.filter(({ offset }) => offset >= OFFSETS[0] && offset < OFFSETS[1]),
+  }
+  for (const [name, part] of Object.entries(expected)) sameElements(rows.get(name) ?? [], part.map(lineOf), name)
+  const files = (await readdir(join(folder, 'all'))).filter((name) => name.endsWith('.parquet'))
+  if (files.length < SPLIT_COUNT) throw new Error(`the topic was read in ${files.length} parts, not ${SPLIT_COUNT}`)
+}
+
+/** @returns the offset up to which the query has read each partition in the steps that are finished. */
+async function finishedOffsets(checkpoint: string): Promise<Record<string, number>> {
+  const steps = (await readdir(join(checkpoint, 'commits'))).filter((name) => /^\d+$/.test(name)).map(Number)
+  const lines = (await readFile(join(checkpoint, 'offsets', String(Math.max(...steps))), 'utf8')).trim().split('\n')
+  return (JSON.parse(lines.at(-1) ?? '') as Record<string, Record<string, number>>)[TOPIC] ?? {}
+}
+
+function timeOf(number: number): number {
+  return FIRST_TIMESTAMP_MS + number * STEP_MS
+}
+
+/** The same one in each partition, as Spark's options want it. */
+function offsets(offset: number): string {
+  const partitions = Array.from({ length: PARTITION_COUNT }, (_, partition) => [partition, offset])
+  return JSON.stringify({ [TOPIC]: Object.fromEntries(partitions) })
+}
+
+function lineOf({ partition, offset, value }: StoredRecord): string {
+  return `${partition} ${offset} ${value}`
+}

@@ -1,0 +1,73 @@
+/** The Python and the Go program of docs/other-languages.md, with what the page adds for a secured cluster. */
+import { createHash } from 'node:crypto'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { delimiter, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { PEERS_FOLDER } from '../../perf/competitors/peers-folder.ts'
+import type { ClientProgram } from './client-programs.ts'
+import { installedOnce } from './installed-once.ts'
+import { installPython } from './python-packages.ts'
+import { outputOf } from './run-process.ts'
+
+const ROOT = fileURLToPath(new URL('../../../../', import.meta.url))
+const SCHEMA = join(ROOT, 'proto/schema')
+const SCHEMA_FILES = ['common', 'fetch', 'groups', 'produce'].map((name) => join(SCHEMA, `stratalog/v1/${name}.proto`))
+const GRPC_VERSION = '1.86.0'
+const GO_PLUGINS = [
+  'google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12',
+  'google.golang.org/grpc/cmd/protoc-gen-go-grpc@v1.6.2',
+]
+/** Go compiles its packages for minutes. */
+const INSTALL_MS = 1_800_000
+
+export async function pythonGrpcProgram(): Promise<ClientProgram> {
+  const [program = '', connect = ''] = await sourcesOf('python', 'worker.py')
+  const text = program.replace(/^def connect\(.*\n(?: .*\n)+/m, () => connect)
+  const packages = await installPython(`grpcio-tools==${GRPC_VERSION}`)
+  const folder = await generated('python', text, async (fresh) => {
+    await writeFile(join(fresh, 'worker.py'), text)
+    await compileSchema([`--python_out=${fresh}`, `--grpc_python_out=${fresh}`], { PYTHONPATH: packages })
+  })
+  const env = { PYTHONPATH: packages, PYTHONDONTWRITEBYTECODE: '1' }
+  return { name: `grpcio ${GRPC_VERSION}`, command: ['python3', join(folder, 'worker.py')], env }
+}
+
+export async function goGrpcProgram(): Promise<ClientProgram> {
+  const blocks = await sourcesOf('go', 'main.go')
+  const packages = await installPython(`grpcio-tools==${GRPC_VERSION}`)
+  const folder = await generated('go', blocks.join(), async (fresh) => {
+    const options = { cwd: fresh, timeoutMs: INSTALL_MS }
+    const plugins = join(fresh, 'plugins')
+    await mkdir(plugins)
+    for (const plugin of GO_PLUGINS) await outputOf(['go', 'install', plugin], { ...options, env: { GOBIN: plugins } })
+    const env = { PYTHONPATH: packages, PATH: [plugins, process.env['PATH']].join(delimiter) }
+    await compileSchema([`--go_out=${fresh}`, `--go-grpc_out=${fresh}`], env)
+    for (const [index, text] of blocks.entries()) await writeFile(join(fresh, `file${index}.go`), text)
+    await outputOf(['go', 'mod', 'init', 'worker'], options)
+    await outputOf(['go', 'get', `google.golang.org/grpc@v${GRPC_VERSION}`], options)
+    await outputOf(['go', 'mod', 'tidy'], options)
+    await outputOf(['go', 'build', '-o', 'program', '.'], options)
+  })
+  return { name: `grpc-go ${GRPC_VERSION}`, command: [join(folder, 'program')] }
+}
+
+/** The programs of one language in the page, in order. */
+async function sourcesOf(language: string, fileName: string): Promise<string[]> {
+  const page = await readFile(join(ROOT, 'docs/other-languages.md'), 'utf8')
+  const blocks = page.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, 'gms'))
+  const program = await readFile(join(ROOT, 'examples', language, fileName), 'utf8')
+  return [program, ...[...blocks].map(([, text = '']) => text)]
+}
+
+/** @returns the directory that was generated for this text. */
+async function generated(language: string, text: string, fill: (fresh: string) => Promise<void>): Promise<string> {
+  const hash = createHash('sha256').update(text)
+  for (const file of SCHEMA_FILES) hash.update(await readFile(file))
+  const folder = join(PEERS_FOLDER, 'grpc-clients', `${language}-${hash.digest('hex').slice(0, 16)}`)
+  await installedOnce(folder, fill)
+  return folder
+}
+
+async function compileSchema(outputs: readonly string[], env: Readonly<Record<string, string>>): Promise<void> {
+  await outputOf(['python3', '-m', 'grpc_tools.protoc', '-I', SCHEMA, ...outputs, ...SCHEMA_FILES], { env })
+}

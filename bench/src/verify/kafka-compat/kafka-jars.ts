@@ -1,0 +1,40 @@
+/** Jars of Apache Kafka from Maven, with all that they need. */
+import { mkdir, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { PEERS_FOLDER } from '../../perf/competitors/peers-folder.ts'
+import { installedOnce } from './installed-once.ts'
+import { outputOf } from './run-process.ts'
+
+export const KAFKA_VERSION = '4.4.0'
+/** For programs that need little and end soon. */
+export const JVM_FLAGS: readonly string[] = ['-Xmx400m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1']
+const INSTALL_MS = 900_000
+/** Kafka's published artifacts lack the logging that its distribution adds. */
+const LOGGING = ['org.apache.logging.log4j:log4j-slf4j-impl:2.25.1', 'org.apache.logging.log4j:log4j-core:2.25.1']
+
+/** @param artifacts GROUP:NAME:VERSION each. @returns the class path. */
+export async function installJars(name: string, artifacts: readonly string[]): Promise<string> {
+  const folder = join(PEERS_FOLDER, 'kafka-jars', name)
+  await installedOnce(folder, async (fresh) => {
+    const dependencies = [...artifacts, ...LOGGING].map((artifact) => {
+      const [group, id, version] = artifact.split(':')
+      return `<dependency><groupId>${group}</groupId><artifactId>${id}</artifactId><version>${version}</version></dependency>`
+    })
+    const head =
+      '<modelVersion>4.0.0</modelVersion><groupId>peers</groupId><artifactId>kafka</artifactId><version>1</version>'
+    await mkdir(fresh, { recursive: true })
+    await writeFile(
+      join(fresh, 'pom.xml'),
+      `<project>${head}<dependencies>${dependencies.join('')}</dependencies></project>`,
+    )
+    const copy = ['dependency:copy-dependencies', '-DincludeScope=runtime', '-DoutputDirectory=libs']
+    await outputOf(['mvn', '-q', '-B', '-f', join(fresh, 'pom.xml'), ...copy], { timeoutMs: INSTALL_MS })
+  })
+  return join(folder, 'libs', '*')
+}
+
+/** The broker and the tools of the reference version. */
+export function installKafka(): Promise<string> {
+  const artifacts = ['kafka_2.13', 'kafka-tools'].map((id) => `org.apache.kafka:${id}:${KAFKA_VERSION}`)
+  return installJars(`kafka-${KAFKA_VERSION}`, artifacts)
+}

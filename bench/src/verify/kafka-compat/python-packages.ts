@@ -1,0 +1,21 @@
+/** Installs Python packages, each in its own directory. */
+import { join } from 'node:path'
+import { PEERS_FOLDER } from '../../perf/competitors/peers-folder.ts'
+import { installedOnce } from './installed-once.ts'
+import { outputOf } from './run-process.ts'
+
+const INSTALL_MS = 900_000
+
+/**
+ * @param requirement NAME==VERSION. @returns the directory for PYTHONPATH. Errors: there is no Python, or no such
+ * package for it.
+ */
+export async function installPython(requirement: string): Promise<string> {
+  const version = (await outputOf(['python3', '-c', 'import sys; print(sys.implementation.cache_tag)'])).trim()
+  const folder = join(PEERS_FOLDER, 'kafka-clients', `${requirement}-${version}`)
+  await installedOnce(folder, async (fresh) => {
+    const options = ['--quiet', '--disable-pip-version-check', '--target', fresh]
+    await outputOf(['python3', '-m', 'pip', 'install', ...options, requirement], { timeoutMs: INSTALL_MS })
+  })
+  return folder
+}

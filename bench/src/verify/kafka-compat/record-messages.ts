@@ -1,0 +1,84 @@
+/** Writes proto/kafka/testdata/messages.txt: the requests of real clients to Apache Kafka, and its responses. */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import * as kafka from '@stratalog/kafka'
+import { freePorts } from 'stratalog'
+import { clientNames, prepareClient } from './client-programs.ts'
+import { KAFKA_VERSION } from './kafka-jars.ts'
+import { type RecordedMessage, RecordingProxy } from './recording-proxy.ts'
+import type { Report } from './report.ts'
+import { RawConnection } from './requests/raw-connection.ts'
+import { createTopic } from './requests/topics.ts'
+import { outputOf } from './run-process.ts'
+import { startReference } from './servers.ts'
+import { ToolProcess } from './tool-process.ts'
+import { TOOL_FILES, TOOL_STEPS } from './tool-steps.ts'
+
+const OUTPUT = fileURLToPath(new URL('../../../../proto/kafka/testdata/messages.txt', import.meta.url))
+const HEAD = `# What Kafka clients send and what Apache Kafka ${KAFKA_VERSION} answers, as npm run kafka -- record has seen it.
+# KIND SENDER API VERSION FRAME: without its size, as base64. One for each sender and version; of responses one for each version.
+`
+/** Longer frames add no coverage. */
+const FRAME_BYTES_MAX = 1500
+const RECORD_COUNT = 3
+
+const apiNames = new Map(
+  Object.entries(kafka).flatMap(([name, value]) =>
+    value instanceof Object && 'key' in value && 'request' in value ? [[value.key, name] as const] : [],
+  ),
+)
+
+export async function recordMessages(report: Report): Promise<void> {
+  const [port = 0] = await freePorts(1)
+  await using reference = await startReference({ advertisedPort: port })
+  await using proxy = await RecordingProxy.start(port, reference.port)
+  const lines = new Map<string, string>()
+  const keep = async (sender: string) => {
+    for (const message of proxy.messages) note(lines, sender, message)
+    proxy.messages = []
+    const sorted = [...lines.entries()].sort(([a], [b]) => (a < b ? -1 : 1))
+    await writeFile(OUTPUT, HEAD + sorted.map(([head, frame]) => `${head} ${frame}\n`).join(''))
+  }
+  for (const name of clientNames()) {
+    const topic = `recorded-${name.replace(/\W+/g, '-')}`
+    await report.check(name, async () => {
+      await makeTopic(`127.0.0.1:${reference.port}`, topic)
+      const { command, env = {} } = await prepareClient(name)
+      await outputOf([...command, 'write', reference.brokers, topic, String(RECORD_COUNT)], { env })
+      await outputOf([...command, 'read', reference.brokers, topic, topic, String(RECORD_COUNT)], { env })
+    })
+    await keep(name.replaceAll(' ', '-'))
+  }
+  await runTools(reference.brokers, () => keep(`kafka-tools-${KAFKA_VERSION}`))
+  console.log(`${lines.size} messages are in ${OUTPUT}`)
+}
+
+/** Bypasses the proxy, because not every client creates topics. */
+async function makeTopic(address: string, topic: string): Promise<void> {
+  using connection = await RawConnection.open(address)
+  await createTopic({ address, connection }, topic)
+}
+
+/** Keeps the longest that is not too long. */
+function note(lines: Map<string, string>, sender: string, { kind, apiKey, version, frame }: RecordedMessage): void {
+  const api = apiNames.get(apiKey)
+  if (api === undefined) throw new Error(`an API with the key ${apiKey} is not known`)
+  const head = `${kind} ${kind === 'request' ? sender : `kafka-${KAFKA_VERSION}`} ${api} ${version}`
+  const known = lines.get(head) ?? ''
+  const text = frame.toString('base64')
+  if (known === '' || (text.length > known.length && frame.length <= FRAME_BYTES_MAX)) lines.set(head, text)
+}
+
+/** @param onEnd called after each. */
+async function runTools(brokers: string, onEnd: () => Promise<void>): Promise<void> {
+  const folder = await mkdtemp(join(tmpdir(), 'stratalog-tools-'))
+  for (const [name, content] of Object.entries(TOOL_FILES)) await writeFile(join(folder, name), JSON.stringify(content))
+  await using tools = await ToolProcess.start()
+  for (const { mainClass, args, input = '' } of TOOL_STEPS) {
+    await tools.run(mainClass, args(brokers, folder), input)
+    await onEnd()
+  }
+  await rm(folder, { recursive: true, force: true })
+}

@@ -1,0 +1,69 @@
+/** Sends the same requests to two brokers, and shows where their responses differ. */
+import { readFile } from 'node:fs/promises'
+import { fileURLToPath } from 'node:url'
+import { isDeepStrictEqual } from 'node:util'
+import type { Report } from '../report.ts'
+import { connectCases } from './connect-cases.ts'
+import { fetchCases } from './fetch-cases.ts'
+import { groupCases } from './group-cases.ts'
+import { produceCases } from './produce-cases.ts'
+import { RawConnection } from './raw-connection.ts'
+import { recordCases } from './record-cases.ts'
+import type { RequestCase } from './request-case.ts'
+import { securityCases } from './security-cases.ts'
+import { shareCases } from './share-cases.ts'
+import { topicCases } from './topic-cases.ts'
+import { transactionCases } from './transaction-cases.ts'
+
+/** The page that has a row for each deliberate difference. */
+const PAGE = fileURLToPath(new URL('../../../../../docs/kafka.md', import.meta.url))
+
+const CASES: Readonly<Record<string, readonly RequestCase[]>> = {
+  connect: connectCases,
+  produce: produceCases,
+  record: recordCases,
+  fetch: fetchCases,
+  topic: topicCases,
+  group: groupCases,
+  security: securityCases,
+  share: shareCases,
+  transaction: transactionCases,
+}
+
+/** @param addresses of the reference and of the broker that is tested, HOST:PORT each; both are alone in their clusters. */
+export async function compareRequests(
+  addresses: readonly [string, string],
+  report: Report,
+  isChosen: (name: string) => boolean,
+): Promise<void> {
+  const page = await readFile(PAGE, 'utf8')
+  for (const [family, cases] of Object.entries(CASES)) {
+    for (const each of cases) {
+      const name = `${family}: ${each.name}`
+      if (!isChosen(name)) continue
+      const [expected, found] = await Promise.all(addresses.map((address) => outcomeOf(each, address)))
+      if (isDeepStrictEqual(expected, found)) {
+        report.passed(name, each.difference === undefined ? '' : 'the same, although a difference is listed')
+      } else if (each.difference !== undefined && page.includes(each.difference)) {
+        report.passed(name, `differs: ${each.difference}`)
+      } else report.failed(name, `Kafka:     ${textOf(expected)}\nStratalog: ${textOf(found)}`)
+    }
+  }
+}
+
+/** The result of the case, or the reason why it failed. */
+async function outcomeOf(each: RequestCase, address: string): Promise<unknown> {
+  try {
+    using connection = await RawConnection.open(address)
+    return await each.run({ address, connection })
+  } catch (error) {
+    return `failed: ${(error as Error).message}`
+  }
+}
+
+function textOf(outcome: unknown): string {
+  return (
+    JSON.stringify(outcome, (_key, value: unknown) => (value === Number.POSITIVE_INFINITY ? 'Infinity' : value)) ??
+    'nothing'
+  )
+}

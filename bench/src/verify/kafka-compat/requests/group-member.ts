@@ -1,0 +1,105 @@
+/** One member of a classic group that sends raw requests. */
+import {
+  type Draft,
+  FindCoordinator,
+  Heartbeat,
+  JoinGroup,
+  type JoinGroupRequest,
+  type JoinGroupResponse,
+  KafkaWriter,
+  LeaveGroup,
+  OffsetCommit,
+  SyncGroup,
+} from '@stratalog/kafka'
+import { ConsumerProtocolSubscription } from '@stratalog/kafka/records'
+import { retried } from '../../../retried.ts'
+import { RawConnection } from './raw-connection.ts'
+import type { RequestTarget } from './request-case.ts'
+
+const SESSION_TIMEOUT_MS = 10_000
+const REBALANCE_TIMEOUT_MS = 10_000
+const UNKNOWN_MEMBER_ID = 25
+const MEMBER_ID_REQUIRED = 79
+/** The first field of a subscription is its version. */
+const SUBSCRIPTION_VERSION = 0
+
+/** A subscription as Kafka's own consumers encode it. */
+function subscriptionTo(topics: readonly string[]): Buffer {
+  const writer = new KafkaWriter()
+  writer.int16(SUBSCRIPTION_VERSION)
+  ConsumerProtocolSubscription.write(writer, SUBSCRIPTION_VERSION, { topics, userData: null })
+  return Buffer.concat(writer.finish())
+}
+
+const PROTOCOL = { name: 'range', metadata: subscriptionTo(['committed']) }
+
+export class GroupMember implements Disposable {
+  readonly #connection: RawConnection
+  readonly #groupId: string
+  memberId = ''
+  generationId = -1
+
+  private constructor(connection: RawConnection, groupId: string) {
+    this.#connection = connection
+    this.#groupId = groupId
+  }
+
+  /** Waits for the coordinator: a new cluster first creates the offsets topic. */
+  static async open({ address, connection }: RequestTarget, groupId: string): Promise<GroupMember> {
+    await retried(async () => {
+      const { errorCode } = await connection.ask(FindCoordinator, 2, { key: groupId })
+      if (errorCode !== 0) throw new Error(`FindCoordinator: ${errorCode}`)
+      const beat = await connection.ask(Heartbeat, 0, { groupId, generationId: 0, memberId: 'nobody' })
+      if (beat.errorCode !== UNKNOWN_MEMBER_ID) throw new Error(`Heartbeat: ${beat.errorCode}`)
+    })
+    return new GroupMember(await RawConnection.open(address), groupId)
+  }
+
+  /** Joins once. Its id is kept if there is one. */
+  async tryJoin(request: Draft<JoinGroupRequest> = {}, version = 7): Promise<JoinGroupResponse> {
+    const timeouts = { sessionTimeoutMs: SESSION_TIMEOUT_MS, rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS }
+    const identity = { groupId: this.#groupId, memberId: this.memberId }
+    const kind = { protocolType: 'consumer', protocols: [PROTOCOL] }
+    const joined = await this.#connection.ask(JoinGroup, version, { ...timeouts, ...identity, ...kind, ...request })
+    if (joined.memberId !== '') this.memberId = joined.memberId
+    if (joined.errorCode === 0) this.generationId = joined.generationId
+    return joined
+  }
+
+  /** Joins as clients do: again with the id that the first try brought. */
+  async join(request: Draft<JoinGroupRequest> = {}, version = 7): Promise<JoinGroupResponse> {
+    const first = await this.tryJoin(request, version)
+    return first.errorCode === MEMBER_ID_REQUIRED ? this.tryJoin(request, version) : first
+  }
+
+  /** @param assignments for the leader: texts by member id. @returns the error and the own assignment. */
+  async sync(assignments: Readonly<Record<string, string>> = {}): Promise<readonly [number, string]> {
+    const list = Object.entries(assignments).map(([memberId, text]) => ({ memberId, assignment: Buffer.from(text) }))
+    const answer = await this.#connection.ask(SyncGroup, 3, { ...this.#identity(), assignments: list })
+    return [answer.errorCode, answer.assignment.toString()]
+  }
+
+  async heartbeat(change: { readonly memberId?: string; readonly generationId?: number } = {}): Promise<number> {
+    return (await this.#connection.ask(Heartbeat, 3, { ...this.#identity(), ...change })).errorCode
+  }
+
+  async commit(topic: string, committedOffset: number, change: object = {}): Promise<number | undefined> {
+    const { generationId, ...identity } = this.#identity()
+    const topics = [{ name: topic, partitions: [{ partitionIndex: 0, committedOffset, committedMetadata: 'note' }] }]
+    const request = { ...identity, generationIdOrMemberEpoch: generationId, topics, ...change }
+    return (await this.#connection.ask(OffsetCommit, 7, request)).topics[0]?.partitions[0]?.errorCode
+  }
+
+  async leave(memberId: string = this.memberId): Promise<readonly [number, number | undefined]> {
+    const answer = await this.#connection.ask(LeaveGroup, 3, { groupId: this.#groupId, members: [{ memberId }] })
+    return [answer.errorCode, answer.members[0]?.errorCode]
+  }
+
+  [Symbol.dispose](): void {
+    this.#connection[Symbol.dispose]()
+  }
+
+  #identity() {
+    return { groupId: this.#groupId, memberId: this.memberId, generationId: this.generationId }
+  }
+}

@@ -1,0 +1,201 @@
+/** Metadata, and the administration of topics. */
+
+import {
+  AlterConfigs,
+  CreatePartitions,
+  CreateTopics,
+  DeleteRecords,
+  DeleteTopics,
+  DescribeConfigs,
+  IncrementalAlterConfigs,
+  Metadata,
+  NO_UUID,
+} from '@stratalog/kafka'
+import { retried } from '../../../retried.ts'
+import { type RequestCase, type RequestTarget, requestCase } from './request-case.ts'
+import { settingValueCases } from './setting-value-cases.ts'
+import { batchOf, createTopic, produce } from './topics.ts'
+
+const TOPIC = 'described'
+const TIMEOUT_MS = 10_000
+const TOPIC_RESOURCE = 2
+const SET = 0
+const DELETE = 1
+
+async function metadataOf({ connection }: RequestTarget, version: number, topics: readonly object[] | null) {
+  const answer = await connection.ask(Metadata, version, { topics, allowAutoTopicCreation: version < 4 })
+  return answer.topics
+    .filter(({ name }) => name === TOPIC || (topics !== null && topics.length > 0))
+    .sort((a, b) => String(a.name).localeCompare(String(b.name)))
+    .map(({ errorCode, name, isInternal, partitions, topicAuthorizedOperations }) => ({
+      ...{ errorCode, name, isInternal, topicAuthorizedOperations },
+      partitions: partitions.map(({ partitionIndex, errorCode: code, replicaNodes }) => [
+        partitionIndex,
+        code,
+        replicaNodes.length,
+      ]),
+    }))
+}
+
+async function created({ connection }: RequestTarget, topic: object, validateOnly = false) {
+  const topics = [{ numPartitions: 1, replicationFactor: 1, ...topic }]
+  const answer = await connection.ask(CreateTopics, 7, { topics, timeoutMs: TIMEOUT_MS, validateOnly })
+  return answer.topics.map(({ errorCode, numPartitions, replicationFactor }) => [
+    errorCode,
+    numPartitions,
+    replicationFactor,
+  ])
+}
+
+const metadata: readonly RequestCase[] = [
+  requestCase('Metadata in its versions', async (target) => {
+    await createTopic(target, TOPIC, {}, 2)
+    const outcomes = []
+    for (const version of [0, 1, 4, 7, 9, 12, 13]) outcomes.push(await metadataOf(target, version, [{ name: TOPIC }]))
+    return outcomes
+  }),
+  requestCase('Metadata of all topics and of none', async (target) => [
+    await metadataOf(target, 0, []),
+    await metadataOf(target, 4, []),
+    await metadataOf(target, 4, null),
+  ]),
+  requestCase('Metadata of topics that do not exist', async (target) => [
+    await metadataOf(target, 9, [{ name: 'no-such-topic' }]),
+    await metadataOf(target, 9, [{ name: 'bad name' }, { name: '' }, { name: 'x'.repeat(250) }, { name: '..' }]),
+    await metadataOf(target, 12, [{ name: null, topicId: 'ab'.repeat(16) }]),
+  ]),
+  requestCase(
+    'Metadata makes a topic when it may',
+    async ({ connection }) => {
+      const ask = () => connection.ask(Metadata, 9, { topics: [{ name: 'made' }], allowAutoTopicCreation: true })
+      const first = (await ask()).topics[0]?.errorCode
+      return retried(async () => {
+        const topic = (await ask()).topics[0]
+        if (topic?.errorCode !== 0) throw new Error(`still ${topic?.errorCode}`)
+        return [first, topic.partitions.length]
+      })
+    },
+    'the topic is created before the response is sent',
+  ),
+]
+
+const creation: readonly RequestCase[] = [
+  requestCase('CreateTopics: what is refused', async (target) => {
+    const setting = (name: string, value: string | null) => ({ name: 'refused', configs: [{ name, value }] })
+    const refused = [
+      { name: TOPIC },
+      { name: 'bad name' },
+      { name: 'refused', numPartitions: 0 },
+      { name: 'refused', replicationFactor: 0 },
+      { name: 'refused', replicationFactor: 5 },
+      setting('no.such.setting', '1'),
+      setting('retention.ms', 'long'),
+      setting('cleanup.policy', 'shred'),
+      setting('retention.ms', null),
+      { name: 'refused', numPartitions: 2, assignments: [{ partitionIndex: 0, brokerIds: [1] }] },
+    ]
+    const outcomes = []
+    for (const topic of refused) outcomes.push((await created(target, topic))[0]?.[0])
+    return outcomes
+  }),
+  requestCase('CreateTopics: defaults, and a check only', async (target) => [
+    await created(target, { name: 'checked' }, true),
+    await metadataOf(target, 9, [{ name: 'checked' }]),
+    await created(target, { name: 'defaults', numPartitions: -1, replicationFactor: -1 }),
+  ]),
+  requestCase('CreatePartitions: more, as many, fewer', async (target) => {
+    const outcomes = []
+    for (const [name, count] of [
+      [TOPIC, 3],
+      [TOPIC, 3],
+      [TOPIC, 1],
+      ['no-such-topic', 5],
+    ] as const) {
+      const request = { topics: [{ name, count, assignments: null }], timeoutMs: TIMEOUT_MS, validateOnly: false }
+      outcomes.push((await target.connection.ask(CreatePartitions, 3, request)).results[0]?.errorCode)
+    }
+    return outcomes
+  }),
+  requestCase('DeleteTopics: by name and by id', async (target) => {
+    const byId = await createTopic(target, 'deleted-by-id')
+    await createTopic(target, 'deleted-by-name')
+    const ask = async (topic: object) =>
+      (await target.connection.ask(DeleteTopics, 6, { topics: [topic], timeoutMs: TIMEOUT_MS })).responses[0]?.errorCode
+    return [
+      await ask({ topicId: byId }),
+      await ask({ name: 'deleted-by-name' }),
+      await ask({ name: 'no-such-topic' }),
+      await ask({ topicId: 'ab'.repeat(16) }),
+      await ask({ name: TOPIC, topicId: NO_UUID }),
+    ]
+  }),
+  requestCase('a topic that is named twice, or not at all', async ({ connection }) => {
+    const twice = [{ name: TOPIC }, { name: TOPIC }]
+    const deleted = async (topics: readonly object[]) =>
+      (await connection.ask(DeleteTopics, 6, { topics, timeoutMs: TIMEOUT_MS })).responses.map(
+        ({ errorCode }) => errorCode,
+      )
+    const { topics } = await connection.ask(Metadata, 12, { topics: twice, allowAutoTopicCreation: false })
+    return [await deleted(twice), await deleted([{ name: null }]), topics.length]
+  }),
+  requestCase('DeleteRecords: up to an offset, to the end, beyond it', async (target) => {
+    await createTopic(target, 'shortened')
+    await produce(target, 'shortened', batchOf(10))
+    const outcomes = []
+    for (const offset of [4, 2, -1, 50]) {
+      const topics = [{ name: 'shortened', partitions: [{ partitionIndex: 0, offset }] }]
+      const answer = await target.connection.ask(DeleteRecords, 2, { topics, timeoutMs: TIMEOUT_MS })
+      outcomes.push(answer.topics[0]?.partitions[0])
+    }
+    return outcomes
+  }),
+]
+
+const settings: readonly RequestCase[] = [
+  requestCase(
+    'DescribeConfigs lists the settings of a topic',
+    async (target) => {
+      await createTopic(target, 'settings', { 'retention.ms': '1000' })
+      const resources = [{ resourceType: TOPIC_RESOURCE, resourceName: 'settings', configurationKeys: null }]
+      const [result] = (await target.connection.ask(DescribeConfigs, 4, { resources })).results
+      return result?.configs.map(({ name }) => name).sort()
+    },
+    '`flush.policy` is one more',
+  ),
+  requestCase('DescribeConfigs: values and where they come from', async ({ connection }) => {
+    const configurationKeys = ['retention.ms', 'cleanup.policy', 'no.such.setting']
+    const resources = [{ resourceType: TOPIC_RESOURCE, resourceName: 'settings', configurationKeys }]
+    const [result] = (await connection.ask(DescribeConfigs, 4, { resources })).results
+    return result?.configs
+      .map(({ name, value, readOnly, configSource, isSensitive, configType }) => [
+        name,
+        value,
+        readOnly,
+        configSource,
+        isSensitive,
+        configType,
+      ])
+      .sort()
+  }),
+  requestCase('settings are changed one by one and all together', async ({ connection }) => {
+    const resource = { resourceType: TOPIC_RESOURCE, resourceName: 'settings' }
+    const one = async (name: string, configOperation: number, value: string | null) => {
+      const resources = [{ ...resource, configs: [{ name, configOperation, value }] }]
+      return (await connection.ask(IncrementalAlterConfigs, 1, { resources })).responses[0]?.errorCode
+    }
+    const resources = [{ ...resource, configs: [{ name: 'retention.ms', value: '3000' }] }]
+    return [
+      await one('retention.ms', SET, '2000'),
+      await one('retention.ms', DELETE, null),
+      await one('no.such.setting', SET, '1'),
+      await one('retention.ms', SET, 'long'),
+      (await connection.ask(AlterConfigs, 2, { resources })).responses[0]?.errorCode,
+    ]
+  }),
+  requestCase('settings of a topic that does not exist', async ({ connection }) => {
+    const resources = [{ resourceType: TOPIC_RESOURCE, resourceName: 'no-such-topic', configurationKeys: null }]
+    return (await connection.ask(DescribeConfigs, 4, { resources })).results[0]?.errorCode
+  }),
+]
+
+export const topicCases: readonly RequestCase[] = [...metadata, ...creation, ...settings, ...settingValueCases]

@@ -1,0 +1,61 @@
+/** Topics and records for the comparison of responses. */
+import { CreateTopics, ListOffsets, NO_UUID, Produce, type ProduceResponse } from '@stratalog/kafka'
+import { type BuildOptions, type CompressionName, RecordBatchBuilder, type RecordInput } from '@stratalog/proto/records'
+import { retried } from '../../../retried.ts'
+import type { RequestTarget } from './request-case.ts'
+
+const TIMEOUT_MS = 10_000
+
+/** Resolves when the topic can be used. @returns its id. */
+export async function createTopic(
+  { connection }: RequestTarget,
+  name: string,
+  configs: Readonly<Record<string, string>> = {},
+  numPartitions = 1,
+): Promise<string> {
+  const settings = Object.entries(configs).map(([key, value]) => ({ name: key, value }))
+  const topics = [{ name, numPartitions, replicationFactor: 1, configs: settings }]
+  const [created] = (await connection.ask(CreateTopics, 7, { topics, timeoutMs: TIMEOUT_MS })).topics
+  if (created?.errorCode !== 0) throw new Error(`${name}: ${created?.errorCode} ${created?.errorMessage}`)
+  await retried(async () => {
+    for (let partitionIndex = 0; partitionIndex < numPartitions; partitionIndex++) {
+      const partitions = [{ partitionIndex, timestamp: -1 }]
+      const listed = await connection.ask(ListOffsets, 7, { replicaId: -1, topics: [{ name, partitions }] })
+      const errorCode = listed.topics[0]?.partitions[0]?.errorCode
+      if (errorCode !== 0) throw new Error(`${name} ${partitionIndex}: ${errorCode}`)
+    }
+  })
+  return created.topicId
+}
+
+interface BatchOptions extends BuildOptions {
+  readonly codec?: CompressionName
+  readonly recordOf?: (number: number) => RecordInput
+}
+
+const KEYED = (number: number): RecordInput => ({ key: `key-${number}`, value: `value-${number}` })
+const FIRST_TIMESTAMP = 1_700_000_000_000
+
+/** Records with timestamps that are a millisecond apart. */
+export function batchOf(count: number, { codec = 'none', recordOf = KEYED, ...build }: BatchOptions = {}): Buffer {
+  const builder = new RecordBatchBuilder({ codec })
+  for (let number = 0; number < count; number++) {
+    builder.append({ timestamp: FIRST_TIMESTAMP + number, ...recordOf(number) })
+  }
+  return builder.buildSync(build)
+}
+
+/** Sends records to partition 0. @returns the partition's result. */
+export async function produce(
+  { connection }: RequestTarget,
+  name: string,
+  records: Buffer | null,
+  version = 9,
+  acks = -1,
+): Promise<ProduceResponse['responses'][number]['partitionResponses'][number]> {
+  const topicData = [{ name, topicId: NO_UUID, partitionData: [{ index: 0, records }] }]
+  const { responses } = await connection.ask(Produce, version, { acks, timeoutMs: TIMEOUT_MS, topicData })
+  const partition = responses[0]?.partitionResponses[0]
+  if (partition === undefined) throw new Error('the answer has no partition')
+  return partition
+}

@@ -1,0 +1,266 @@
+/** Transactions: the responses of coordinator and partitions in each state, to clients before and after KIP-890. */
+import {
+  AddOffsetsToTxn,
+  AddPartitionsToTxn,
+  EndTxn,
+  FindCoordinator,
+  InitProducerId,
+  KAFKA_ERRORS,
+  ListOffsets,
+  Produce,
+  TxnOffsetCommit,
+} from '@stratalog/kafka'
+import { retried } from '../../../retried.ts'
+import { type RequestCase, type RequestTarget, requestCase } from './request-case.ts'
+import { batchOf, createTopic } from './topics.ts'
+
+const TIMEOUT_MS = 10_000
+/** Transient errors, which clients retry. */
+const MOMENTARY: ReadonlySet<number> = new Set([
+  KAFKA_ERRORS.COORDINATOR_LOAD_IN_PROGRESS,
+  KAFKA_ERRORS.COORDINATOR_NOT_AVAILABLE,
+  KAFKA_ERRORS.NOT_COORDINATOR,
+  KAFKA_ERRORS.NOT_ENOUGH_REPLICAS,
+  KAFKA_ERRORS.CONCURRENT_TRANSACTIONS,
+])
+
+interface Identity {
+  readonly producerId: number
+  readonly producerEpoch: number
+}
+
+/** Returns the first response that is not a transient error. */
+async function lasting(ask: () => Promise<number>): Promise<number> {
+  return await retried(async () => {
+    const errorCode = await ask()
+    if (MOMENTARY.has(errorCode)) throw new Error(`refused with ${errorCode}`)
+    return errorCode
+  })
+}
+
+/** A producer whose transactional id is also the name of its topic. */
+class TransactionalProducer {
+  readonly #target: RequestTarget
+  readonly #name: string
+  #sequence = 0
+  identity: Identity = { producerId: -1, producerEpoch: -1 }
+
+  constructor(target: RequestTarget, name: string) {
+    this.#target = target
+    this.#name = name
+  }
+
+  static async start(target: RequestTarget, name: string): Promise<TransactionalProducer> {
+    await createTopic(target, name)
+    const producer = new TransactionalProducer(target, name)
+    await lasting(async () => {
+      const found = await target.connection.ask(FindCoordinator, 4, { keyType: 1, coordinatorKeys: [name] })
+      return found.coordinators[0]!.errorCode
+    })
+    await producer.init()
+    return producer
+  }
+
+  /** @returns the error. */
+  async init(known: Identity | null = null): Promise<number> {
+    const request = { transactionalId: this.#name, transactionTimeoutMs: 60_000, ...known }
+    return await lasting(async () => {
+      const { errorCode, producerId, producerEpoch } = await this.#target.connection.ask(InitProducerId, 5, request)
+      if (errorCode === 0) this.identity = { producerId, producerEpoch }
+      return errorCode
+    })
+  }
+
+  /** @param version from 12 on the partition joins by itself. */
+  async write(version: number, identity = this.identity): Promise<number> {
+    const baseSequence = version < 12 ? this.#sequence++ : 0
+    const records = batchOf(1, { ...identity, baseSequence, transactional: true })
+    const topicData = [{ name: this.#name, partitionData: [{ index: 0, records }] }]
+    const request = { transactionalId: this.#name, acks: -1, timeoutMs: TIMEOUT_MS, topicData }
+    return await lasting(async () => {
+      const { responses } = await this.#target.connection.ask(Produce, version, request)
+      return responses[0]!.partitionResponses[0]!.errorCode
+    })
+  }
+
+  async add(identity = this.identity): Promise<number> {
+    const request = {
+      v3AndBelowTransactionalId: this.#name,
+      v3AndBelowProducerId: identity.producerId,
+      v3AndBelowProducerEpoch: identity.producerEpoch,
+      v3AndBelowTopics: [{ name: this.#name, partitions: [0] }],
+    }
+    return await lasting(async () => {
+      const { resultsByTopicV3AndBelow } = await this.#target.connection.ask(AddPartitionsToTxn, 3, request)
+      return resultsByTopicV3AndBelow[0]!.resultsByPartition[0]!.partitionErrorCode
+    })
+  }
+
+  /** @returns the error, or by how much the epoch has grown. */
+  async end(version: number, committed: boolean, identity = this.identity): Promise<string> {
+    const request = { transactionalId: this.#name, ...identity, committed }
+    let next = identity
+    const errorCode = await lasting(async () => {
+      const answer = await this.#target.connection.ask(EndTxn, version, request)
+      if (answer.errorCode === 0 && version >= 5) next = answer
+      return answer.errorCode
+    })
+    if (errorCode !== 0) return String(errorCode)
+    this.identity = { producerId: next.producerId, producerEpoch: next.producerEpoch }
+    return `+${next.producerEpoch - identity.producerEpoch}`
+  }
+
+  async stage(version: number, identity = this.identity): Promise<number> {
+    const topics = [{ name: this.#name, partitions: [{ partitionIndex: 0, committedOffset: 1 }] }]
+    const request = { transactionalId: this.#name, groupId: this.#name, ...identity, topics }
+    return await lasting(async () => {
+      return (await this.#target.connection.ask(TxnOffsetCommit, version, request)).topics[0]!.partitions[0]!.errorCode
+    })
+  }
+
+  /** The timestamp of the record that ListOffsets finds, or -1. */
+  async find(timestamp: number, isolationLevel: number): Promise<number> {
+    const topics = [{ name: this.#name, partitions: [{ partitionIndex: 0, timestamp }] }]
+    const response = await this.#target.connection.ask(ListOffsets, 7, { replicaId: -1, isolationLevel, topics })
+    return response.topics[0]!.partitions[0]!.timestamp
+  }
+
+  async addGroup(identity = this.identity): Promise<number> {
+    const request = { transactionalId: this.#name, groupId: this.#name, ...identity }
+    return await lasting(async () => (await this.#target.connection.ask(AddOffsetsToTxn, 3, request)).errorCode)
+  }
+}
+
+/** @param version of EndTxn. */
+function endCase(version: number, first: boolean): RequestCase {
+  const outcome = first ? 'commit' : 'abort'
+  return requestCase(`EndTxn ${version}: ${outcome}, then both again`, async (target) => {
+    const producer = await TransactionalProducer.start(target, `end-${version}-${outcome}`)
+    const { identity } = producer
+    if (version < 5) await producer.add()
+    const written = await producer.write(version < 5 ? 9 : 12)
+    const ended = await producer.end(version, first)
+    return [written, ended, await producer.end(version, first, identity), await producer.end(version, !first, identity)]
+  })
+}
+
+type IdentityRequest = (producer: TransactionalProducer, identity: Identity) => Promise<unknown>
+
+const IDENTITY_REQUESTS: Readonly<Record<string, IdentityRequest>> = {
+  AddPartitionsToTxn: (producer, identity) => producer.add(identity),
+  AddOffsetsToTxn: (producer, identity) => producer.addGroup(identity),
+  'Produce 9': (producer, identity) => producer.write(9, identity),
+  'Produce 12': (producer, identity) => producer.write(12, identity),
+  'TxnOffsetCommit 3': (producer, identity) => producer.stage(3, identity),
+  'TxnOffsetCommit 5': (producer, identity) => producer.stage(5, identity),
+  'EndTxn 1': (producer, identity) => producer.end(1, false, identity),
+  'EndTxn 3': (producer, identity) => producer.end(3, false, identity),
+  'EndTxn 5': (producer, identity) => producer.end(5, false, identity),
+  InitProducerId: (producer, identity) => producer.init(identity),
+}
+
+/** Sends the request with identities that are not the producer's, and under a transactional id that was never initialized. */
+function wrongIdentityCase(name: string, send: IdentityRequest): RequestCase {
+  return requestCase(`${name}: a wrong producer id or epoch`, async (target) => {
+    const id = `mistaken-${name.replace(' ', '-')}`
+    const other = await TransactionalProducer.start(target, `${id}-other`)
+    const producer = await TransactionalProducer.start(target, id)
+    for (let count = 0; count < 3; count++) await producer.init()
+    await lasting(async () => {
+      const found = await target.connection.ask(FindCoordinator, 4, { keyType: 0, coordinatorKeys: [id] })
+      return found.coordinators[0]!.errorCode
+    })
+    const { producerId, producerEpoch } = producer.identity
+    // The encoder builds no batch with a negative id or epoch.
+    const sendNegative = name.startsWith('Produce') ? () => null : send
+    await createTopic(target, `${id}-unused`)
+    return {
+      unknownId: await send(producer, { producerId: producerId + 987_654, producerEpoch }),
+      otherId: await send(producer, other.identity),
+      noId: await sendNegative(producer, { producerId: -1, producerEpoch }),
+      olderEpoch: await send(producer, { producerId, producerEpoch: producerEpoch - 2 }),
+      newerEpoch: await send(producer, { producerId, producerEpoch: producerEpoch + 2 }),
+      noEpoch: await sendNegative(producer, { producerId, producerEpoch: -1 }),
+      unused: await send(new TransactionalProducer(target, `${id}-unused`), { producerId, producerEpoch }),
+    }
+  })
+}
+
+function searchCase(committed: boolean): RequestCase {
+  const outcome = committed ? 'commit' : 'abort'
+  return requestCase(
+    `ListOffsets: by time, before and after the ${outcome} of a transaction`,
+    async (target) => {
+      const producer = await TransactionalProducer.start(target, `searched-${outcome}`)
+      const search = async (): Promise<number[]> => {
+        const found = []
+        for (const level of [0, 1])
+          for (const timestamp of [0, -3, 1_700_000_000_001]) found.push(await producer.find(timestamp, level))
+        return found
+      }
+      await producer.write(12)
+      const open = await search()
+      await producer.end(5, committed)
+      await retried(async () => {
+        if ((await producer.find(0, 1)) < 0) throw new Error('the transaction is still open')
+      })
+      return [open, await search()]
+    },
+    'searches by time find records, never transaction markers',
+  )
+}
+
+export const transactionCases: readonly RequestCase[] = [
+  ...Object.entries(IDENTITY_REQUESTS).map(([name, send]) => wrongIdentityCase(name, send)),
+  searchCase(true),
+  searchCase(false),
+  ...[3, 5].map((version) =>
+    requestCase(`EndTxn ${version}: commit and abort of nothing`, async (target) => {
+      const producer = await TransactionalProducer.start(target, `nothing-${version}`)
+      return [await producer.end(version, true), await producer.end(version, false)]
+    }),
+  ),
+  endCase(3, true),
+  endCase(3, false),
+  endCase(5, true),
+  endCase(5, false),
+  ...[9, 12].map((version) =>
+    requestCase(`Produce ${version}: another client has taken over`, async (target) => {
+      const producer = await TransactionalProducer.start(target, `taken-over-${version}`)
+      const { identity } = producer
+      if (version < 12) await producer.add()
+      await producer.write(version)
+      const started = await producer.init()
+      const ended = await producer.end(version < 12 ? 3 : 5, true, identity)
+      return [started, ended, await producer.write(version, identity), await producer.init(identity)]
+    }),
+  ),
+  requestCase('AddPartitionsToTxn: before the first batch, with an epoch of another client', async (target) => {
+    const producer = await TransactionalProducer.start(target, 'joining')
+    const { identity } = producer
+    const written = await producer.write(9)
+    await producer.init()
+    return [written, await producer.add(identity), await producer.add()]
+  }),
+  requestCase('TxnOffsetCommit: the group joins by a request, from version 5 on by itself', async (target) => {
+    const producer = await TransactionalProducer.start(target, 'offsets')
+    await lasting(async () => {
+      const found = await target.connection.ask(FindCoordinator, 4, { keyType: 0, coordinatorKeys: ['offsets'] })
+      return found.coordinators[0]!.errorCode
+    })
+    const refused = await producer.stage(3)
+    const older = [await producer.addGroup(), await producer.stage(3), await producer.end(3, true)]
+    await producer.init()
+    return [refused, older, await producer.stage(5), await producer.end(5, true)]
+  }),
+  requestCase('InitProducerId: with the epoch that the client has, again, and with an older one', async (target) => {
+    const producer = await TransactionalProducer.start(target, 'renewed')
+    const { identity } = producer
+    const epochs = []
+    for (let count = 0; count < 2; count++) {
+      epochs.push([await producer.init(identity), producer.identity.producerEpoch - identity.producerEpoch])
+    }
+    await producer.init(producer.identity)
+    return [epochs, await producer.init(identity)]
+  }),
+]

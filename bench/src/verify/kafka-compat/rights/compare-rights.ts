@@ -1,0 +1,115 @@
+/**
+ * Grants a user one permission at a time, and reports where two brokers respond to the same requests with different
+ * errors.
+ */
+import { readFile } from 'node:fs/promises'
+import { fileURLToPath } from 'node:url'
+import { expectedRefusal, KAFKA_ROWS, RIGHTS, type RightName } from '@stratalog/broker/testing'
+import { KAFKA_ERRORS } from '@stratalog/kafka'
+import type { Report } from '../report.ts'
+import { RightsBroker } from './rights-broker.ts'
+
+/** The page that has a row for each deliberate difference. */
+const PAGE = fileURLToPath(new URL('../../../../../docs/kafka.md', import.meta.url))
+const NOT_BEGUN = 'the coordinator is queried immediately, and does not know the producer'
+const NO_FOLLOWERS = 'ClusterAction allows neither'
+const TOPIC_FIRST = 'topics are authorized before the group is looked up'
+/** Texts of the page, by the names of the requests. */
+const DIFFERENCES: Readonly<Record<string, string>> = {
+  'rights: Produce, in a transaction': NOT_BEGUN,
+  'rights: InitProducerId, with a transactional id': NOT_BEGUN,
+  'rights: TxnOffsetCommit': NOT_BEGUN,
+  'rights: FindCoordinator, transactional id': NOT_BEGUN,
+  'rights: WriteTxnMarkers': 'Alter on the cluster lets operators abort, ClusterAction does not',
+  'rights: Fetch, as a follower': NO_FOLLOWERS,
+  'rights: AlterShareGroupOffsets': TOPIC_FIRST,
+  'rights: DeleteShareGroupOffsets': TOPIC_FIRST,
+  'rights: OffsetForLeaderEpoch': NO_FOLLOWERS,
+  'rights: Metadata, with auto-creation': 'the topic is created before the response is sent',
+}
+
+type Row = (typeof KAFKA_ROWS)[number]
+
+/**
+ * @param addresses of the reference and of the broker that is tested, HOST:PORT each; both enforce ACLs and know {@link
+ * USERS}.
+ */
+export async function compareRights(
+  addresses: readonly [string, string],
+  report: Report,
+  isChosen: (name: string) => boolean,
+): Promise<void> {
+  const rows = KAFKA_ROWS.filter((row) => isChosen(nameOf(row)))
+  const page = await readFile(PAGE, 'utf8')
+  using kafka = await RightsBroker.connect(addresses[0])
+  using stratalog = await RightsBroker.connect(addresses[1])
+  const differences = new Map(rows.map((row) => [row, [] as string[]]))
+  for (const [granted, concerned] of grantsFor(rows)) {
+    const [expected = [], found = []] = await Promise.all(
+      [kafka, stratalog].map((broker) => outcomesOf(broker, concerned, granted)),
+    )
+    for (const [index, row] of concerned.entries()) {
+      if (expected[index] === found[index]) continue
+      const rights = granted.join(', ') || 'nothing'
+      differences.get(row)?.push(`${rights}: Kafka ${expected[index]}, Stratalog ${found[index]}`)
+    }
+  }
+  for (const [row, lines] of differences) {
+    const name = nameOf(row)
+    const difference = DIFFERENCES[name]
+    if (lines.length === 0) {
+      report.passed(name, difference === undefined ? '' : 'the same, although a difference is listed')
+    } else if (difference !== undefined && page.includes(difference)) report.passed(name, `differs: ${difference}`)
+    else report.failed(name, lines.join('\n'))
+  }
+}
+
+function nameOf({ request, remark }: Row): string {
+  return `rights: ${request}${remark === '' ? '' : `, ${remark}`}`
+}
+
+/** The permission sets to test: none, each one alone, and the combinations that some requests need. */
+function grantsFor(rows: readonly Row[]): [readonly RightName[], readonly Row[]][] {
+  const several = new Map<string, [readonly RightName[], Row[]]>()
+  for (const row of rows) {
+    const granted = row.needs.flatMap(({ anyOf }) => anyOf.slice(0, 1))
+    if (granted.length < 2) continue
+    const known = several.get(granted.join()) ?? [granted, []]
+    several.set(granted.join(), known)
+    known[1].push(row)
+  }
+  return [[[], rows], ...RIGHTS.map((right): [RightName[], readonly Row[]] => [[right], rows]), ...several.values()]
+}
+
+async function outcomesOf(
+  broker: RightsBroker,
+  rows: readonly Row[],
+  granted: readonly RightName[],
+): Promise<string[]> {
+  await broker.restore()
+  await broker.grant(granted)
+  const outcomes: string[] = []
+  for (const row of rows) {
+    try {
+      outcomes.push(outcomeOf(row, await row.send(broker)))
+      if (expectedRefusal(row, granted) === null) await broker.restore()
+    } catch (error) {
+      outcomes.push((error as Error).message)
+    }
+  }
+  return outcomes
+}
+
+function outcomeOf(row: Row, answer: unknown): string {
+  const codes = [...new Set(errorCodesIn(answer))]
+  if (codes.length > 0) return `error ${codes.join(', ')}`
+  return (row.isComplete as (answer: unknown) => boolean)(answer) ? 'no error' : 'something is left out'
+}
+
+function errorCodesIn(answer: unknown): number[] {
+  if (typeof answer !== 'object' || answer === null || answer instanceof Uint8Array) return []
+  return Object.entries(answer).flatMap(([name, value]: [string, unknown]) => {
+    if (!name.toLowerCase().endsWith('errorcode')) return errorCodesIn(value)
+    return value === KAFKA_ERRORS.NONE ? [] : [value as number]
+  })
+}

@@ -1,0 +1,109 @@
+/** Three brokers with TLS, authentication and authorization, set up with the commands of docs/security.md. */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtemp, open, readFile, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { TokenIssuer } from '@stratalog/broker/testing'
+import { freePorts } from 'stratalog'
+import type { ClientAccess } from '../clients.ts'
+import { outputOf } from '../run-process.ts'
+
+const COMMAND = [process.execPath, fileURLToPath(new URL('../../../../../deploy/bin/stratalog.mjs', import.meta.url))]
+const BROKER_IDS = [1, 2, 3]
+/** Their certificates name this host alone. */
+const HOST = '127.0.0.1'
+const STOP_MS = 20_000
+
+export class SecuredCluster implements AsyncDisposable {
+  readonly tokens = new TokenIssuer()
+  readonly #folder: string
+  readonly #ports: readonly number[]
+  readonly #brokers: ChildProcess[] = []
+  readonly #kill = () => {
+    for (const broker of this.#brokers) broker.kill('SIGKILL')
+  }
+
+  private constructor(folder: string, ports: readonly number[]) {
+    this.#folder = folder
+    this.#ports = ports
+  }
+
+  /** @param more settings of the brokers. */
+  static async start(more: Readonly<Record<string, string>> = {}): Promise<SecuredCluster> {
+    const folder = await mkdtemp(join(tmpdir(), 'stratalog-secured-'))
+    const cluster = new SecuredCluster(folder, await freePorts(BROKER_IDS.length))
+    process.once('exit', cluster.#kill)
+    try {
+      await cluster.#init('security')
+      // A CA that the brokers do not trust.
+      await cluster.#init('foreign')
+      await writeFile(join(folder, 'keys.json'), cluster.tokens.keys)
+      await Promise.all(BROKER_IDS.map((brokerId) => cluster.#startBroker(brokerId, more)))
+      return cluster
+    } catch (error) {
+      await cluster[Symbol.asyncDispose]()
+      throw error
+    }
+  }
+
+  /** For `bootstrap.servers`. @param host another name of the brokers' host. */
+  addresses(host: string = HOST): string {
+    return this.#ports.map((port) => `${host}:${port}`).join(',')
+  }
+
+  /** A file that `security init` wrote. @param authority `foreign`: for a cluster with another CA. */
+  path(name: string, authority: 'security' | 'foreign' = 'security'): string {
+    return join(this.#folder, authority, name)
+  }
+
+  /** Runs `stratalog` as the administrator. @returns what it printed. */
+  run(args: readonly string[], input = ''): Promise<string> {
+    return outputOf([...COMMAND, ...args], { input, env: { STRATALOG_PROFILE: this.path('admin/client.env') } })
+  }
+
+  /** For our own client. */
+  async admin(): Promise<ClientAccess & { readonly auth: { readonly user: string; readonly password: string } }> {
+    const ca = await readFile(this.path('ca.pem'))
+    const password = await readFile(this.path('broker-1/admin.password'), 'utf8')
+    return { bootstrap: this.addresses(), tls: { ca }, auth: { user: 'admin', password } }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    process.off('exit', this.#kill)
+    const running = this.#brokers.filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null)
+    const ended = Promise.all(running.map((broker) => once(broker, 'exit')))
+    for (const broker of running) broker.kill('SIGTERM')
+    const timer = setTimeout(this.#kill, STOP_MS)
+    await ended
+    clearTimeout(timer)
+    await rm(this.#folder, { recursive: true, force: true })
+  }
+
+  async #init(folder: string): Promise<void> {
+    const brokers = this.#ports.flatMap((port, index) => ['--broker', `${BROKER_IDS[index]}=${HOST}:${port}`])
+    await outputOf([...COMMAND, 'security', 'init', '--dir', join(this.#folder, folder), ...brokers])
+  }
+
+  /** Resolves when it serves. */
+  async #startBroker(brokerId: number, more: Readonly<Record<string, string>>): Promise<void> {
+    const settings = { ...more, ...this.tokens.settings(join(this.#folder, 'keys.json')) }
+    const logPath = join(this.#folder, `broker-${brokerId}.log`)
+    const log = await open(logPath, 'w')
+    const [program = '', ...args] = [
+      ...[...COMMAND, 'broker', '--config', this.path(`broker-${brokerId}/broker.toml`)],
+      ...['--data', join(this.#folder, `data-${brokerId}`)],
+      ...Object.entries(settings).flatMap(([name, value]) => ['--set', `${name}=${value}`]),
+    ]
+    const broker = spawn(program, args, { stdio: ['ignore', 'pipe', log.fd] })
+    this.#brokers.push(broker)
+    await log.close()
+    const ended = once(broker, 'exit').then(async () => {
+      throw new Error(`broker ${brokerId} has ended: ${(await readFile(logPath, 'utf8')).slice(-1500)}`)
+    })
+    ended.catch(() => {})
+    // It prints a line when it serves.
+    await Promise.race([once(broker.stdout!, 'data'), ended])
+  }
+}

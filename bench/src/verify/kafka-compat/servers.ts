@@ -1,0 +1,183 @@
+/** The brokers that clients and tools are tested against: Stratalog, and Apache Kafka as the reference. */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdir, mkdtemp, open, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
+import { createClient } from '@stratalog/client'
+import { ApiVersions } from '@stratalog/kafka'
+import { DevCluster, freePorts } from 'stratalog'
+import { renderProperties } from '../../perf/competitors/kafka/node-properties.ts'
+import { installKafka, JVM_FLAGS } from './kafka-jars.ts'
+import { RawConnection } from './requests/raw-connection.ts'
+import { outputOf } from './run-process.ts'
+
+export interface KafkaServer extends AsyncDisposable {
+  /** For `bootstrap.servers`. */
+  readonly brokers: string
+}
+
+/** On a machine that is busy with other tests. */
+const START_MS = 300_000
+const RETRY_MS = 200
+
+export interface ReferenceServer extends KafkaServer {
+  readonly port: number
+}
+
+export interface ReferenceOptions {
+  /** Port of a proxy in front of the broker. */
+  readonly advertisedPort?: number
+  /**
+   * Passwords by user name. The first is a super user, and ACLs authorize the others. Without users there is no
+   * authentication or authorization.
+   */
+  readonly users?: Readonly<Record<string, string>>
+}
+
+/** One node of Apache Kafka with its defaults, but for what would need more nodes or delay a first reader. */
+export async function startReference({ advertisedPort, users }: ReferenceOptions = {}): Promise<ReferenceServer> {
+  const jars = await installKafka()
+  const folder = await mkdtemp(join(tmpdir(), 'stratalog-kafka-'))
+  const [port = 0, controllerPort = 0] = await freePorts(2)
+  const properties = join(folder, 'server.properties')
+  const ports = { port, controllerPort, advertisedPort: advertisedPort ?? port }
+  const settings = { ...propertiesOf(join(folder, 'data'), ports), ...(users === undefined ? {} : loginsOf(users)) }
+  await writeFile(properties, renderProperties(settings))
+  const java = ['java', ...JVM_FLAGS, '-cp', jars]
+  await outputOf([
+    ...java,
+    'kafka.tools.StorageTool',
+    'format',
+    '--standalone',
+    '-t',
+    'c3RyYXRhbG9nLWthZmthLQ',
+    '-c',
+    properties,
+  ])
+  const log = await open(join(folder, 'log'), 'w')
+  const broker = spawn('java', [...java.slice(1), 'kafka.Kafka', properties], { stdio: ['ignore', log.fd, log.fd] })
+  const end = () => broker.kill('SIGKILL')
+  process.once('exit', end)
+  await untilAnswers(broker, `127.0.0.1:${port}`)
+  return {
+    port,
+    brokers: `127.0.0.1:${ports.advertisedPort}`,
+    [Symbol.asyncDispose]: async () => {
+      process.off('exit', end)
+      if (broker.exitCode === null && end()) await once(broker, 'exit')
+      await log.close()
+      await rm(folder, { recursive: true, force: true })
+    },
+  }
+}
+
+/** Errors: the broker has ended, or {@link START_MS} have passed. */
+async function untilAnswers(broker: ChildProcess, address: string): Promise<void> {
+  const deadlineMs = performance.now() + START_MS
+  for (;;) {
+    try {
+      using connection = await RawConnection.open(address)
+      await connection.ask(ApiVersions, 0, {})
+      return
+    } catch (error) {
+      if (broker.exitCode !== null || performance.now() > deadlineMs) {
+        throw new Error('Apache Kafka did not start', { cause: error })
+      }
+      await sleep(RETRY_MS)
+    }
+  }
+}
+
+interface Ports {
+  readonly port: number
+  readonly controllerPort: number
+  readonly advertisedPort: number
+}
+
+function propertiesOf(
+  dataFolder: string,
+  { port, controllerPort, advertisedPort }: Ports,
+): Record<string, string | number> {
+  return {
+    'process.roles': 'broker,controller',
+    'node.id': 1,
+    'controller.quorum.bootstrap.servers': `127.0.0.1:${controllerPort}`,
+    listeners: `PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controllerPort}`,
+    'advertised.listeners': `PLAINTEXT://127.0.0.1:${advertisedPort}`,
+    'controller.listener.names': 'CONTROLLER',
+    'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT',
+    'log.dirs': dataFolder,
+    'offsets.topic.replication.factor': 1,
+    'offsets.topic.num.partitions': 1,
+    'transaction.state.log.replication.factor': 1,
+    'transaction.state.log.min.isr': 1,
+    'share.coordinator.state.topic.replication.factor': 1,
+    'share.coordinator.state.topic.min.isr': 1,
+    'group.initial.rebalance.delay.ms': 0,
+    'log.cleaner.backoff.ms': 200,
+    // Without one there are no ACLs.
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'super.users': 'User:ANONYMOUS',
+  }
+}
+
+/**
+ * PLAIN without TLS. The broker authenticates as the first user, and connects to the controller without authentication.
+ */
+function loginsOf(users: Readonly<Record<string, string>>): Record<string, string> {
+  const [[admin, password] = ['', '']] = Object.entries(users)
+  const known = Object.entries(users).map(([name, secret]) => `user_${name}="${secret}"`)
+  const module = 'org.apache.kafka.common.security.plain.PlainLoginModule'
+  return {
+    'listener.security.protocol.map': 'PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT',
+    'sasl.enabled.mechanisms': 'PLAIN',
+    'sasl.mechanism.inter.broker.protocol': 'PLAIN',
+    'listener.name.plaintext.plain.sasl.jaas.config': `${module} required username="${admin}" password="${password}" ${known.join(' ')};`,
+    'super.users': `User:ANONYMOUS;User:${admin}`,
+  }
+}
+
+export interface StratalogServer extends KafkaServer {
+  readonly cluster: DevCluster
+}
+
+/** Broker processes of this checkout. */
+export async function startStratalog(brokerCount: number): Promise<StratalogServer> {
+  const folder = await mkdtemp(join(tmpdir(), 'stratalog-kafka-'))
+  await mkdir(folder, { recursive: true })
+  const settings = { 'log.level': 'info', 'shutdown.grace.ms': '2000', 'log.cleaner.backoff.ms': '200' }
+  const cluster = await DevCluster.start({ brokerCount, dataDir: folder, basePort: 0, settings })
+  const end = () => {
+    for (const broker of cluster.brokers) void broker.kill()
+  }
+  process.once('exit', end)
+  return {
+    cluster,
+    brokers: cluster.bootstrap,
+    [Symbol.asyncDispose]: async () => {
+      process.off('exit', end)
+      await cluster.stop()
+      await rm(folder, { recursive: true, force: true })
+    },
+  }
+}
+
+/** One broker in this process that enforces ACLs. @param users as those of {@link ReferenceOptions}. */
+export async function startSecuredStratalog(users: Readonly<Record<string, string>>): Promise<TestBroker> {
+  const [[admin, password] = ['', ''], ...others] = Object.entries(users)
+  const folder = await mkdtemp(join(tmpdir(), 'stratalog-password-'))
+  try {
+    const file = join(folder, 'password')
+    await writeFile(file, password, { mode: 0o600 })
+    const logins = { auth: 'required', 'super.users': `User:${admin}`, 'super.password.file': file }
+    const broker = await startTestBroker({ settings: { ...logins, rights: 'on' } })
+    await using client = createClient({ bootstrap: broker.bootstrap, auth: { user: admin, password } })
+    for (const [user, secret] of others) await client.admin.security.setPassword(user, secret)
+    return broker
+  } finally {
+    await rm(folder, { recursive: true })
+  }
+}
