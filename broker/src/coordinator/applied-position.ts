@@ -8,22 +8,22 @@ import { invariant } from '@stratalog/proto'
 import type { CheckpointMark, CoordinatorRecord } from './consumer-groups/group-records.ts'
 
 export interface AppliedPosition {
-  /** Everything below is applied (exclusive). The name is that of the stored key. */
+  /** The offset up to which the log is applied (exclusive). The name matches the stored key. */
   readonly foldedEnd: number
-  /** Bytes of log applied since the last whole checkpoint, or since the log's start. */
+  /** Bytes of log applied since the last complete checkpoint, or since the start of the log. */
   readonly bytesSinceCheckpoint: number
-  /** The last checkpoint that began, unless it has ended. */
+  /** The checkpoint in progress: its begin mark is applied, but its end mark is not. */
   readonly begun: { readonly checkpointId: number; readonly offset: number } | null
-  /** Where the last whole checkpoint begins: the log below is not needed. */
+  /** The start offset of the last complete checkpoint. The log below it is no longer needed. */
   readonly neededFrom: number
 }
 
-/** Nothing is applied yet. */
+/** The position before any record is applied. */
 export function appliedFrom(logStartOffset: number): AppliedPosition {
   return { foldedEnd: logStartOffset, bytesSinceCheckpoint: 0, begun: null, neededFrom: logStartOffset }
 }
 
-/** Marks are not part of the groups' state. */
+/** Whether the record is a checkpoint mark, which is not part of the group state. */
 export function isMark(record: CoordinatorRecord): record is CheckpointMark {
   return record.type === 'checkpoint-begin' || record.type === 'checkpoint-end'
 }
@@ -48,7 +48,7 @@ export function encodeAppliedPosition(position: AppliedPosition): Buffer {
   return Buffer.from(JSON.stringify({ version: 1, ...position }))
 }
 
-/** Null for a row of another version: then the log is applied again from its start. */
+/** Returns null for a row of another version, in which case the log is replayed from its start. */
 export function decodeAppliedPosition(row: Buffer): AppliedPosition | null {
   const { version, ...position } = JSON.parse(row.toString()) as AppliedPosition & { version: number }
   return version === 1 ? position : null

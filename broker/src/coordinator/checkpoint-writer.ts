@@ -20,10 +20,10 @@ export interface CheckpointWriterOptions {
   readonly shard: GroupShard
   readonly log: ReplicatedLog
   readonly store: Pick<GroupRecordStore, 'delayed'>
-  /** Resolves when the store has all that was appended before the call. */
+  /** Resolves when all records appended before the call are applied to the store. */
   readonly whenApplied: () => Promise<void>
   readonly clock: Clock
-  /** Appends; resolves when it is committed. Rejects when the term is over. */
+  /** Appends records and resolves when they are committed. Rejects when the term ends. */
   readonly append: (records: readonly CoordinatorRecord[]) => Promise<void>
   /** Minimum log growth between checkpoints, in bytes. */
   readonly bytesMin: number
@@ -62,7 +62,7 @@ export class CheckpointWriter {
     return true
   }
 
-  /** To be called with all records as they are appended. */
+  /** Must be called with every record as it is appended. */
   appended(records: readonly CoordinatorRecord[]): void {
     if (this.#changedJobs === null) return
     for (const record of records) if (isDelayed(record)) this.#changedJobs.add(nameOf(record))
@@ -80,10 +80,10 @@ export class CheckpointWriter {
       chunk = []
     }
     await append(chunk)
-    // The store lags behind, and what lies before this checkpoint will be trimmed.
+    // Wait for the store to catch up, because the log before this checkpoint will be trimmed.
     await whenApplied()
     const jobs = { pending: [] as DelayedRecord[], bytes: 0 }
-    // Some may have changed while others were committed or read.
+    // Jobs may have changed while earlier chunks were being committed or read.
     const takeUnchanged = (): DelayedRecord[] => {
       return jobs.pending.splice(0).filter((record) => !this.#changedJobs!.has(nameOf(record)))
     }

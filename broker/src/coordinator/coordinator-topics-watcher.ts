@@ -1,6 +1,6 @@
 /**
- * Opens a coordinator for each partition of `__consumer_offsets` and `__transaction_state` with a replica here, passes new topics to
- * the groups, and asks for more replicas of those two topics when brokers join.
+ * Opens a coordinator for each local replica of `__consumer_offsets` and `__transaction_state`, passes topic changes to
+ * the groups, and requests more replicas of those two topics when brokers join.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../cluster/cluster-view.ts'
@@ -40,7 +40,7 @@ export class CoordinatorTopicsWatcher {
   /** Set for a while after more replicas were requested; then the topic is checked again. */
   #cancelPause: (() => void) | null = null
 
-  /** To be called when the registry has opened the replicas of the metadata image. */
+  /** Must be called after the registry has opened the replicas of the metadata image. */
   constructor(options: CoordinatorTopicsWatcherOptions) {
     const { controller, registry, cluster } = options
     this.#options = options

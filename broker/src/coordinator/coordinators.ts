@@ -9,7 +9,7 @@ import { TransactionCoordinator } from './transaction-host/transaction-coordinat
 import type { TransactionConfig } from './transactions/transaction-requests.ts'
 
 export interface CoordinatorsOptions extends Omit<GroupCoordinatorOptions, 'catchUpMetadata'> {
-  /** Known once the broker has its replica of the metadata. */
+  /** Available once the broker has its metadata replica. */
   readonly controller: () => ControllerClient
   readonly transactionTimeoutMaxMs: Live<number>
   readonly transactionalIdExpirationMs: Live<number>
@@ -45,12 +45,12 @@ export class Coordinators {
     })
   }
 
-  /** Sentences for operators. */
+  /** Problem descriptions for operators. */
   problems(): string[] {
     return [...this.groups.problems(), ...this.transactions.problems()]
   }
 
-  /** To be called when the partitions are open. @returns how to stop. */
+  /** Must be called once the partitions are open. @returns a function that stops the coordinators. */
   start(parts: Omit<CoordinatorTopicsWatcherOptions, 'groups' | 'transactions'>): () => Promise<void> {
     const { groups, transactions } = this
     const watcher = new CoordinatorTopicsWatcher({ ...parts, groups, transactions })

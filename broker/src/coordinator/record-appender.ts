@@ -1,11 +1,11 @@
 /**
  * Appends records to the log of a coordinator partition and reports when they are committed, for one term.
  *
- * A batch has a fixed cost on every replica, so requests accumulate while one is being committed, for {@link
- * GATHER_MS_MAX} at most. The clients that a commit has answered are likely to send again, so the next batch waits for
- * them for half of the commit's duration. A single caller never waits.
+ * A batch has a fixed cost on every replica, so requests accumulate for at most {@link GATHER_MS_MAX} while one is
+ * being committed. Clients that have just received a response are likely to send again, so the next batch waits for
+ * them for half of the last commit's duration. A single caller never waits.
  *
- * After a failed batch nothing more is appended, and all waiting requests get the error. The owner limits {@link
+ * After a batch fails, nothing more is appended and all waiting requests fail with its error. The owner limits {@link
  * pendingBytes}.
  */
 import { StratalogError, withResolvers } from '@stratalog/proto'
@@ -18,7 +18,7 @@ import type { EncodedRecord } from './consumer-groups/record-codec.ts'
 const BATCH_BYTES_MAX = 1024 * 1024
 /** Indivisible records stay in one batch up to this size, which is just below the log's `max.message.bytes`. */
 const INDIVISIBLE_BYTES_MAX = 8 * 1024 * 1024 - 8192
-/** Batches that are committed at the same time, on lines where a commit takes longer than records gather. */
+/** Maximum batches in flight. Several are needed on links where a commit takes longer than the batching delay. */
 const UNDER_WAY_COUNT_MAX = 4
 const GATHER_MS_MAX = 100
 const INITIAL_BYTES = 4096
@@ -40,16 +40,16 @@ export class RecordAppender<Record> {
   readonly #waiting = new Set<OpenBatch>()
   #open: OpenBatch | null = null
   #isGathering = false
-  /** Requests that are expected in the next batch, until {@link #dueMs}. */
+  /** The number of requests that the next batch waits for, until {@link #dueMs}. */
   #expectedCount = 1
-  /** From then on the open batch need not wait for more. */
+  /** The time after which the open batch stops waiting for more requests. */
   #dueMs = 0
   #cancelTimer: (() => void) | null = null
   #lastCommit: Promise<void> = Promise.resolve()
   #pendingBytes = 0
   #failure: StratalogError | null = null
 
-  /** @param onFailed called once, when a batch was refused, or may or may not be committed. */
+  /** @param onFailed called once, when a batch was rejected or its outcome is unknown. */
   constructor(
     log: ReplicatedLog,
     encode: (record: Record) => EncodedRecord,
@@ -67,9 +67,11 @@ export class RecordAppender<Record> {
   }
 
   /**
-   * Records that are appended together are committed together, unless they are larger than a batch.
-   * @param isIndivisible whether they share a batch even then, up to {@link INDIVISIBLE_BYTES_MAX}.
-   * @param records may be empty. @returns when they and all before them are committed; rejects when that fails or is unknown.
+   * Appends records. They are committed atomically unless they exceed the batch size.
+   * @param records may be empty.
+   * @param isIndivisible whether to keep them in one batch even then, up to {@link INDIVISIBLE_BYTES_MAX}.
+   * @returns a promise that resolves when they and all earlier records are committed, and rejects if the commit fails
+   * or its outcome is unknown.
    */
   append(records: readonly Record[], isIndivisible = false): Promise<void> {
     if (this.#failure !== null) return Promise.reject(this.#failure)
@@ -93,7 +95,7 @@ export class RecordAppender<Record> {
     }
   }
 
-  /** Waiting requests get `error`. */
+  /** Fails the waiting requests with `error`. */
   end(error: StratalogError): void {
     if (this.#failure !== null) return
     this.#failure = error
@@ -173,7 +175,7 @@ export class RecordAppender<Record> {
 
 function openBatch(): OpenBatch {
   const { promise, resolve, reject } = withResolvers<void>()
-  // Records that deadlines lead to have no request that waits for them.
+  // No request waits for the records that a deadline produces.
   promise.catch(() => undefined)
   return {
     builder: new RecordBatchBuilder({ initialBytes: INITIAL_BYTES }),

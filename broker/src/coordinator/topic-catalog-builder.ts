@@ -1,4 +1,4 @@
-/** Makes the topic catalog for each metadata image. Topics that did not change are the same objects in each. */
+/** Builds the topic catalog for each metadata image. Unchanged topics keep their object identity across catalogs. */
 import type { BrokerImage, MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
 import { type TopicCatalog, type TopicSummary, topicsOf } from './consumer-groups/topic-catalog.ts'
 
@@ -11,7 +11,7 @@ export class TopicCatalogBuilder {
   #known = new Map<string, Known>()
   #racks: ReadonlyMap<number, string> = new Map()
 
-  /** To be called with one image after another. */
+  /** Must be called with the images in order. */
   of({ topicsById, brokers, metadataOffset }: MetadataImage): TopicCatalog {
     const racks = racksOf(brokers)
     const sameRacks = isSame(racks, this.#racks)

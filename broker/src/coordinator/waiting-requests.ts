@@ -1,4 +1,4 @@
-/** Requests of classic members that wait for other members. Each is answered once, by its id. */
+/** Requests of classic members that wait for other members. Each is completed once, by its id. */
 import type { StratalogError } from '@stratalog/proto'
 import type { ClassicAnswer } from './classic-groups/classic-types.ts'
 
@@ -8,7 +8,7 @@ export class WaitingRequests {
   readonly #waiting = new Map<number, (answer: Promise<Answer>) => void>()
   #lastId = 0
 
-  /** @returns the request's id, and its answer, which rejects if that is an error. */
+  /** @returns the request's id, and a promise of its response, which rejects on an error. */
   add(): { readonly requestId: number; readonly answer: Promise<Answer> } {
     const requestId = ++this.#lastId
     const answer = new Promise<Answer>((resolve) => this.#waiting.set(requestId, resolve))
@@ -18,7 +18,7 @@ export class WaitingRequests {
   answer(requestId: number, answer: Promise<Answer>): void {
     const resolve = this.#waiting.get(requestId)
     this.#waiting.delete(requestId)
-    // Waiting is no longer allowed.
+    // The request is no longer waiting.
     if (resolve === undefined) answer.catch(() => undefined)
     else resolve(answer)
   }

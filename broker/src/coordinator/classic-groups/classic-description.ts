@@ -28,7 +28,10 @@ export interface DescribedClassicMember {
   readonly assignment: Buffer
 }
 
-/** Metadata and assignments are those of a whole generation: there are none while the group rebalances. */
+/**
+ * Describes a classic group. Metadata and assignments belong to a completed generation, so they are empty during a
+ * rebalance.
+ */
 export function describeClassic(groupId: string, classic: ClassicGroup): ClassicDescription {
   const { state, protocolType } = classic
   const isStable = state === 'stable'

@@ -28,7 +28,7 @@ export class ClassicMember {
   /** Whether the member has yet to receive its first join response. */
   isNew = false
   lastHeartbeatMs: number
-  /** The generation that it sends until it rejoins, after a conversion of the group; null = the group's generation. */
+  /** The generation that the member sends until it rejoins after a group conversion; null = the group's generation. */
   formerGeneration: number | null = null
 
   constructor(memberId: string, value: ClassicMember['value'], nowMs: number) {
@@ -55,13 +55,15 @@ export class ClassicGroup {
   readonly syncing: Map<ClassicMember, number> = new Map()
   /** Members that have not sent a SyncGroup in this generation. */
   readonly unsynced: Set<ClassicMember> = new Set()
-  /** When members that have not joined are removed. */
+  /** The time at which members that have not joined are removed. */
   joinDeadlineMs: number = Number.POSITIVE_INFINITY
-  /** When members that have not sent a SyncGroup are removed. */
+  /** The time at which members that have not sent a SyncGroup are removed. */
   syncDeadlineMs: number = Number.POSITIVE_INFINITY
-  /** How far an empty group may still extend the join deadline for its first members; null in any other rebalance. */
+  /**
+   * The remaining time by which the initial rebalance of an empty group may be delayed; null in any other rebalance.
+   */
   delayLeftMs: number | null = null
-  /** Whether a member has joined since the first rebalance was delayed last. */
+  /** Whether a member has joined since the initial rebalance was last delayed. */
   hasNewMember = false
 
   /** @param generation the previous generation or epoch of the group, of either kind. */
@@ -122,7 +124,7 @@ export class ClassicGroup {
     if (instanceId !== null) this.instances.set(instanceId, member.memberId)
   }
 
-  /** Its requests must have been answered. */
+  /** Removes a member. Its pending requests must already be completed. */
   remove(member: ClassicMember): void {
     const { instanceId } = member.value
     this.members.delete(member.memberId)
@@ -140,7 +142,7 @@ export class ClassicGroup {
     return protocolType === this.protocolType && protocols.some(({ name }) => common.has(name))
   }
 
-  /** The protocol that most members prefer among those that all know; null without members. */
+  /** The protocol that most members prefer among those that all support; null without members. */
   votedProtocol(): string | null {
     const common = this.#commonProtocols()
     const votes = new Map<string, number>()
@@ -153,7 +155,7 @@ export class ClassicGroup {
     return voted
   }
 
-  /** Deducts time in which no request could be received. */
+  /** Extends the deadlines by the time during which no request could be received. */
   extendDeadlines(lostMs: number, nowMs: number): void {
     this.joinDeadlineMs += lostMs
     this.syncDeadlineMs += lostMs

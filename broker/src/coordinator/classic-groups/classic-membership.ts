@@ -39,7 +39,10 @@ export function sync(change: ClassicChange, request: ClassicSync, requestId: num
   return null
 }
 
-/** Errors: UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, ILLEGAL_GENERATION; REBALANCE_IN_PROGRESS when it must join again. */
+/**
+ * Handles a heartbeat. Errors: UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, ILLEGAL_GENERATION; REBALANCE_IN_PROGRESS if the
+ * member must rejoin.
+ */
 export function beat({ classic, pending }: ClassicChange, identity: ClassicIdentity): StratalogError | null {
   const { groupId } = pending.group
   const member = checkGeneration(classic, groupId, identity)
@@ -49,8 +52,9 @@ export function beat({ classic, pending }: ClassicChange, identity: ClassicIdent
 }
 
 /**
- * Whether a member may commit offsets: also while others join, but before it knows its partitions only with a transaction, because
- * producers do not retry after REBALANCE_IN_PROGRESS. A commit counts as a heartbeat.
+ * Checks whether a member may commit offsets. Commits are allowed while members join. While the member waits for its
+ * assignment, only transactional commits are, because producers do not retry after REBALANCE_IN_PROGRESS. A commit
+ * counts as a heartbeat.
  */
 export function checkCommitter(
   { classic, pending }: ClassicChange,
@@ -65,7 +69,7 @@ export function checkCommitter(
   return null
 }
 
-/** @returns for each member why it cannot leave, or null. */
+/** Handles LeaveGroup. @returns an error or null for each member. */
 export function leaveAll(change: ClassicChange, leaves: readonly ClassicLeave[]): readonly (StratalogError | null)[] {
   const left: string[] = []
   const results = leaves.map((each) => {
@@ -92,7 +96,7 @@ function leaveOne(change: ClassicChange, { memberId, instanceId }: ClassicLeave)
   return holder
 }
 
-/** Applies the deadlines that have passed. */
+/** Handles expired deadlines. */
 export function expireClassic(change: ClassicChange): void {
   const { classic, pending } = change
   const { nowMs } = pending

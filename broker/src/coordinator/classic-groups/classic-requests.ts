@@ -64,7 +64,7 @@ export class ClassicRequests {
     return beat(change, identity) ?? NOTHING
   }
 
-  /** One result for each member, in their order. */
+  /** Handles LeaveGroup. Returns one result per member, in request order. */
   leave(groupId: string, leaves: readonly ClassicLeave[], nowMs: number): Result<LeaveResults> {
     const mixed = this.#mixed(groupId, nowMs)
     if (mixed !== null) return this.#table.finish(mixed, leaveMixed(mixed, leaves))
@@ -95,10 +95,10 @@ export class ClassicRequests {
   }
 
   /**
-   * Sets offsets, forward or back.
-   * @param identity null from outside the group, which must have no members then. A group without members ignores one with a
-   *   negative generation: librdkafka sends its member id also when the application assigns the partitions.
-   * @param transaction with which the offsets are committed: until it ends they are only staged. Null = they are committed now.
+   * Commits offsets, which may move forward or back.
+   * @param identity null for a caller outside the group, which requires the group to be empty. An empty group ignores
+   * an identity with a negative generation, because librdkafka sends its member id even with manual assignment.
+   * @param transaction the transaction that stages the offsets until it ends; null = commit immediately.
    */
   commit(
     groupId: string,
@@ -126,7 +126,7 @@ export class ClassicRequests {
     return this.#table.finish(pending, committed)
   }
 
-  /** As `OffsetRequests.fetch`. @param caller checked only if the coordinator assigns the group's partitions. */
+  /** See `OffsetRequests.fetch`. @param caller checked only if the group uses server-side assignment. */
   fetch(
     groupId: string,
     caller: MemberIdentity | null,
@@ -139,7 +139,7 @@ export class ClassicRequests {
     return error ?? { ...NOTHING, response: fetchKafkaOffsets(group, partitions, isStable) }
   }
 
-  /** Errors: GROUP_ID_NOT_FOUND, also for a group with members whose partitions the coordinator assigns. */
+  /** Errors: GROUP_ID_NOT_FOUND, also for a non-empty group that uses server-side assignment. */
   describe(groupId: string): ClassicDescription | StratalogError {
     const group = this.#table.find(groupId)
     if (group instanceof StratalogError) return group
@@ -157,7 +157,7 @@ export class ClassicRequests {
     return error ?? NOTHING
   }
 
-  /** Null unless the coordinator assigns the partitions of the group's members. */
+  /** Null unless the group has members and uses server-side assignment. */
   #mixed(groupId: string, nowMs: number): PendingRecords | null {
     const group = this.#table.groups.get(groupId)
     return group === undefined || group.members.size === 0 ? null : this.#table.pendingOf(group, nowMs)

@@ -34,7 +34,7 @@ export interface JoinAnswer {
   readonly protocol: string
   /** The member that assigns the partitions. */
   readonly leaderId: string
-  /** The leader must not assign partitions: the members keep what they have. */
+  /** Whether the leader must skip the assignment, so that the members keep their partitions. */
   readonly skipsAssignment: boolean
   /** For the leader only. */
   readonly members: readonly JoinedMember[]
@@ -59,7 +59,7 @@ export interface ClassicSync extends ClassicIdentity {
   readonly protocolType: string | null
   /** Null = not specified. */
   readonly protocol: string | null
-  /** By member id; from the leader only. */
+  /** Assignments by member id. Only the leader sends them. */
   readonly assignments: ReadonlyMap<string, Buffer>
 }
 
@@ -69,7 +69,7 @@ export interface SyncAnswer {
   readonly assignment: Buffer
 }
 
-/** A member that is to leave. An operator names a static member by its instance id alone. */
+/** A member to remove. An operator identifies a static member by its instance id alone. */
 export interface ClassicLeave {
   readonly memberId: string
   readonly instanceId: string | null

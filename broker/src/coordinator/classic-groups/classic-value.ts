@@ -18,24 +18,24 @@ export interface ClassicMemberValue {
   readonly rebalanceTimeoutMs: number
   /** In the member's order of preference. */
   readonly protocols: readonly ClassicProtocol[]
-  /** As the group's leader made it; empty = none. */
+  /** The assignment as sent by the group's leader; empty = none. */
   readonly assignment: Buffer
 }
 
 export interface ClassicValue {
   /** Such as `consumer` or `connect`. */
   readonly protocolType: string
-  /** The protocol that the members chose; null while there are none. */
+  /** The protocol that the members chose; null for an empty group. */
   readonly protocol: string | null
   readonly generation: number
-  /** The member that assigns the partitions; null while there are none. */
+  /** The member that assigns the partitions; null for an empty group. */
   readonly leaderId: string | null
   readonly members: readonly ClassicMemberValue[]
 }
 
 export const NO_BYTES: Buffer = Buffer.alloc(0)
 
-/** Estimate of its bytes in a record. */
+/** Estimates the encoded size of the value in bytes. */
 export function classicBytes({ protocolType, protocol, leaderId, members }: ClassicValue): number {
   let bytes = 16 + protocolType.length + (protocol?.length ?? 0) + (leaderId?.length ?? 0)
   for (const member of members) bytes += memberBytes(member)

@@ -28,7 +28,7 @@ export interface ConsumerSubscription {
   readonly rack: string
 }
 
-/** Null for bytes that no consumer wrote. */
+/** Returns null if the bytes are not a consumer subscription. */
 export function readSubscription(metadata: Buffer, topics: TopicCatalog): ConsumerSubscription | null {
   const read = readVersioned(ConsumerProtocolSubscription, metadata)
   if (read === null) return null
@@ -52,13 +52,13 @@ export function subscriptionIn(
   return first === undefined ? null : readSubscription(first.metadata, topics)
 }
 
-/** Partitions of topics that exist; none for bytes that no consumer wrote. */
+/** Returns the assigned partitions of existing topics; empty if the bytes are not a consumer assignment. */
 export function readAssignment(assignment: Buffer, topics: TopicCatalog): Assignment {
   const read = readVersioned(ConsumerProtocolAssignment, assignment)
   return read === null ? EMPTY_ASSIGNMENT : partitionsOf(read.message.assignedPartitions, topics)
 }
 
-/** @param version of the member's subscription. */
+/** @param version the version of the member's subscription. */
 export function writeAssignment(assignment: Assignment, version: number, topics: TopicCatalog): Buffer {
   const message = { assignedPartitions: namedPartitions(assignment, topics), userData: null }
   return writeVersioned(ConsumerProtocolAssignment, message, version)

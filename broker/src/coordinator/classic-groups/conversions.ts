@@ -72,14 +72,15 @@ export function becomeCoordinated(pending: PendingRecords): void {
 }
 
 /**
- * Whether {@link becomeCoordinated} wrote the record. Later records name an assignor. The only other one without an assignor and
- * classic members notes the first generation of a new classic group, which has no topics version.
+ * Whether {@link becomeCoordinated} wrote the record. Later records name an assignor. The only other record with
+ * neither an assignor nor classic members stores the first generation of a new classic group, and it has no topics
+ * version.
  */
 export function isConversion({ classic, assignor, topicsVersion, emptySinceMs }: GroupValue): boolean {
   return classic === undefined && assignor === '' && topicsVersion > 0 && emptySinceMs === null
 }
 
-/** If only classic members are left, they assign the partitions themselves again. @returns whether that is so. */
+/** Converts the group back to client-side assignment if only classic members remain. @returns whether it did. */
 export function maybeBecomeClassic(pending: PendingRecords): boolean {
   const { group, context } = pending
   const { groupId } = group
@@ -138,9 +139,9 @@ function convertMember(
   const { memberId, value, assignment } = member
   const subscription = subscriptionIn(value.protocols, context.topics)
   if (subscription === null) return
-  // If it missed the last assignment, it may still read what it owned when joining, unless the leader assigned that.
+  // A member that missed the last assignment may still read its old partitions, unless the leader reassigned them.
   const held = union(readAssignment(assignment, context.topics), difference(subscription.owned, assignedToAll))
-  // Their leader may have assigned a partition twice.
+  // The leader may have assigned a partition twice.
   const assigned = filterAssignment(held, (topicId, partition) => group.ownerOf(topicId, partition) === undefined)
   pending.put({ type: 'member', groupId, memberId, value: memberValueOf(value, subscription) })
   if (assigned.size > 0) pending.put({ type: 'target', groupId, memberId, value: { partitions: assigned } })

@@ -7,7 +7,9 @@ import type { ClassicJoin } from './classic-types.ts'
 import type { ClassicProtocol } from './classic-value.ts'
 import { beginRebalance, type ClassicChange, rebalance, storeGeneration } from './rebalance.ts'
 
-/** Responds now or later, under the request's id. A returned error means that nothing changed. */
+/**
+ * Handles JoinGroup. The response carries `requestId` and may be deferred. A returned error means that nothing changed.
+ */
 export function join(change: ClassicChange, request: ClassicJoin, requestId: number): StratalogError | null {
   const { classic, pending } = change
   const { groupId, memberId, protocolType, protocols } = request
@@ -94,7 +96,7 @@ function replaceStatic(change: ClassicChange, former: ClassicMember, request: Cl
   pending.answers.push({ requestId, answer: told })
 }
 
-/** The leader joins again when topics have changed, the others when their subscriptions have. */
+/** The leader rejoins when topics have changed; other members rejoin when their subscriptions have changed. */
 function mustRebalance({ classic }: ClassicChange, { memberId, value }: ClassicMember, request: ClassicJoin): boolean {
   if (!sameProtocols(value.protocols, request.protocols)) return true
   return classic.state === 'stable' && classic.leaderId === memberId

@@ -84,7 +84,7 @@ export function syncMixed(pending: PendingRecords, request: ClassicSync, request
   return null
 }
 
-/** REBALANCE_IN_PROGRESS: it must join again, within its rebalance timeout. */
+/** Handles a heartbeat. REBALANCE_IN_PROGRESS means that the member must rejoin within its rebalance timeout. */
 export function beatMixed({ group, nowMs }: PendingRecords, identity: ClassicIdentity): StratalogError | null {
   const member = checkMixed(group, identity)
   if (member instanceof StratalogError) return member
@@ -94,7 +94,7 @@ export function beatMixed({ group, nowMs }: PendingRecords, identity: ClassicIde
   return rebalanceInProgress(group.groupId)
 }
 
-/** @returns for each member why it cannot leave, or null. */
+/** Handles LeaveGroup. @returns an error or null for each member. */
 export function leaveMixed(
   pending: PendingRecords,
   leaves: readonly ClassicLeave[],
@@ -162,7 +162,7 @@ function ownedBy({ group, context }: PendingRecords, { current }: Member, owned:
   )
 }
 
-/** Partitions that the member does not own any more are free for others, and for itself. */
+/** Releases the partitions that the member no longer owns, so that any member can take them, including this one. */
 function release(pending: PendingRecords, member: Member, owned: Assignment): void {
   const { assigned, revoking } = member.current
   const kept = { assigned: intersection(assigned, owned), revoking: intersection(revoking, owned) }

@@ -6,27 +6,27 @@ import { rebalanceInProgress, unknownClassicMember } from './classic-checks.ts'
 import type { ClassicGroup, ClassicMember } from './classic-group.ts'
 import { NO_BYTES } from './classic-value.ts'
 
-/** One request or deadline of a classic group. */
+/** The context for handling one request or deadline of a classic group. */
 export interface ClassicChange {
   readonly pending: PendingRecords
   readonly classic: ClassicGroup
 }
 
-/** After a member has joined, or has changed. @param why for the log. */
+/** Starts or advances a rebalance after a member has joined or changed. @param why the reason to log. */
 export function rebalance(change: ClassicChange, why: string): void {
   if (change.classic.state === 'preparing') continueRebalance(change)
   else beginRebalance(change, why)
 }
 
-/** After members were removed. */
+/** Starts or advances a rebalance after members were removed. */
 export function rebalanceWithout(change: ClassicChange, why: string): void {
   const { classic } = change
-  // The only member of a new group has left again, so there is no need to wait for others.
+  // The only member of a new group has left, so there is no need to wait for others.
   if (classic.state === 'preparing' && classic.isUnused) completeJoins(change)
   else if (classic.state !== 'empty') rebalance(change, why)
 }
 
-/** All members must join again, and learn it with their next heartbeats. */
+/** Starts a rebalance. All members must rejoin, which they learn from their next heartbeat. */
 export function beginRebalance(change: ClassicChange, why: string): void {
   const { classic, pending } = change
   const { nowMs, context, events, group } = pending
@@ -97,7 +97,7 @@ function completeJoins(change: ClassicChange): void {
   classic.syncDeadlineMs = nowMs + classic.rebalanceTimeoutMs
   for (const member of classic.members.values()) {
     classic.unsynced.add(member)
-    // Also for static members that did not rejoin: their partitions may go to others.
+    // This includes static members that did not rejoin, because their partitions may be reassigned.
     member.formerGeneration = null
   }
   for (const [member, requestId] of classic.joining) {
@@ -109,7 +109,7 @@ function completeJoins(change: ClassicChange): void {
   events.push(`generation ${classic.generation} of group ${group.groupId} has ${classic.members.size} members`)
 }
 
-/** The leader has sent what each member gets. */
+/** Completes the rebalance with the assignments that the leader sent. */
 export function completeSyncs(change: ClassicChange, assignments: ReadonlyMap<string, Buffer>): void {
   const { classic, pending } = change
   for (const member of classic.members.values()) member.assignment = assignments.get(member.memberId) ?? NO_BYTES
@@ -122,7 +122,7 @@ export function completeSyncs(change: ClassicChange, assignments: ReadonlyMap<st
   classic.syncing.clear()
 }
 
-/** Stores the group as it is, for the next coordinator. */
+/** Stores the current generation for the next coordinator. */
 export function storeGeneration({ classic, pending }: ClassicChange): void {
   const { group, nowMs } = pending
   const { targetEpoch, topicsVersion } = group.value
@@ -155,7 +155,7 @@ function becomeEmpty(change: ClassicChange): void {
   classic.protocol = null
   classic.leaderId = null
   classic.generation = nextGeneration(change)
-  // A group that never had a whole generation leaves no trace.
+  // A group that never completed a generation is not stored.
   if (pending.group.hasRecord) storeGeneration(change)
 }
 

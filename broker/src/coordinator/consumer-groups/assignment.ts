@@ -1,8 +1,8 @@
 /**
- * Sets of partitions by topic: what a member owns, should own, or is revoking.
+ * Sets of partitions by topic, used for a member's owned, target and revoking partitions.
  *
- * Immutable. Invariant: partitions of a topic are ascending and distinct, and a topic without any is left out, so that equal
- * sets have equal entries.
+ * Immutable. Invariant: the partitions of a topic are ascending and distinct, and topics without partitions are
+ * omitted, so that equal sets have equal entries.
  */
 import { invariant } from '@stratalog/proto'
 
@@ -11,7 +11,7 @@ export type Assignment = ReadonlyMap<string, readonly number[]>
 
 export const EMPTY_ASSIGNMENT: Assignment = new Map()
 
-/** The order of the entries and repeated partitions do not matter. */
+/** Builds an assignment from entries in any order, ignoring duplicate partitions. */
 export function assignmentOf(entries: Iterable<readonly [string, Iterable<number>]>): Assignment {
   const gathered = new Map<string, number[]>()
   for (const [topicId, partitions] of entries) {
@@ -52,7 +52,7 @@ export function sameAssignment(left: Assignment, right: Assignment): boolean {
   return true
 }
 
-/** @returns `set` itself when all of it passes. */
+/** @returns `set` itself if every partition passes. */
 export function filterAssignment(set: Assignment, passes: (topicId: string, partition: number) => boolean): Assignment {
   let changed = false
   const kept = new Map<string, readonly number[]>()

@@ -15,12 +15,12 @@ export class ControlRequests {
     this.#table = table
   }
 
-  /** The group need not exist. */
+  /** Returns the controls of a group, which need not exist. */
   of(groupId: string, topicId: string): GroupControls {
     return this.#table.groups.get(groupId)?.queues.controls(topicId) ?? NO_CONTROLS
   }
 
-  /** @returns the controls afterwards. Errors: INVALID_GROUP_ID; those of {@link changeControls}. */
+  /** @returns the updated controls. Errors: INVALID_GROUP_ID; those of {@link changeControls}. */
   alter(groupId: string, topicId: string, change: ControlsChange, nowMs: number): Result<GroupControls> {
     const group = this.#table.getOrCreate(groupId)
     if (group instanceof StratalogError) return group
@@ -30,10 +30,11 @@ export class ControlRequests {
 }
 
 /**
- * A group that gets controls or sets its bindings begins with the queue, so that its jobs are kept until its first worker connects.
- * A change without effect writes nothing.
+ * Changes a group's controls. Setting controls or bindings starts the group on the queue, so that its jobs are retained
+ * until its first worker connects. A change without effect writes nothing.
  *
- * Errors: INVALID_REQUEST, also below the feature level; UNKNOWN_TOPIC_ID; INCONSISTENT_GROUP_PROTOCOL for a consumer group.
+ * Errors: INVALID_REQUEST, also if the feature level is too low; UNKNOWN_TOPIC_ID; INCONSISTENT_GROUP_PROTOCOL for a
+ * consumer group.
  */
 export function changeControls(
   pending: PendingRecords,

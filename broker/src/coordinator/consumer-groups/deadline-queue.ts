@@ -20,7 +20,7 @@ export class DeadlineQueue<Item extends Timed> {
   readonly #heap = new Heap<Entry<Item>>((left, right) => left.atMs < right.atMs)
   readonly #scheduledMs = new Map<Item, number>()
 
-  /** To be called when the deadline is new, or may have become earlier. */
+  /** Must be called when the deadline is new or may have moved earlier. */
   schedule(item: Item): void {
     const atMs = item.deadlineMs
     if (atMs >= (this.#scheduledMs.get(item) ?? Number.POSITIVE_INFINITY)) return
@@ -32,7 +32,7 @@ export class DeadlineQueue<Item extends Timed> {
     this.#scheduledMs.delete(item)
   }
 
-  /** No item is due earlier; null when none ever is. */
+  /** A lower bound on the next deadline; null if there is none. */
   get nextMs(): number | null {
     this.#dropStale()
     return this.#heap.top?.atMs ?? null

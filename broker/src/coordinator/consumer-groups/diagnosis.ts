@@ -110,7 +110,7 @@ function nameOf({ memberId, instanceId, clientId }: MemberDescription): string {
   return `Member ${instanceId === '' ? memberId : instanceId}${clientId === '' ? '' : ` (${clientId})`}`
 }
 
-/** The first partitions by name, and how many more there are. */
+/** Formats the first few partitions by name, followed by the number of remaining ones. */
 function named(set: Assignment, topicName: TopicNames): string {
   const all = [...set].flatMap(([topicId, partitions]) => partitions.map((each) => `${topicName(topicId)}-${each}`))
   return list(all)

@@ -45,7 +45,7 @@ export interface QueueState {
   readonly topicId: string
   readonly partition: number
   readonly endOffset: number
-  /** Ascending. Those from `endOffset` on mark jobs that were finished early: see stored-job.ts. */
+  /** Ascending. Entries at or beyond `endOffset` mark jobs that were finished early: see stored-job.ts. */
   readonly openJobs: readonly OpenJob[]
 }
 
@@ -65,7 +65,7 @@ export interface GroupStateEntry {
 
 export interface GroupStatePage {
   readonly entries: readonly GroupStateEntry[]
-  /** Where the next page starts; null after the last one. */
+  /** The cursor for the next page; null on the last page. */
   readonly after: string | null
 }
 
@@ -225,7 +225,7 @@ function importSettings(pending: PendingRecords, { settings }: SettingsState): S
   return null
 }
 
-/** Progress only moves forward: a group that is at the saved end or beyond has been restored already, or has worked since. */
+/** Progress only moves forward. A group at or beyond the saved end was already restored, or has advanced since. */
 function importQueue(pending: PendingRecords, state: QueueState): StratalogError | null {
   const { group, context } = pending
   const { topicId, partition, endOffset, openJobs } = state

@@ -26,7 +26,7 @@ export function checkControls({ rateLimit, bindings = [] }: ControlsChange): Str
   return errors.find(Boolean) ?? null
 }
 
-/** Whether they differ from those of a new group. */
+/** Whether the controls differ from the defaults. */
 export function hasControls({ isPaused, rateLimit, bindings }: GroupControls): boolean {
   return isPaused || rateLimit !== null || bindings.length > 0
 }

@@ -10,9 +10,9 @@ export const ID_BYTES_MAX = 32_767
 const SHORT_ID_CHARS_MAX = 255
 /** Every offset record repeats the group id. This bounds the sum for a group with a longer id. */
 const REPEATED_ID_BYTES_MAX = 64 * 1024 * 1024
-/** Topic names in a subscription. */
+/** Maximum number of topic names in a subscription. */
 export const SUBSCRIBED_TOPICS_MAX = 10_000
-/** Characters of all topic names of a subscription together: it must fit into one record. */
+/** Maximum total length of a subscription's topic names, which must fit into one record. */
 export const SUBSCRIBED_CHARS_MAX = 524_288
 export const TOPIC_NAME_CHARS_MAX = 249
 export const TOPIC_PATTERN_CHARS_MAX = 32_767
@@ -23,9 +23,9 @@ export const TOPIC_PATTERN_CHARS_MAX = 32_767
 const COUNTED_PATTERN_CHARS_MAX = 1000
 /** In UTF-16 code units, as Kafka counts them. */
 export const OFFSET_METADATA_CHARS_MAX = 4096
-/** Offsets of one transaction: they must fit into one record. An estimate. */
+/** Maximum estimated size of one transaction's offsets, which must fit into one record. */
 export const TRANSACTION_BYTES_MAX: number = 1024 * 1024
-/** Open transactions with offsets of one group, and the bytes of these. */
+/** Limits on a group's open transactions with staged offsets: their number and their total size. */
 export const STAGED_TRANSACTIONS_MAX = 10_000
 export const STAGED_BYTES_MAX: number = 8 * 1024 * 1024
 /** The value that Kafka clients send for "no limit". */
@@ -143,7 +143,7 @@ function checkId(field: string, id: string, code: ErrorName): StratalogError | n
   return id === '' ? outOfRange(field, 0, 1, ID_BYTES_MAX, code, 'bytes') : checkText(field, id, code)
 }
 
-/** Refuses halves of surrogate pairs, because UTF-8 would make different ids equal. */
+/** Rejects lone surrogates, because UTF-8 encoding would make different ids equal. */
 function checkText(field: string, text: string, code: ErrorName = 'INVALID_REQUEST'): StratalogError | null {
   const bytes = Buffer.byteLength(text)
   if (bytes > ID_BYTES_MAX) return overLimit(field, bytes, ID_BYTES_MAX, code, 'bytes')

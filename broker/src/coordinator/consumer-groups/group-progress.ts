@@ -21,16 +21,16 @@ export interface GroupPosition {
   readonly groupId: string
   readonly state: GroupStateName
   readonly memberCount: number
-  /** Since when a group that had members has none, ms since 1970; null for all others. */
+  /** The time at which the group became empty, ms since 1970; null if it has members or never had any. */
   readonly emptySinceMs: number | null
   readonly offsets: readonly GroupOffset[]
-  /** Topics that members have partitions of, whether or not anything is committed. */
+  /** Topics with partitions assigned to a member, whether or not they have committed offsets. */
   readonly topicIds: ReadonlySet<string>
   /** The longest first. */
   readonly stalls: readonly MemberStall[]
 }
 
-/** Null for groups that read no topics, or work on queues. */
+/** Null for queue groups and for groups that read no topics. */
 export function positionOf(group: Group): GroupPosition | null {
   const { groupId, state, memberCount, classic, value } = group
   if (group.queues.size > 0) return null

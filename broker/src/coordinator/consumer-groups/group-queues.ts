@@ -1,13 +1,16 @@
-/** The progress and the controls of a group on its queues, as its records have them: see {@link QueueRecord}. */
+/** The stored progress and controls of a group on its queues: see {@link QueueRecord}. */
 import { type GroupControls, NO_CONTROLS } from '../queues/queue-types.ts'
 import type { ControlsRecord, OpenJob, QueueRecord } from './group-records.ts'
 import { PartitionMap } from './partition-map.ts'
 import { bytesOf } from './record-bytes.ts'
 
 export interface QueueProgress {
-  /** Jobs below it are done, unless they are in `pages`. Null until the first end is applied: then the pages mean nothing yet. */
+  /**
+   * Jobs below this offset are done unless `pages` lists them. Null until the first end offset is applied; until then
+   * the pages are ignored.
+   */
   readonly endOffset: number | null
-  /** By number. */
+  /** By page number. */
   readonly pages: ReadonlyMap<number, readonly OpenJob[]>
 }
 
@@ -31,7 +34,7 @@ export class GroupQueues {
     return this.#partitions.size
   }
 
-  /** Estimate of the bytes of its records. */
+  /** Estimated size of its records in bytes. */
   get stateBytes(): number {
     return this.#stateBytes
   }
@@ -48,13 +51,13 @@ export class GroupQueues {
     return this.#controls.get(topicId) ?? NO_CONTROLS
   }
 
-  /** Null for a partition of which nothing is stored. */
+  /** Null if nothing is stored for the partition. */
   get(topicId: string, partition: number): QueueProgress | null {
     const found = this.#partitions.get(topicId, partition)
     return found === undefined ? null : { endOffset: found.endOffset, pages: found.pages }
   }
 
-  /** Null for a partition that the group has not begun with. */
+  /** Null if the group has not started on the partition. */
   firstOpenOffset(topicId: string, partition: number): number | null {
     const progress = this.get(topicId, partition)
     if (progress === null || progress.endOffset === null) return null
@@ -87,7 +90,7 @@ export class GroupQueues {
     else this.#partitions.set(topicId, partition, progress)
   }
 
-  /** In an order in which they can be applied. */
+  /** The live records, in replay order. */
   *records(): Generator<QueueRecord | ControlsRecord> {
     yield* this.#progressRecords()
     yield* this.#controlsRecords()
@@ -106,7 +109,7 @@ export class GroupQueues {
     }
   }
 
-  /** Removes the group's controls and then its progress in a topic; null = in all. */
+  /** The records that remove the group's controls and then its progress in a topic; null = all topics. */
   removals(topicId: string | null): (QueueRecord | ControlsRecord)[] {
     return [...this.#controlsRecords(), ...this.#progressRecords()]
       .filter((record) => topicId === null || record.topicId === topicId)

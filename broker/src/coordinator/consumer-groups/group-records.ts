@@ -1,30 +1,30 @@
 /**
- * The records of `__consumer_offsets`. The state of all groups is what results from applying them.
+ * The records of `__consumer_offsets`. Replaying them yields the state of all groups.
  *
- * Each record sets one key, or removes it when its value is null; applying one twice does no harm. After every prefix of the log
- * the state is safe (no partition has two owners, no offset goes back), so the records of one event may be split over batches
- * anywhere, as long as their order stays. record-codec.ts has their bytes.
+ * Each record sets one key, or removes it if its value is null, so applying a record is idempotent. Every prefix of the
+ * log yields a safe state (no partition has two owners, no offset moves back), so the records of one event may be split
+ * across batches at any point as long as their order is kept. record-codec.ts defines the encoding.
  */
 import type { ClassicValue } from '../classic-groups/classic-value.ts'
 import type { GroupControls } from '../queues/queue-types.ts'
 import type { Assignment } from './assignment.ts'
 
 export interface GroupValue {
-  /** Highest epoch given out in the group, to the group or to a member. */
+  /** The highest epoch issued to the group or to any of its members. */
   readonly epoch: number
-  /** Epoch at which the targets were computed last. */
+  /** The epoch at which the target assignment was last computed. */
   readonly targetEpoch: number
-  /** The assignor that computed them. */
+  /** The assignor that computed the target assignment. */
   readonly assignor: string
-  /** Version of the topic catalog that they were computed from: an older one must not undo them. */
+  /** The topic catalog version used for the target assignment. An older catalog must not replace that assignment. */
   readonly topicsVersion: number
-  /** Since when the group has had no members, ms since 1970; null while it has some, or never had any. */
+  /** The time at which the group became empty, ms since 1970; null if it has members or never had any. */
   readonly emptySinceMs: number | null
   /** Set for a group with client-side assignment. Older releases see a group without members. */
   readonly classic?: ClassicValue
 }
 
-/** A member's subscription and who it is. */
+/** A member's identity and subscription. */
 export interface MemberValue {
   /** Null for a dynamic member. */
   readonly instanceId: string | null
@@ -59,7 +59,7 @@ export interface TargetValue {
 
 /** The partitions that a member may read now, and those that it must still release. */
 export interface CurrentValue {
-  /** Changes with `assigned`, so that a heartbeat shows which change the member knows. */
+  /** Changes whenever `assigned` does, so that a heartbeat shows which assignment the member has received. */
   readonly memberEpoch: number
   /** The previous epoch, -1 = none. A member that missed the last response still sends it. */
   readonly previousEpoch: number
@@ -70,9 +70,9 @@ export interface CurrentValue {
   readonly away: boolean
 }
 
-/** Records, from a committed offset on, whose processing may have ended the processes of members. */
+/** A range of records, starting at a committed offset, that may have crashed the members that processed them. */
 export interface Interruption {
-  /** How many members, one after another, stopped sending heartbeats at these records; at least 1. */
+  /** The number of consecutive members that stopped sending heartbeats at these records; at least 1. */
   readonly count: number
   /** End of the records (exclusive); 0 = unknown. */
   readonly endOffset: number
@@ -93,11 +93,11 @@ export interface OffsetValue {
   readonly interruption?: Interruption
 }
 
-/** Offsets that a transaction commits, or that are never seen; and jobs that are done with it. */
+/** The offsets and job acknowledgements of a transaction. They take effect only if it commits. */
 export interface StagedValue {
   /** Each partition at most once. */
   readonly offsets: readonly StagedOffset[]
-  /** The member that staged them last; empty = from outside the group. */
+  /** The member that last staged them; empty = a caller outside the group. */
   readonly memberId: string
   /** Queue groups only; each partition at most once. The queue's pages list these jobs as open. */
   readonly jobs?: readonly StagedJobs[]
@@ -117,7 +117,7 @@ export interface StagedOffset {
   /** 32 hexadecimal digits. */
   readonly topicId: string
   readonly partition: number
-  /** Its time is that at which the transaction first staged an offset of the partition. */
+  /** Its timestamp is the time at which the transaction first staged an offset for the partition. */
   readonly value: OffsetValue
   /**
    * Whether it also replaces a higher offset: a Kafka client staged it, and no other commit of the partition has
@@ -127,7 +127,7 @@ export interface StagedOffset {
 }
 
 export interface SettingsValue {
-  /** Texts by name, at least one. */
+  /** String values by setting name; never empty. */
   readonly settings: Readonly<Record<string, string>>
 }
 
@@ -149,9 +149,9 @@ export interface Interrupted {
 }
 
 export type GroupRecord =
-  /** Null removes the group and all that it has. */
+  /** A null value removes the group and all its state. */
   | { readonly type: 'group'; readonly groupId: string; readonly value: GroupValue | null }
-  /** Null removes the member with its target and what it owns. */
+  /** A null value removes the member with its target and current assignments. */
   | {
       readonly type: 'member'
       readonly groupId: string
@@ -188,7 +188,9 @@ export interface ControlsRecord {
   readonly value: GroupControls | null
 }
 
-/** Null when the transaction has ended. One that is committed has its offsets, and what has become of its jobs, in records before this one. */
+/**
+ * The value is null when the transaction has ended. If it committed, earlier records hold its offsets and job outcomes.
+ */
 export interface StagedRecord {
   readonly type: 'staged-offsets'
   readonly groupId: string
@@ -197,9 +199,9 @@ export interface StagedRecord {
   readonly value: StagedValue | null
 }
 
-/** Not part of the groups in memory: there may be millions. See GroupRecordStore. */
+/** Records of delayed jobs. They are not kept in memory, because there may be millions. See GroupRecordStore. */
 export type DelayedRecord =
-  /** Null when it was put, or cancelled, or has another time. */
+  /** The value is null when the job was enqueued, cancelled or rescheduled. */
   | {
       readonly type: 'delayed-job'
       readonly groupId: string
@@ -210,13 +212,13 @@ export type DelayedRecord =
       readonly sequence?: number
       readonly value: DelayedJob | null
     }
-  /** Null when it is complete. A group has one at a time. */
+  /** The value is null when the dispatch is complete. A group has one dispatch at a time. */
   | { readonly type: 'job-dispatch'; readonly groupId: string; readonly value: JobDispatch | null }
 
 export interface DelayedJob {
-  /** 0 = once, or by {@link cron}. */
+  /** The repeat interval; 0 = the job runs once or uses {@link cron}. */
   readonly everyMs: number
-  /** Empty = once, or after {@link everyMs}. */
+  /** A cron expression; empty = the job runs once or uses {@link everyMs}. */
   readonly cron: string
   /** For {@link cron}; empty = UTC. */
   readonly timeZone: string
@@ -252,7 +254,7 @@ export function ownerField(
   }
 }
 
-/** Jobs that are being put into their queue as one batch of a producer, which can be repeated. */
+/** Jobs that are being enqueued as a single producer batch, which can be retried safely. */
 export interface JobDispatch {
   /** 32 hexadecimal digits. */
   readonly topicId: string
@@ -267,7 +269,7 @@ export interface JobDispatch {
  * written before their end offset.
  */
 export type QueueRecord =
-  /** Null removes the partition; its pages must be gone. */
+  /** A null value removes the partition. Its pages must be removed first. */
   | {
       readonly type: 'queue-end'
       readonly groupId: string
@@ -287,10 +289,10 @@ export type QueueRecord =
 
 export const QUEUE_PAGE_OFFSETS = 1024
 
-/** Around a checkpoint: all live records, appended again so that the log before them can be trimmed. */
+/** Marks the begin or end of a checkpoint, which rewrites all live records so that the log before it can be trimmed. */
 export interface CheckpointMark {
   readonly type: 'checkpoint-begin' | 'checkpoint-end'
-  /** The same at the checkpoint's begin and end. */
+  /** Identical in the begin and end marks of a checkpoint. */
   readonly checkpointId: number
 }
 

@@ -60,10 +60,10 @@ export class GroupShard {
   readonly #config: GroupConfig
   readonly #features: FeatureGate
   readonly #table = new GroupTable()
-  /** With which the deadlines of offsets were set. */
+  /** The retention that the offset expiry deadlines were computed with. */
   #retentionMs: number
 
-  /** @param features what may be written to the log. */
+  /** @param features decides which records may be written to the log. */
   constructor(config: GroupConfig, features: FeatureGate = ALL_FEATURES) {
     this.#config = config
     this.#retentionMs = config.offsetsRetentionMs
@@ -75,7 +75,7 @@ export class GroupShard {
     this.backup = new GroupBackup(this.#table)
   }
 
-  /** Estimate of the bytes of all live records. */
+  /** Estimated size of all live records in bytes. */
   get stateBytes(): number {
     return this.#table.stateBytes
   }
@@ -94,12 +94,12 @@ export class GroupShard {
     return [...this.#table.groups.keys()]
   }
 
-  /** The live records of a group, in an order in which they can be applied; none when it was removed. */
+  /** The live records of a group, in replay order; empty if the group was removed. */
   recordsOf(groupId: string): readonly GroupRecord[] {
     return [...(this.#table.groups.get(groupId)?.records() ?? [])]
   }
 
-  /** All live records, in an order in which they can be applied. */
+  /** All live records, in replay order. */
   *checkpoint(): Generator<GroupRecord> {
     for (const group of this.#table.groups.values()) yield* group.records()
   }
@@ -127,10 +127,10 @@ export class GroupShard {
   }
 
   /**
-   * A member joins, stays or leaves.
+   * Handles a heartbeat, with which a member joins, stays or leaves.
    *
-   * @param arrivedMs when the heartbeat came. One that has waited for a change is handled again with its own time, as it only
-   *   shows that the member was alive then.
+   * @param arrivedMs the arrival time of the heartbeat. A parked heartbeat is handled again with its original arrival
+   * time, because it only proves that the member was alive then.
    */
   heartbeat(request: HeartbeatRequest, nowMs: number, arrivedMs: number = nowMs): Result<HeartbeatResponse> {
     const { groupId, memberId, memberEpoch } = request
@@ -154,7 +154,7 @@ export class GroupShard {
     return this.#changeAll(nowMs, (pending) => removeMembersAt(pending, address))
   }
 
-  /** Removes a group without members, and its offsets. @param keepsSettings as in Kafka, where settings exist apart from their group. */
+  /** Removes an empty group and its offsets. @param keepsSettings whether its settings outlive it, as in Kafka. */
   deleteGroup(groupId: string, nowMs: number, keepsSettings = false): Result<null> {
     const group = this.#table.find(groupId)
     if (group instanceof StratalogError) return group
@@ -166,7 +166,10 @@ export class GroupShard {
     return this.#table.finish(pending, null)
   }
 
-  /** This process was paused for `lostMs`: heartbeats of that time are still to be read, so no deadline may count it. O(members). */
+  /**
+   * Extends all deadlines after this process was paused for `lostMs`, because heartbeats sent during the pause have not
+   * been read yet. O(members).
+   */
   onClockGap(lostMs: number, nowMs: number): void {
     for (const { members, classic } of this.#table.groups.values()) {
       for (const member of members.values()) member.extendDeadlines(lostMs, nowMs)
@@ -174,7 +177,7 @@ export class GroupShard {
     }
   }
 
-  /** No deadline is earlier; null when there is none. */
+  /** A lower bound on the next deadline; null if there is none. */
   nextDeadlineMs(): number | null {
     if (this.#config.offsetsRetentionMs !== this.#retentionMs) this.#useRetention(this.#config.offsetsRetentionMs)
     return this.#table.deadlines.nextMs
@@ -203,7 +206,7 @@ export class GroupShard {
   topicsChanged(delta: TopicsDelta, nowMs: number): GroupChange[] {
     const { context } = this.#table
     const before = context.topics
-    // Catalogs may have been skipped, or have come before this broker led.
+    // Catalog versions may have been skipped, or may have arrived before this broker became the leader.
     const step = delta.before === before ? delta : topicsDelta(before, delta.after)
     const { after, changed, deleted } = step
     this.#table.context = { ...context, topics: after }
@@ -225,7 +228,10 @@ export class GroupShard {
     return [...groups.values()].some((group) => topicIdsOf(group).some((topicId) => !context.topics.byId.has(topicId)))
   }
 
-  /** Removes the state of topics that were deleted before this shard led. The catalog must be no older than {@link takeLead}. */
+  /**
+   * Removes the state of topics that were deleted before this shard became the leader. The catalog must be at least as
+   * recent as the call to {@link takeLead}.
+   */
   dropUnknownTopics(nowMs: number): GroupChange[] {
     return this.#changeAll(nowMs, (pending) => {
       const { group, context } = pending
@@ -263,7 +269,7 @@ export class GroupShard {
     }
   }
 
-  /** Whether a group works on a topic. Leader only. */
+  /** Whether a queue group has started on a topic. Leader only. */
   hasBegunWith(groupId: string, topicId: string): boolean {
     return this.#table.groups.get(groupId)?.queues.hasTopic(topicId) ?? false
   }
@@ -287,7 +293,7 @@ export class GroupShard {
     return this.#table.changeEach(this.#table.groups.values(), nowMs, change)
   }
 
-  /** The setting was changed. */
+  /** Applies a changed offset retention setting. */
   #useRetention(retentionMs: number): void {
     this.#retentionMs = retentionMs
     for (const group of this.#table.groups.values()) {
@@ -307,12 +313,12 @@ export class GroupShard {
   }
 }
 
-/** Whether the last member has left, but the group record of that was lost with the previous leader. */
+/** Whether the group is empty, but the record that marked it as empty was lost with the previous leader. */
 function lacksEmptySince({ hasRecord, members, value }: Group): boolean {
   return hasRecord && members.size === 0 && value.emptySinceMs === null
 }
 
-/** Topics in which the group has a place. Some may be there twice. */
+/** Topics in which the group has offsets or queue progress. May contain duplicates. */
 function topicIdsOf({ offsets, staged, queues }: Group): readonly string[] {
   return [...offsets.topicIds(), ...(staged?.topicIds() ?? []), ...queues.topicIds()]
 }

@@ -31,7 +31,7 @@ export class GroupTable {
     return this.#context !== null
   }
 
-  /** Estimate of the bytes of all live records. */
+  /** Estimated size of all live records in bytes. */
   get stateBytes(): number {
     return this.#stateBytes
   }
@@ -58,7 +58,7 @@ export class GroupTable {
     return this.#groups.get(groupId) ?? checkOptionalGroupId(groupId) ?? groupNotFound(groupId)
   }
 
-  /** As {@link getOrCreate}. Errors: also INCONSISTENT_GROUP_PROTOCOL for a group that works on queues. */
+  /** Like {@link getOrCreate}. Additional error: INCONSISTENT_GROUP_PROTOCOL for a queue group. */
   findOrCreate(groupId: string, allowsEmptyId = false): Group | StratalogError {
     const group = this.getOrCreate(groupId, allowsEmptyId)
     return group instanceof StratalogError ? group : (refuseQueues(group) ?? group)
@@ -84,7 +84,7 @@ export class GroupTable {
     return new PendingRecords(group, this.context, nowMs)
   }
 
-  /** Ends a request. @param callerId the member that gets the response, and need not be woken. */
+  /** Completes a request. @param callerId the member that receives the response, and so need not be woken. */
   finish<Response>(
     pending: PendingRecords,
     response: Response | StratalogError,
@@ -103,7 +103,7 @@ export class GroupTable {
     return { ...this.#conclude(pending, callerId), response }
   }
 
-  /** Makes a change to each of these groups. @returns what has changed. */
+  /** Applies `change` to each group. @returns the resulting changes. */
   changeEach(groups: Iterable<Group>, nowMs: number, change: (pending: PendingRecords) => void): GroupChange[] {
     const { context } = this
     const changes: GroupChange[] = []
@@ -131,7 +131,9 @@ export class GroupTable {
     invariant(bytes === this.#stateBytes, () => `state is ${bytes} bytes, ${this.#stateBytes} are counted`)
   }
 
-  /** Keeps or drops the group, sets its deadline, and names the members whose next heartbeat brings a change. */
+  /**
+   * Keeps or drops the group, schedules its deadline, and lists the members whose next heartbeat will report a change.
+   */
   #conclude(pending: PendingRecords, callerId: string | null): GroupChange {
     const { group, context, nowMs, records, events, answers, stateBytes } = pending
     this.#keep(group, stateBytes)
@@ -167,7 +169,7 @@ export class GroupTable {
   }
 }
 
-/** Null for a group that commits offsets, or may. */
+/** Returns an error for a queue group; null for a group that may commit offsets. */
 export function refuseQueues({ groupId, queues }: Group): StratalogError | null {
   if (queues.size === 0) return null
   const text = `group ${groupId} works on a queue: it takes jobs, and neither has members nor commits offsets`

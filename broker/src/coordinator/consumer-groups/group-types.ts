@@ -13,15 +13,15 @@ export type AssignorName = 'uniform' | 'range'
 
 export interface GroupConfig {
   readonly heartbeatIntervalMs: number
-  /** Default of the session timeout, and the range that members may choose from. */
+  /** The default session timeout, and the range that members may choose from. */
   readonly sessionTimeoutMs: number
   readonly sessionTimeoutMinMs: number
   readonly sessionTimeoutMaxMs: number
-  /** Default of how long a member may take to release revoked partitions before it is removed. */
+  /** The default time that a member has to release revoked partitions before it is removed. */
   readonly rebalanceTimeoutMs: number
-  /** Most members of a group. */
+  /** Maximum number of members in a group. */
   readonly groupSizeMax: number
-  /** Used when members ask for none. */
+  /** The assignor to use if no member requests one. */
   readonly assignor: AssignorName
   /** How long offsets of a group without members are kept. */
   readonly offsetsRetentionMs: number
@@ -34,15 +34,18 @@ export interface Outcome<Response> {
   /** To be appended to the log in this order. The response must wait until they are committed. */
   readonly records: readonly GroupRecord[]
   readonly response: Response
-  /** Members whose next heartbeat brings a change, removed ones included: waiting heartbeats of theirs are handled again. */
+  /**
+   * Members whose next heartbeat will report a change, including removed ones. Their parked heartbeats are handled
+   * again.
+   */
   readonly wakes: readonly string[]
   /** Messages for the log, such as `member m-1 of group g joined`. */
   readonly events: readonly string[]
-  /** To requests of classic members, this one or earlier ones. They must wait for the commit as well. */
+  /** Responses to this or earlier requests of classic members. They must also wait for the commit. */
   readonly answers?: readonly ClassicAnswer[]
 }
 
-/** With an error nothing has changed. */
+/** An error means that nothing changed. */
 export type Result<Response> = Outcome<Response> | StratalogError
 
 /** The effect of a deadline or topic change on one group. */
@@ -71,7 +74,7 @@ export interface Subscription {
   readonly assignor: string
 }
 
-/** The record that a member has been processing for long. */
+/** A record that a member has been processing for a long time. */
 export interface Stall {
   readonly topicId: string
   readonly partition: number
@@ -87,31 +90,34 @@ export interface HeartbeatRequest {
   readonly memberEpoch: number
   /** Empty for a dynamic member. */
   readonly instanceId: string
-  /** Null = as before; required when joining. */
+  /** Null = unchanged; required when joining. */
   readonly subscription: Subscription | null
-  /** Or only what has changed of it since the last heartbeat; not when joining. */
+  /** Alternatively, only the fields that changed since the last heartbeat. Not allowed when joining. */
   readonly changes?: Partial<Subscription>
   /** The partitions that it may be reading; null = unchanged since its last heartbeat. */
   readonly owned: Assignment | null
   readonly stalls: readonly Stall[]
   /** Address and port. */
   readonly address: string
-  /** A ConsumerGroupHeartbeat: it gets Kafka's errors, and its member always has the group's session timeout. */
+  /**
+   * Whether this is a ConsumerGroupHeartbeat, which gets Kafka's error codes and always uses the group's session
+   * timeout.
+   */
   readonly isKafka?: boolean
 }
 
 export interface HeartbeatResponse {
-  /** To be presented in the next heartbeat; as asked when the member has left. */
+  /** The epoch to send in the next heartbeat. After a leave, it echoes the request's epoch. */
   readonly memberEpoch: number
-  /** Shorter than usual while partitions move from or to the member. */
+  /** Shorter than usual while the member is gaining or losing partitions. */
   readonly heartbeatIntervalMs: number
-  /** All partitions that the member may read now; null when it knows them already. */
+  /** All partitions that the member may read now; null if it has already received them. */
   readonly assignment: Assignment | null
   /** How long the response may wait for a change, below the session timeout; 0 if it already reports one. */
   readonly holdMs: number
 }
 
-/** How a member identifies itself in calls about offsets. */
+/** The identity that a member sends in offset requests. */
 export interface MemberIdentity {
   readonly memberId: string
   readonly memberEpoch: number
@@ -126,14 +132,14 @@ export interface OffsetCommit extends Omit<OffsetValue, 'committedAtMs'> {
 export interface CommittedOffset extends OffsetValue {
   readonly topicId: string
   readonly partition: number
-  /** Why this partition's part of the request was refused. */
+  /** The error for this partition, if any. */
   readonly error: StratalogError | null
 }
 
-/** A transaction that has staged offsets of a group, and has not ended there. */
+/** A transaction that has staged offsets in a group and has not ended in that group. */
 export interface StagedListing extends TransactionId {
   readonly groupId: string
-  /** Since it staged the first of them. */
+  /** Time since it staged its first offset. */
   readonly ageMs: number
   /**
    * Whether the member that staged them is gone, so no client will end the transaction and the next owner is blocked.
@@ -148,11 +154,13 @@ export interface GroupSummary {
   readonly groupId: string
   readonly state: GroupStateName
   readonly memberCount: number
-  /** `consumer`, or what classic members are that read no topics, such as `connect`. Empty = it never had members. */
+  /**
+   * `consumer`, or the type of classic members that read no topics, such as `connect`. Empty = it never had members.
+   */
   readonly protocolType: string
   /** Null when the coordinator assigns the partitions. */
   readonly classicState: ClassicState | null
-  /** Whether it works on queues. Known to its coordinator only. */
+  /** Whether it is a queue group. Only its coordinator knows this. */
   readonly isForQueues?: boolean
 }
 
@@ -163,7 +171,7 @@ export interface MemberDescription {
   readonly address: string
   readonly rack: string
   readonly memberEpoch: number
-  /** Epoch at which the group's targets changed last. */
+  /** The epoch at which the target assignment last changed. */
   readonly targetEpoch: number
   readonly subscription: Subscription
   readonly assigned: Assignment
@@ -173,9 +181,9 @@ export interface MemberDescription {
   readonly away: boolean
   /** Whether it speaks the classic protocol, regardless of the kind of assignment. */
   readonly isClassic: boolean
-  /** Since its last heartbeat, or since this broker became the coordinator. */
+  /** Time since its last heartbeat, or since this broker became the coordinator. */
   readonly silentMs: number
-  /** For how long it has had revoked partitions to release; null when it has none. */
+  /** How long it has held revoked partitions; null if it holds none. */
   readonly revokingForMs: number | null
   readonly stalls: readonly Stall[]
 }

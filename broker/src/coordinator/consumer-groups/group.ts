@@ -1,6 +1,6 @@
 /**
- * The state of one group: what results from applying its records. Only {@link Group.apply} changes what is durable, on the
- * leader, on the other replicas and at a restart, so the state after a failover is the one before it.
+ * The state of one group, built by applying its records. Only {@link Group.apply} changes durable state, whether on the
+ * leader, on a follower or during a restart, so a failover preserves the state.
  *
  * Invariant (leader): a partition has at most one owner, the member that was assigned it and has not released it.
  * Invariant: `epoch` is at least the epoch of the group and of every member; it only grows.
@@ -36,17 +36,17 @@ export class Group {
   readonly unsettled: Set<Member> = new Set()
   /** The member that may be reading each partition; null while another broker leads. */
   owners: PartitionMap<Member> | null = null
-  /** Leader only. Not null when the members, if there are any, assign the partitions themselves; `members` is empty then. */
+  /** Leader only. Set if the group uses client-side assignment, in which case `members` is empty. */
   classic: ClassicGroup | null = null
   /**
-   * Not durable. The targets could not be computed yet, as this broker knows older topics than those that they were computed
-   * from.
+   * Not durable. Whether the targets still need recomputing, because this broker's topic catalog is older than the one
+   * that they were computed from.
    */
   isRetargetDue = false
-  /** Not durable. No offset expires earlier. */
+  /** Not durable. A lower bound on the next offset expiry. */
   expiryDeadlineMs: number = Number.POSITIVE_INFINITY
 
-  /** Not durable. Until then the group exists even without records; null = it does not. See `retainGroup`. */
+  /** Not durable. The group exists until this time even without records; null = not retained. See `retainGroup`. */
   retainedUntilMs: number | null = null
 
   #value: GroupValue | null = null
@@ -70,12 +70,12 @@ export class Group {
     return this.#epoch
   }
 
-  /** Estimate of the bytes of its records. */
+  /** Estimated size of its records in bytes. */
   get stateBytes(): number {
     return this.#stateBytes + this.queues.stateBytes + (this.staged?.stateBytes ?? 0)
   }
 
-  /** Whether it has neither a record, nor members, nor offsets, committed or staged, nor jobs, nor settings. */
+  /** Whether it has no group record, members, committed or staged offsets, jobs or settings. */
   get isGone(): boolean {
     return !this.isUsed && this.#settings === null && this.staged === null
   }
@@ -87,7 +87,7 @@ export class Group {
     return this.#value !== null || hasSomebody || hasPosition || this.retainedUntilMs !== null
   }
 
-  /** Null when nothing was set for it. */
+  /** Null if the group has no settings of its own. */
   get settings(): Readonly<Record<string, string>> | null {
     return this.#settings
   }
@@ -102,7 +102,7 @@ export class Group {
     return this.#value !== null
   }
 
-  /** Whether the coordinator assigns its partitions, or did so for its last members. Leader only. */
+  /** Whether it uses server-side assignment, or did so for its last members. Leader only. */
   get isCoordinated(): boolean {
     return this.classic === null && (this.hasRecord || this.members.size > 0)
   }
@@ -133,12 +133,12 @@ export class Group {
   takeLead(nowMs: number): void {
     this.owners = new PartitionMap()
     const { classic } = this.value
-    // With members of the other kind the group was changing, and the record that ends the classic one is lost.
+    // If it also has server-assigned members, the final record of a conversion was lost.
     this.classic = classic === undefined || this.members.size > 0 ? null : ClassicGroup.of(classic, nowMs)
     for (const member of this.members.values()) this.#addOwner(this.owners, member)
   }
 
-  /** Whether members that are not settled may have something to take or to release; clears the flag. */
+  /** Whether unsettled members may have partitions to take or release. Clears the flag. */
   takeChangedFlag(): boolean {
     const hadChanged = this.#hasChanged
     this.#hasChanged = false
@@ -177,12 +177,12 @@ export class Group {
         break
       case 'delayed-job':
       case 'job-dispatch':
-        // Only in the store.
+        // Kept only in the store.
         break
     }
   }
 
-  /** In an order in which they can be applied. */
+  /** The live records, in replay order. */
   *records(): Generator<GroupRecord> {
     const { groupId } = this
     if (this.#value !== null) yield { type: 'group', groupId, value: { ...this.#value, epoch: this.#epoch } }
@@ -327,7 +327,8 @@ export class Group {
   }
 
   /**
-   * The array of another member that subscribes to the same topics, if there is one: it saves memory, and equal subscriptions are found by identity.
+   * Reuses the topic array of another member with the same subscription, if any. This saves memory and lets equal
+   * subscriptions be compared by identity.
    */
   #sharedTopics({ topics }: MemberValue): readonly string[] {
     let compared: readonly string[] | null = null
@@ -346,7 +347,7 @@ function* ownedPartitions({ assigned, revoking }: CurrentValue): Generator<reado
   }
 }
 
-/** Whether a partition no longer belongs to the member. One that it has not released yet does. */
+/** Whether the change frees any partition of the member. A revoked partition is free only once it is released. */
 function releases({ assigned, revoking }: CurrentValue, after: CurrentValue): boolean {
   const isGone = (topicId: string, partition: number): boolean =>
     !hasPartition(after.assigned, topicId, partition) && !hasPartition(after.revoking, topicId, partition)

@@ -1,13 +1,14 @@
 /**
- * Counts, at committed offsets, the members that stopped sending heartbeats while they owned the partition: so a record that ends
- * every process that handles it is found. See "Records that crash the process" in docs/error-handling.md.
+ * Detects poison records, which crash every process that handles them. Each committed offset counts the members that
+ * stopped sending heartbeats while they owned the partition. See "Records that crash the process" in
+ * docs/error-handling.md.
  */
 
 import type { Interrupted } from './group-records.ts'
 import type { Member } from './member.ts'
 import type { PendingRecords } from './pending-records.ts'
 
-/** Most that fits into the field. */
+/** The largest value that fits into the field. */
 const COUNT_MAX = 2 ** 32 - 1
 
 /**
@@ -35,7 +36,7 @@ export function recordInterruptions(pending: PendingRecords, { current }: Member
   return interrupted
 }
 
-/** The member whose heartbeats had stopped is alive, so no record has ended its process. */
+/** Withdraws the interruptions of a member that turned out to be alive, because no record crashed it. */
 export function withdrawInterruptions(pending: PendingRecords, interrupted: readonly Interrupted[]): void {
   const { offsets } = pending.group
   for (const { topicId, partition, before, after } of interrupted) {

@@ -1,6 +1,6 @@
 /**
- * One member of a group: what its records say, and what only the coordinator knows. Its group changes what is durable, by
- * applying records; requests change the rest.
+ * One member of a group: its durable state, and the state that only the coordinator keeps in memory. The group changes
+ * the durable state by applying records; requests change the rest.
  */
 import { type Assignment, EMPTY_ASSIGNMENT, hasPartition, sameAssignment } from './assignment.ts'
 import type { CurrentValue, MemberValue } from './group-records.ts'
@@ -24,31 +24,31 @@ export class Member {
   current: CurrentValue = NO_ASSIGNMENT
   target: Assignment = EMPTY_ASSIGNMENT
 
-  /** Not durable. Starts with the time at which this broker became the coordinator. */
+  /** Not durable. Initially the time at which this broker became the coordinator. */
   lastHeartbeatMs = 0
-  /** Not durable. Since when it has had partitions to release; null while it has none. */
+  /** Not durable. The time since which it has held revoked partitions; null if it holds none. */
   revokingSinceMs: number | null = null
   /** Not durable. */
   stalls: readonly Stall[] = NO_STALLS
 
-  /** @param value its topics are the array of another member, if that subscribes to the same. */
+  /** @param value shares its topic array with other members that have the same subscription. */
   constructor(groupId: string, memberId: string, value: MemberValue) {
     this.groupId = groupId
     this.memberId = memberId
     this.value = value
   }
 
-  /** Members are ordered by it. A static member keeps its place when its process is replaced. */
+  /** The sort key of the member. A static member keeps its position when its process is replaced. */
   get orderKey(): string {
     return this.value.instanceId ?? this.memberId
   }
 
-  /** A heartbeat that has waited for a change shows only that the member was alive when it arrived. */
+  /** Records the arrival time, because a parked heartbeat only proves that the member was alive when it arrived. */
   recordHeartbeat(arrivedMs: number): void {
     this.lastHeartbeatMs = Math.max(this.lastHeartbeatMs, arrivedMs)
   }
 
-  /** Deducts time in which no heartbeat could be received. */
+  /** Extends the deadlines by the time during which no heartbeat could be received. */
   extendDeadlines(lostMs: number, nowMs: number): void {
     this.recordHeartbeat(Math.min(nowMs, this.lastHeartbeatMs + lostMs))
     if (this.revokingSinceMs !== null) {
@@ -56,7 +56,7 @@ export class Member {
     }
   }
 
-  /** Whether it has no partitions to take or to release. A member that has left for a while waits for none. */
+  /** Whether it has no partitions to take or release. A member that has left temporarily has none to take. */
   isSettled(): boolean {
     const { away, assigned, revoking } = this.current
     return away || (revoking.size === 0 && sameAssignment(assigned, this.target))
@@ -68,12 +68,12 @@ export class Member {
     )
   }
 
-  /** When the member is removed unless it sends a heartbeat. */
+  /** The time at which the member is removed unless it sends a heartbeat. */
   get sessionDeadlineMs(): number {
     return this.lastHeartbeatMs + this.value.sessionTimeoutMs
   }
 
-  /** When the member is removed unless it has released its revoked partitions; Infinity while it has none. */
+  /** The time at which the member is removed unless it releases its revoked partitions; Infinity if it has none. */
   get revocationDeadlineMs(): number {
     return this.revokingSinceMs === null
       ? Number.POSITIVE_INFINITY
@@ -85,7 +85,7 @@ export class Member {
   }
 }
 
-/** As the member sent it, with the defaults filled in. */
+/** The subscription as the member sent it, with the defaults filled in. */
 export function subscriptionOf(value: MemberValue): Subscription {
   return {
     topics: value.topics,
@@ -98,7 +98,7 @@ export function subscriptionOf(value: MemberValue): Subscription {
   }
 }
 
-/** Whether all that the group's targets depend on is equal. */
+/** Whether all fields that affect the target assignment are equal. */
 export function sameWishes(left: MemberValue, right: MemberValue): boolean {
   return (
     sameNames(left.topics, right.topics) &&

@@ -25,19 +25,26 @@ const SILENT_HEARTBEATS = 3
 /** The factor by which heartbeats speed up during a rebalance. */
 const UNSETTLED_SPEED_UP = 10
 
-/** Share of the session timeout that a heartbeat may wait for a change; the rest is for the answer and the next heartbeat. */
+/**
+ * The fraction of the session timeout for which a heartbeat may be parked. The rest is left for the response and the
+ * next heartbeat.
+ */
 const HOLD_SHARE = 0.5
 /** The minimum number of heartbeats per session timeout, because some may be lost or late. */
 const HEARTBEATS_A_SESSION = 3
 
-/** Partitions of removed members whose interruptions can be withdrawn; those of the last member are always kept. */
+/**
+ * Limit on the partitions of removed members whose interruptions can still be withdrawn. Those of the most recently
+ * removed member are always kept.
+ */
 const SILENCED_PARTITIONS_MAX = 10_000
 
 /** The epoch of a member that has not received a response yet. */
 const NO_EPOCH = -1
 
 /**
- * A member joins or stays. An error changes nothing. @param arrivedMs before `nowMs` when the heartbeat has waited for a change.
+ * Handles the heartbeat of a joining or existing member. An error means that nothing changed.
+ * @param arrivedMs earlier than `nowMs` if the heartbeat was parked.
  */
 export function handleHeartbeat(
   pending: PendingRecords,
@@ -84,7 +91,7 @@ export function checkKafkaMember(group: Group, { memberId, instanceId }: Heartbe
   return group.members.has(memberId) ? null : unknownMember(groupId, memberId)
 }
 
-/** Removes those of the members whose deadline has passed. */
+/** Removes the given members whose deadline has passed. */
 export function removeOverdue(pending: PendingRecords, members: readonly Member[]): void {
   const { nowMs } = pending
   let hasRemoved = false
@@ -143,7 +150,7 @@ function join(pending: PendingRecords, request: HeartbeatRequest): HeartbeatResp
   return responseTo(pending, request, group.members.get(memberId)!)
 }
 
-/** @param former the static member whose place it takes; null for none. */
+/** Adds a member. @param former the static member that it replaces; null for none. */
 export function admit(pending: PendingRecords, memberId: string, value: MemberValue, former: Member | null): void {
   const { group } = pending
   const { groupId } = group
@@ -207,14 +214,14 @@ function stay(
   return responseTo(pending, request, member)
 }
 
-/** Applies a changed setting. The member's epoch stays, because the member cannot send a value that would undo this. */
+/** Applies a changed session timeout setting. The member keeps its epoch, because no heartbeat can undo this change. */
 function followSessionTimeout(pending: PendingRecords, { groupId, memberId, value }: Member): void {
   const sessionTimeoutMs = sessionTimeoutOf(pending)
   if (value.sessionTimeoutMs === sessionTimeoutMs) return
   pending.put({ type: 'member', groupId, memberId, value: { ...value, sessionTimeoutMs } })
 }
 
-/** For members that have none of their own. */
+/** The session timeout for members that do not specify one. */
 function sessionTimeoutOf({ group, context: { config } }: PendingRecords): number {
   const { sessionTimeoutMs } = groupTiming(group.settings, 'consumer')
   if (sessionTimeoutMs === null) return config.sessionTimeoutMs
@@ -233,8 +240,8 @@ function resubscribe(pending: PendingRecords, member: Member, request: Heartbeat
 }
 
 /**
- * Stores a changed subscription. The member's epoch changes with it, so that an earlier heartbeat that arrives late does not undo
- * it.
+ * Stores a changed subscription and bumps the member's epoch, so that a delayed earlier heartbeat cannot undo the
+ * change.
  */
 export function changeValue(pending: PendingRecords, member: Member, value: MemberValue): void {
   const former = member.value
@@ -327,7 +334,7 @@ function suspendMember(pending: PendingRecords, member: Member): void {
   pending.events.push(`member ${memberId} of group ${pending.group.groupId} left for a while`)
 }
 
-/** To be called before the member's records are removed. */
+/** Must be called before the member's records are removed. */
 function noteSilence(pending: PendingRecords, member: Member): void {
   if (!pending.context.features.allows('interruptions')) return
   const { silenced } = pending.group

@@ -19,8 +19,8 @@ export class OffsetRequests {
   }
 
   /**
-   * @param caller null from outside the group, which must have no members then.
-   * @param transaction with which the offsets are committed: until it ends they are only staged. Null = they are committed now.
+   * @param caller null for a caller outside the group, which requires the group to be empty.
+   * @param transaction the transaction that stages the offsets until it ends; null = commit immediately.
    */
   commit(
     groupId: string,
@@ -47,7 +47,7 @@ export class OffsetRequests {
   }
 
   /**
-   * @param caller not checked in a classic group, as in Kafka: its members name themselves with their generation.
+   * @param caller not checked in a classic group, as in Kafka, because its members identify themselves by generation.
    * @param partitions null = all that have a committed offset.
    * @param isStable whether offsets that a transaction may still change get the error UNSTABLE_OFFSET_COMMIT.
    */
@@ -61,21 +61,21 @@ export class OffsetRequests {
   }
 
   /**
-   * Calls `listener` when a transaction has ended that had staged offsets of the group; never if there is none, or when the leadership is
-   * lost. It must not use the shard. @returns what ends that.
+   * Calls `listener` when a transaction with staged offsets in the group ends. It is never called if there is no such
+   * transaction, or if leadership is lost. The listener must not use the shard. @returns a function that unsubscribes.
    */
   onStagedEnd(groupId: string, listener: () => void): () => void {
     return this.#table.groups.get(groupId)?.staged?.onChange(listener) ?? (() => undefined)
   }
 
-  /** Transactions that have staged offsets and have not ended in their groups: their coordinators are to be asked. O(result). */
+  /** Lists the transactions that still have staged offsets, so that their coordinators can be queried. O(result). */
   staged(nowMs: number): readonly StagedListing[] {
     return Array.from(this.#table.staging, (group) => listStaged(group, nowMs)).flat()
   }
 
   /**
-   * Ends the transaction of the epoch before `raisedEpoch`, and aborts those before it. May be repeated, and come to a group that has
-   * nothing of it.
+   * Ends the transaction of the epoch before `raisedEpoch`, and aborts earlier ones. Idempotent, and safe for a group
+   * in which the transaction staged nothing.
    */
   endStaged(groupId: string, producerId: number, raisedEpoch: number, outcome: Outcome, nowMs: number): Result<null> {
     const group = this.#table.groups.get(groupId)
@@ -96,7 +96,7 @@ export class OffsetRequests {
     return this.#table.finish(pending, deleted)
   }
 
-  /** Null when the group has no members, also when it does not exist: a reset creates it. */
+  /** Returns null if the group is empty or does not exist, because a reset creates it. */
   checkResettable(groupId: string): StratalogError | null {
     const group = this.#table.findOrCreate(groupId)
     return group instanceof StratalogError ? group : checkEmpty(group)

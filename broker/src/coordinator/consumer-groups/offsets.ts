@@ -1,9 +1,9 @@
 /**
  * Committed offsets: commit, fetch, reset, delete, expire.
  *
- * Invariant: only a reset moves a committed offset back. A commit below it, from a slow handler or a delayed message, writes
- * nothing and is answered with the present offset. The exception is a commit with a higher leader epoch: the log was truncated
- * and written again, so the former offset means nothing in it.
+ * Invariant: only a reset moves a committed offset back. A lower commit, from a slow handler or a delayed message,
+ * writes nothing and returns the current offset. The exception is a commit with a higher leader epoch: the log was
+ * truncated and rewritten, so the previous offset is no longer valid.
  */
 import { StratalogError } from '@stratalog/proto'
 import { isReadByClassic } from '../classic-groups/consumer-protocol.ts'
@@ -47,7 +47,7 @@ export function checkEmpty(group: Group): StratalogError | null {
   )
 }
 
-/** One result for each commit, in their order. @param member null = from outside the group. */
+/** Returns one result per commit, in request order. @param member null = a caller outside the group. */
 export function commit(
   pending: PendingRecords,
   member: Member | null,
@@ -78,9 +78,11 @@ export function checkMemberCommit(
 }
 
 /**
- * Sets offsets forward or back. From outside the group this also takes the place of what transactions have staged there.
+ * Sets offsets forward or back. A call from outside the group also overrides offsets that transactions have staged for
+ * these partitions.
  *
- * @param isMember whether the group has members, so that an equal offset need not be kept from expiring.
+ * @param isMember whether the group has members, in which case an unchanged offset need not be rewritten to postpone
+ * its expiry.
  * @param check validates the fields of a commit.
  */
 export function setOffsets(
@@ -98,7 +100,7 @@ export function setOffsets(
     if (isMember && former !== undefined && isSame(former, each)) return answer(topicId, partition, former)
     if (!isMember) unstage(pending, topicId, partition)
     if (each.offset >= 0 || features.allows('kafka-groups')) return answer(topicId, partition, write(pending, each))
-    // Release 0.2.0 cannot read a negative offset. To clients a deleted one means the same: no position.
+    // Release 0.2.0 cannot read a negative offset. Deleting it means the same to clients: no position.
     if (former !== undefined) pending.putOffset(topicId, partition, null)
     return answer(topicId, partition, undefined)
   })
@@ -151,7 +153,7 @@ function isRead({ group, context }: PendingRecords, topic: string): boolean {
   return isSubscribed(members.values(), topic, context.patterns)
 }
 
-/** Forgets the group's place in a topic, if it has one. */
+/** Removes the group's position in a topic, if it has one. */
 export function dropTopic(pending: PendingRecords, topicId: string): void {
   const { offsets, queues, staged } = pending.group
   for (const [partition] of [...offsets.ofTopic(topicId)]) pending.putOffset(topicId, partition, null)
@@ -159,7 +161,7 @@ export function dropTopic(pending: PendingRecords, topicId: string): void {
   for (const record of queues.removals(topicId)) pending.put(record)
 }
 
-/** Removes the group with all that it has read. @param keepsSettings for a later group with the same id, as in Kafka. */
+/** Removes the group and its positions. @param keepsSettings keeps them for a later group with this id, as in Kafka. */
 export function dropGroup(pending: PendingRecords, keepsSettings: boolean): void {
   const { group } = pending
   group.retainedUntilMs = null
@@ -175,8 +177,9 @@ export function dropGroup(pending: PendingRecords, keepsSettings: boolean): void
 }
 
 /**
- * Deletes the offsets whose retention has passed since the group had members, and the group with the last of them. While transactions
- * have staged offsets, the group is in use. Queue progress never expires, because the group's finished jobs would be redelivered.
+ * Deletes offsets whose retention has elapsed since the group became empty, and deletes the group with its last offset.
+ * A group with staged offsets counts as in use. Queue progress never expires, because the group's finished jobs would
+ * be redelivered.
  */
 export function expire(pending: PendingRecords): void {
   const { group, context, nowMs } = pending
@@ -193,7 +196,10 @@ function isOnlyRecord({ hasRecord, offsets, queues }: Group): boolean {
   return hasRecord && offsets.size === 0 && queues.size === 0
 }
 
-/** When the next offset, or the group without any, expires; Infinity while it has members or staged offsets. */
+/**
+ * The time at which the next offset expires, or the group if it has none; Infinity while it has members or staged
+ * offsets.
+ */
 export function nextExpiryMs(group: Group, retentionMs: number): number {
   if (group.memberCount > 0 || group.staged !== null) return Number.POSITIVE_INFINITY
   if (isOnlyRecord(group)) return expiryMs(group, retentionMs)
@@ -213,8 +219,9 @@ function unstage(pending: PendingRecords, topicId: string, partition: number): v
 }
 
 /**
- * Whether a commit changes anything. A repeated one from outside does: it keeps the offset from expiring.
- * @param member null = from outside the group.
+ * Whether a commit changes anything. A repeated commit from outside the group does, because it postpones the offset's
+ * expiry.
+ * @param member null = a caller outside the group.
  */
 export function isChange(
   former: OffsetValue,
@@ -248,7 +255,7 @@ function write(pending: PendingRecords, { topicId, partition, ...rest }: OffsetC
   return value
 }
 
-/** Reports every negative offset or leader epoch as -1, which is all that our own protocols know. */
+/** Reports every negative offset or leader epoch as -1, the only negative value in Stratalog's own protocols. */
 export function answer(
   topicId: string,
   partition: number,

@@ -1,6 +1,6 @@
 /**
- * One request or deadline of a group, and its records, which are applied as they are added. They cannot be taken back, so everything
- * that may refuse a request is checked before the first one.
+ * Collects the records of one request or deadline of a group. Records are applied as they are added and cannot be
+ * rolled back, so all validation must happen before the first one is added.
  */
 import type { FeatureGate } from '../../config/feature-levels.ts'
 import type { ClassicAnswer } from '../classic-groups/classic-types.ts'
@@ -26,7 +26,7 @@ export class PendingRecords {
   readonly records: GroupRecord[] = []
   /** Messages for the log. */
   readonly events: string[] = []
-  /** To requests of classic members. */
+  /** Responses to requests of classic members. */
   readonly answers: ClassicAnswer[] = []
   /** The group's state size before this change. */
   readonly stateBytes: number

@@ -56,7 +56,7 @@ export function partitionPosition(nextOffset: number, open: Iterable<OpenJobStat
   return { nextOffset, firstOpenOffset, ...counts }
 }
 
-/** As its records have them, which do not show deliveries in flight. */
+/** The positions according to the stored records, which do not include deliveries in flight. */
 export function storedPositions({ groupId, queues }: Group, topics: TopicCatalog, nowMs: number): QueuePosition[] {
   return [...new Set(queues.topicIds())].flatMap((topicId) => {
     const topic = topics.byId.get(topicId)

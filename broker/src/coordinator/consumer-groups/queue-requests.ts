@@ -1,4 +1,4 @@
-/** Requests about how far a group has got with the jobs of a queue, while this broker coordinates it. */
+/** Handles requests about a group's progress on a queue, while this broker coordinates the group. */
 import { StratalogError } from '@stratalog/proto'
 import { featureRefusal } from '../../config/feature-levels.ts'
 import type { SettingsChange } from '../../config/stored-settings.ts'
@@ -27,8 +27,8 @@ export class QueueRequests {
   }
 
   /**
-   * The group's progress in each partition of a topic, null where it has not begun. Errors: INVALID_GROUP_ID; INCONSISTENT_GROUP_PROTOCOL for a
-   * group that has members or committed offsets.
+   * The group's progress in each partition of a topic; null where it has not started. Errors: INVALID_GROUP_ID;
+   * INCONSISTENT_GROUP_PROTOCOL for a group that has members or committed offsets.
    */
   progress(groupId: string, topicId: string, partitionCount: number): Result<readonly (QueueProgress | null)[]> {
     const group = this.#findOrCreate(groupId)
@@ -37,7 +37,7 @@ export class QueueRequests {
     return { records: [], response, wakes: [], events: [] }
   }
 
-  /** Errors: INVALID_GROUP_ID; GROUP_ID_NOT_FOUND, also for one that does not work on queues. */
+  /** Errors: INVALID_GROUP_ID; GROUP_ID_NOT_FOUND, also if it is not a queue group. */
   find(groupId: string): Group | StratalogError {
     const group = this.#table.find(groupId)
     if (group instanceof StratalogError || group.queues.size > 0) return group
@@ -49,15 +49,17 @@ export class QueueRequests {
     return this.#table.groups.get(groupId)?.settings ?? checkGroupId(groupId) ?? {}
   }
 
-  /** Topics that a group works on. Errors: as of {@link find}. */
+  /** The topics that a queue group consumes. Errors: those of {@link find}. */
   topicIds(groupId: string): readonly string[] | StratalogError {
     const group = this.find(groupId)
     return group instanceof StratalogError ? group : [...new Set(group.queues.topicIds())]
   }
 
   /**
-   * Discards the group's progress in some partitions of a topic. Errors: as of {@link save}; without `starts` also as of {@link find}.
-   * @param starts new start offsets by partition, negative for none; they create the group. Null = none in any partition.
+   * Discards the group's progress in some partitions of a topic. Errors: those of {@link save}; without `starts`, also
+   * those of {@link find}.
+   * @param starts new start offsets by partition, negative for none; passing them creates the group. Null = discard the
+   * progress in all partitions.
    */
   restart(groupId: string, topicId: string, starts: ReadonlyMap<number, number> | null, nowMs: number): Result<null> {
     const group = starts === null ? this.find(groupId) : this.#findOrCreate(groupId)
@@ -77,12 +79,12 @@ export class QueueRequests {
     return this.save(groupId, [...removals, ...ends], nowMs)
   }
 
-  /** Groups for which something was set. */
+  /** The groups that have settings of their own. */
   groupsWithSettings(): readonly string[] {
     return [...this.#table.groups.values()].flatMap(({ groupId, settings }) => (settings === null ? [] : [groupId]))
   }
 
-  /** Errors: INVALID_GROUP_ID; as of {@link save}. */
+  /** Errors: INVALID_GROUP_ID; those of {@link save}. */
   changeSettings(groupId: string, { set, unset }: SettingsChange, nowMs: number): Result<null> {
     const present = this.settings(groupId)
     if (present instanceof StratalogError) return present
@@ -93,8 +95,8 @@ export class QueueRequests {
   }
 
   /**
-   * Errors: INVALID_REQUEST while the cluster's feature level allows no queues.
-   * @param staged jobs that the records have as open.
+   * Errors: INVALID_REQUEST if the cluster's feature level does not support queues.
+   * @param staged staged jobs, which the records list as open.
    */
   save(
     groupId: string,
@@ -111,7 +113,7 @@ export class QueueRequests {
     return this.#table.finish(pending, null)
   }
 
-  /** Errors: as of {@link progress}. */
+  /** Errors: those of {@link progress}. */
   #findOrCreate(groupId: string): Group | StratalogError {
     const group = this.#table.groups.get(groupId) ?? this.#table.findOrCreate(groupId)
     return group instanceof StratalogError ? group : (refuseReaders(group) ?? group)

@@ -30,10 +30,11 @@ import type { Member } from './member.ts'
 import type { PendingRecords } from './pending-records.ts'
 
 /**
- * Notes what the member has released, and assigns what comes next. The member has sent its present epoch, or is new.
+ * Records the partitions that the member has released, and computes its next assignment. The member must be new or have
+ * sent its current epoch.
  *
  * @param knownEpoch the epoch that the member knows, -1 = none.
- * @param owned what it may be reading; null = not said.
+ * @param owned the partitions that it may be reading; null = not reported.
  */
 export function reconcile(pending: PendingRecords, member: Member, knownEpoch: number, owned: Assignment | null): void {
   const { group } = pending

@@ -1,6 +1,6 @@
 /**
- * Estimates how many bytes a record takes in the log, so that the size of the live state is known without encoding it. Right to a
- * few bytes for names in ASCII.
+ * Estimates the size of a record in the log, so that the size of the live state is known without encoding it. Accurate
+ * to a few bytes for ASCII names.
  */
 import { classicBytes } from '../classic-groups/classic-value.ts'
 import type { GroupControls } from '../queues/queue-types.ts'

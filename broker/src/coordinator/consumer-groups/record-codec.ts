@@ -1,6 +1,6 @@
 /**
- * The bytes of the records of `__consumer_offsets` (coordinator.proto). Equal keys have equal bytes. Unknown records are refused,
- * as skipping them would lose state.
+ * Encodes and decodes the records of `__consumer_offsets` (coordinator.proto). Equal keys have equal bytes. Unknown
+ * records are rejected, because skipping them would lose state.
  */
 import { stratalog } from '@stratalog/proto'
 import type { ClassicMemberValue, ClassicValue } from '../classic-groups/classic-value.ts'
@@ -346,7 +346,7 @@ function classicMember(message: stratalog.v1.ClassicMember.$Properties): Classic
   }
 }
 
-/** Not a view: it is kept longer than the record that it was read from. */
+/** Returns a copy instead of a view, because the bytes outlive the record that they were read from. */
 function copied(bytes: Uint8Array | null | undefined): Buffer {
   return Buffer.from(bytes ?? NO_BYTES)
 }

@@ -1,7 +1,7 @@
 /** A record of the offsets topic that cannot be read. The replica that finds one can no longer coordinate its groups. */
 
 export type GroupRecordErrorCode =
-  /** Not what any release wrote. */
+  /** The bytes match the format of no release. */
   | 'GROUP_RECORD_CORRUPT'
   /** A record kind that this release does not support. */
   | 'GROUP_RECORD_TOO_NEW'

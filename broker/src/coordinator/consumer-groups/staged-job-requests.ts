@@ -42,7 +42,7 @@ export class StagedJobRequests {
     }).filter(({ jobs }) => jobs.length > 0)
   }
 
-  /** Topics with jobs that transactions of the producer before `raisedEpoch` have staged. */
+  /** Topics with jobs that the producer's transactions staged at epochs below `raisedEpoch`. */
   topicIds(groupId: string, producerId: number, raisedEpoch: number): readonly string[] {
     const transactions = this.#table.groups.get(groupId)?.staged?.ofProducer(producerId) ?? []
     const ended = transactions.filter(({ producerEpoch }) => producerEpoch < raisedEpoch)
@@ -60,7 +60,7 @@ export class StagedJobRequests {
   }
 }
 
-/** Adds jobs to what the transaction has staged. */
+/** Adds jobs to the transaction's staged state. */
 export function stageJobs(pending: PendingRecords, { transaction, jobs }: JobStaging): void {
   const { groupId, staged } = pending.group
   const { producerId, producerEpoch } = transaction

@@ -9,9 +9,9 @@ export interface StagedTransaction extends StagedValue, TransactionId {}
 
 export class StagedOffsets {
   readonly #groupId: string
-  /** By producer id, in the order of their epochs: the next transaction of a producer may begin before the last one has ended here. */
+  /** By producer id, in epoch order. A producer's next transaction may begin before its previous one has ended here. */
   readonly #producers = new Map<number, readonly StagedTransaction[]>()
-  /** How many transactions have staged something of the partition. */
+  /** The number of transactions that have staged something for each partition. */
   readonly #counts = new PartitionMap<number>()
   /** Transactions that will never commit, whose coordinators are queried immediately. Not durable. */
   readonly abandoned: Set<string> = new Set()
@@ -23,12 +23,12 @@ export class StagedOffsets {
     this.#groupId = groupId
   }
 
-  /** Transactions. */
+  /** The number of transactions. */
   get size(): number {
     return this.#size
   }
 
-  /** Estimate of the bytes of its records. */
+  /** Estimated size of its records in bytes. */
   get stateBytes(): number {
     return this.#stateBytes
   }
@@ -37,7 +37,7 @@ export class StagedOffsets {
     return this.ofProducer(producerId).find((each) => each.producerEpoch === producerEpoch)
   }
 
-  /** In the order of their epochs. */
+  /** The producer's transactions, in epoch order. */
   ofProducer(producerId: number): readonly StagedTransaction[] {
     return this.#producers.get(producerId) ?? []
   }
@@ -112,7 +112,8 @@ export class StagedOffsets {
   }
 
   /**
-   * Calls `listener` whenever a transaction has ended, or has staged other offsets. It must not use the group. @returns what ends that.
+   * Calls `listener` whenever a transaction ends or stages different offsets. The listener must not use the group.
+   * @returns a function that unsubscribes.
    */
   onChange(listener: () => void): () => void {
     this.#changeListeners.add(listener)
@@ -134,7 +135,7 @@ export class StagedOffsets {
   }
 }
 
-/** Since when the transaction has had something staged, ms since 1970. */
+/** The time at which the transaction first staged something, ms since 1970. */
 export function stagedSinceMs({ offsets, jobs = [] }: StagedValue): number {
   const times = [...offsets.map(({ value }) => value.committedAtMs), ...jobs.map(({ stagedAtMs }) => stagedAtMs)]
   return times.reduce((earliest, time) => Math.min(earliest, time), Number.POSITIVE_INFINITY)

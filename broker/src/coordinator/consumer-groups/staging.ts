@@ -31,15 +31,16 @@ import type { PendingRecords } from './pending-records.ts'
 import { bytesOf } from './record-bytes.ts'
 import { type StagedOffsets, stagedSinceMs, transactionKey } from './staged-offsets.ts'
 
-/** Time of an offset that is not committed. */
+/** The commit time of an offset that is not committed. */
 const NOT_COMMITTED_MS = -1
 
 /**
- * One result for each offset, in their order: what is staged now, or committed already. Later offsets of a partition take the place of
- * earlier ones of the same transaction.
+ * Stages offsets. Returns one result per offset, in request order: the offset that is now staged, or the one already
+ * committed. A later offset for a partition replaces an earlier one of the same transaction.
  *
  * Errors: INVALID_REQUEST, PRODUCER_FENCED, OVERLOADED.
- * @param member null = from outside the group, or not checked against what it owns. @param memberId empty = from outside.
+ * @param member null = a caller outside the group, or ownership is not checked.
+ * @param memberId empty = a caller outside the group.
  * @param mayRewind whether the offsets also replace higher ones.
  */
 export function stage(
@@ -86,9 +87,9 @@ export function stage(
 }
 
 /**
- * Ends the transaction before `raisedEpoch`, and aborts those before that one. Nothing of later ones changes.
+ * Ends the transaction of the epoch before `raisedEpoch`, and aborts earlier ones. Later transactions are unaffected.
  *
- * The offsets are written before the record that ends the staging, so a part of the records does no harm: the end is repeated.
+ * The offsets are written before the record that ends the staging, so a partial write is safe: the end is retried.
  */
 export function endStaged(pending: PendingRecords, producerId: number, raisedEpoch: number, outcome: Outcome): void {
   const { group, nowMs } = pending
@@ -166,7 +167,7 @@ function checkNewest({ staged }: Group, { producerId, producerEpoch }: Transacti
   return new StratalogError('PRODUCER_FENCED', text)
 }
 
-/** Errors: INVALID_REQUEST, OVERLOADED. @param value what the transaction will have staged. */
+/** Errors: INVALID_REQUEST, OVERLOADED. @param value the transaction's staged state after the request. */
 export function checkRoom(
   { groupId, staged }: Group,
   { producerId, producerEpoch }: TransactionId,

@@ -4,7 +4,7 @@ import type { Member } from './member.ts'
 import type { TopicCatalog, TopicSummary } from './topic-catalog.ts'
 import type { TopicPatterns } from './topic-patterns.ts'
 
-/** The topics of each member, in the order of their names. */
+/** Returns each member's topics, sorted by name. */
 export function resolveSubscriptions(
   members: Iterable<Member>,
   topics: TopicCatalog,
@@ -40,7 +40,7 @@ export function isSubscribed(members: Iterable<Member>, name: string, patterns: 
   return false
 }
 
-/** Ascending and distinct, as records hold them. */
+/** Sorts and deduplicates the names, as records store them. */
 export function sortedNames(names: readonly string[]): readonly string[] {
   return [...new Set(names)].sort()
 }

@@ -12,9 +12,9 @@ import type { GroupContext, PendingRecords } from './pending-records.ts'
 import { resolveSubscriptions } from './subscriptions.ts'
 
 /**
- * Computes the targets of a group, writes those that have changed, and raises the group's epoch then.
+ * Computes the targets of a group. If any changed, writes them and bumps the group's epoch.
  *
- * @param isMembershipChanged whether a member joined or left, which always raises the epoch.
+ * @param isMembershipChanged whether a member joined or left, which always bumps the epoch.
  */
 export function assignPartitions(pending: PendingRecords, isMembershipChanged: boolean): void {
   const { group, context, nowMs } = pending

@@ -1,13 +1,13 @@
 /**
- * The topics of the cluster as groups need them, one catalog for each metadata image. Catalogs are immutable and share the topics
- * that did not change, so that comparing two is cheap.
+ * The cluster's topics as seen by groups, with one catalog per metadata image. Catalogs are immutable and share
+ * unchanged topics, so comparing two is cheap.
  */
 import { StratalogError } from '@stratalog/proto'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 
 export interface TopicSummary {
   readonly name: string
-  /** 32 lower-case hexadecimal digits. A topic that is created again under its name gets another. */
+  /** 32 lower-case hexadecimal digits. A topic that is re-created with the same name gets a new id. */
   readonly topicId: string
   readonly partitionCount: number
   /** For each partition the racks with a replica; null when no broker has a rack. */
@@ -53,14 +53,14 @@ export function topicsDelta(before: TopicCatalog, after: TopicCatalog): TopicsDe
   return { before, after, changed, deleted }
 }
 
-/** Null for a partition that the topic has. */
+/** Returns an error if the topic has no such partition, else null. */
 export function checkPartition({ name, partitionCount }: TopicSummary, partition: number): StratalogError | null {
   if (Number.isInteger(partition) && partition >= 0 && partition < partitionCount) return null
   const text = `topic ${name} has no partition ${partition}; it has ${partitionCount}, numbered from 0`
   return new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', text, { topic: name, partition })
 }
 
-/** Patterns do not match the system's own topics. */
+/** Patterns do not match internal topics. */
 export function isMatchable(topic: TopicSummary): boolean {
   return !isInternalTopic(topic.name)
 }

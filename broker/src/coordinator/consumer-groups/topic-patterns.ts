@@ -1,6 +1,6 @@
 /**
- * The regular expressions that members subscribe with (RE2 syntax: linear time), and the topics whose whole names they match. The
- * matches are kept up to date, so that a new topic costs one match per pattern, whatever the number of groups.
+ * Matches subscription patterns (RE2 syntax, linear time) against whole topic names. Matches are cached and updated
+ * incrementally, so a new topic costs one match per pattern regardless of the number of groups.
  */
 // Not a named import, which would collide with the `createRequire` that a bundler's banner declares.
 import nodeModule from 'node:module'
@@ -8,12 +8,12 @@ import { messageOf, StratalogError } from '@stratalog/proto'
 import type { RE2JS } from 're2js'
 import { isMatchable, type TopicCatalog, type TopicSummary, type TopicsDelta } from './topic-catalog.ts'
 
-/** Bundled as CommonJS, this code has a file name and no URL. */
+/** In a CommonJS bundle, this module has a file name but no URL. */
 const load = nodeModule.createRequire(import.meta.url ?? __filename)
 
-/** Above this number all patterns are forgotten, and matched again when they are needed. */
+/** Above this number of patterns the cache is cleared, and patterns are matched again on demand. */
 const PATTERN_COUNT_MAX = 1000
-/** The same for the characters of all patterns. */
+/** The corresponding limit on the total length of all patterns. */
 const PATTERN_CHARS_MAX = 1_000_000
 
 interface Entry {
@@ -35,7 +35,7 @@ export class TopicPatterns {
     return entry instanceof StratalogError ? entry : null
   }
 
-  /** None for an invalid pattern, which a record of another release may hold. */
+  /** Empty for an invalid pattern, which a record from another release may contain. */
   matches(pattern: string): ReadonlySet<string> {
     const entry = this.#entryOf(pattern)
     return entry instanceof StratalogError ? new Set() : entry.names
@@ -74,7 +74,7 @@ function isMatch(expression: RE2JS, topic: TopicSummary): boolean {
 
 function compiled(pattern: string): RE2JS | StratalogError {
   try {
-    // Loaded with the first pattern: few clusters have any, and the library takes 2.5 MB.
+    // Loaded lazily, because few clusters use patterns and the library takes 2.5 MB.
     const re2 = load('re2js') as typeof import('re2js')
     return re2.RE2JS.compile(pattern)
   } catch (cause) {

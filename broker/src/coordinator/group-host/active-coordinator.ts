@@ -53,7 +53,7 @@ export type ShardCommand<Response> = (shard: GroupShard, nowMs: number) => Resul
 
 /** Long-poll options of a heartbeat. */
 export interface HeartbeatWait {
-  /** 0 = not at all. */
+  /** 0 = do not wait. */
   readonly maxWaitMs: number
   /** Calls `listener` when the client disconnects or cancels the call, or immediately if it already has. */
   readonly onGone: (listener: () => void) => void
@@ -81,7 +81,7 @@ export interface ActiveCoordinatorOptions {
   readonly store: GroupRecordStore
   readonly clock: Clock
   readonly topics: TopicCatalog
-  /** Resolves when {@link ActiveCoordinator.topicsChanged} has had all metadata that was committed before the call. */
+  /** Resolves when {@link ActiveCoordinator.topicsChanged} has received all metadata committed before the call. */
   readonly catchUpMetadata: () => Promise<void>
   /**
    * Whether this broker process coordinates the groups for the first time. If so, its stored in-process members are
@@ -99,7 +99,7 @@ export interface ActiveCoordinatorOptions {
   readonly logger: EventLog
 }
 
-/** How late a deadline may be noticed while no request arrives. */
+/** The tick interval, which bounds how late a deadline is detected while no request arrives. */
 const TICK_MS = 100
 /** A tick this late means that the process was paused or busy. The lost time does not count against members. */
 const CLOCK_GAP_MS = 200
@@ -132,7 +132,7 @@ export class ActiveCoordinator {
   readonly #recordListeners: ((records: readonly GroupRecord[]) => void)[] = []
   /** The leader epoch of this term. */
   readonly epoch: number
-  /** Set when no heartbeat may wait any more. */
+  /** Set once heartbeats may no longer be parked. */
   #parkingError: StratalogError | null = null
 
   constructor(options: ActiveCoordinatorOptions) {
@@ -173,7 +173,7 @@ export class ActiveCoordinator {
 
   /**
    * Parks a heartbeat with nothing to report for up to `maxWaitMs`, and completes the member's previously parked one.
-   * Errors: as {@link run}.
+   * Errors: those of {@link run}.
    */
   async heartbeat(request: HeartbeatRequest, { maxWaitMs, onGone }: HeartbeatWait): Promise<HeartbeatResponse> {
     this.#refuseOverload()
@@ -185,7 +185,7 @@ export class ActiveCoordinator {
     const { outcome } = executed
     const waitMs = outcome instanceof StratalogError ? 0 : Math.min(maxWaitMs, outcome.holdMs)
     if (waitMs <= 0) return await answerOf(executed)
-    // If the commit fails, `end` answers all waiting heartbeats.
+    // If the commit fails, `end` fails all parked heartbeats.
     executed.committed.catch(() => undefined)
     if (this.#parkingError !== null) throw this.#parkingError
     return await new Promise((answer) => {
@@ -193,13 +193,15 @@ export class ActiveCoordinator {
       const parked = { groupId, memberId, deadlineMs, request, arrivedMs, executed, answer }
       this.#parked.put(parked)
       onGone(() => {
-        // No client reads this answer, but the promise must settle.
+        // No client reads this response, but the promise must settle.
         if (this.#parked.remove(parked)) answer(answerOf(executed))
       })
     })
   }
 
-  /** Responds when all members have joined or timed out. Errors: as {@link run}. @param onGone as in HeartbeatWait. */
+  /**
+   * Responds when all members have joined or timed out. Errors: those of {@link run}. @param onGone see HeartbeatWait.
+   */
   join(request: ClassicJoin, onGone: HeartbeatWait['onGone']): Promise<JoinAnswer> {
     const { groupId } = request
     const onWaiting = (requestId: number): void => {
@@ -215,7 +217,7 @@ export class ActiveCoordinator {
     return this.#exchange(groupId, join, onWaiting) as Promise<JoinAnswer>
   }
 
-  /** Responds when the group's leader has assigned the partitions. Errors: as {@link run}. */
+  /** Responds when the group's leader has assigned the partitions. Errors: those of {@link run}. */
   sync(request: ClassicSync): Promise<SyncAnswer> {
     const sync = (requestId: number): ShardCommand<null> => {
       return (shard, nowMs) => shard.classic.sync(request, requestId, nowMs)
@@ -265,7 +267,7 @@ export class ActiveCoordinator {
     return this.#options.shard.queueStarts(topicId, partitionCount)
   }
 
-  /** See GroupShard. @param nowMs the date. */
+  /** See GroupShard. @param nowMs the wall-clock time. */
   queuePositions(groupId: string | null, nowMs: number): readonly QueuePosition[] {
     return this.#options.shard.queuePositions(groupId, nowMs)
   }
@@ -297,7 +299,7 @@ export class ActiveCoordinator {
     this.#apply(this.#options.shard.topicsChanged(delta, this.#time.nowMs()))
   }
 
-  /** More of the log has been applied to the rows. */
+  /** Called when more of the log has been applied to the store. */
   onApplied(position: AppliedPosition): void {
     this.#appliedEnd = position.foldedEnd
     while ((this.#appliedWaits[0]?.endOffset ?? Number.POSITIVE_INFINITY) <= this.#appliedEnd) {
@@ -306,7 +308,7 @@ export class ActiveCoordinator {
     this.#checkpoints.maybeBegin(position)
   }
 
-  /** Resolves when the store has all that was appended before the call, or the term is over. */
+  /** Resolves when all records appended before the call are applied to the store, or when the term ends. */
   whenApplied(): Promise<void> {
     const endOffset = this.#options.log.logEndOffset
     if (this.#appliedEnd >= endOffset || this.#isOver) return Promise.resolve()
@@ -334,12 +336,12 @@ export class ActiveCoordinator {
     })
   }
 
-  /** Whether the term is over, or the state in memory is dropped. */
+  /** Whether the term has ended or the in-memory state was discarded. */
   get isOver(): boolean {
     return this.#isOver
   }
 
-  /** All waiting requests get `error`. */
+  /** Fails all waiting requests with `error`. */
   end(error: StratalogError): void {
     this.#stopTicking()
     this.#cancelRetry?.()
@@ -350,7 +352,7 @@ export class ActiveCoordinator {
     for (const listener of this.#endListeners) listener(error)
   }
 
-  /** Calls `listener` when the term is over, or the state in memory is dropped. */
+  /** Calls `listener` when the term ends or the in-memory state is discarded. */
   onEnd(listener: (error: StratalogError) => void): void {
     this.#endListeners.add(listener)
   }
@@ -416,7 +418,7 @@ export class ActiveCoordinator {
       this.#logRefusal(groupId, outcome)
       this.#waiting.answer(requestId, answerOf<JoinAnswer>({ outcome, committed }))
     } else {
-      // If the commit fails, `end` answers all requests.
+      // If the commit fails, `end` fails all requests.
       committed.catch(() => undefined)
       onWaiting(requestId)
     }

@@ -47,14 +47,14 @@ export interface CoordinatorPartitionOptions {
   readonly logger: EventLog
 }
 
-/** The rows are read when a leader begins, and for delayed jobs: both ask for them. */
+/** The rows are read only by a new leader and for delayed jobs, and both request an immediate apply. */
 const APPLY_MS = 500
-/** Pause after a failed batch, before the groups are built again. */
+/** Pause after a failed batch, before the groups are reloaded. */
 const REBUILD_PAUSE_MS = 100
 
 type State =
   | { readonly kind: 'following' }
-  /** Builds the groups for the term `epoch`. */
+  /** Loading the groups for the term `epoch`. */
   | { readonly kind: 'loading'; readonly epoch: number; readonly sinceMs: number }
   | { readonly kind: 'leading'; readonly epoch: number; readonly active: ActiveCoordinator }
   | { readonly kind: 'ended'; readonly error: StratalogError }
@@ -66,7 +66,9 @@ export class CoordinatorPartition {
   #lastPosition: AppliedPosition
   #state: State = { kind: 'following' }
   #cancelRebuild: (() => void) | null = null
-  /** Until it has led, all in-process clients in the stored state belong to an earlier run of the broker. */
+  /**
+   * Until this partition first becomes leader, all stored in-process clients belong to an earlier run of the broker.
+   */
   #hasLed = false
 
   private constructor(options: CoordinatorPartitionOptions, rows: GroupLogState) {
@@ -90,7 +92,7 @@ export class CoordinatorPartition {
       try {
         await log.trimTo(offset)
       } catch (err) {
-        // Repeated after the next checkpoint.
+        // Retried after the next checkpoint.
         if (isStratalogError(err, 'SHUTTING_DOWN')) return
         logger.warn({ topic, partition, err }, 'old records of groups were not trimmed')
       }
@@ -106,7 +108,7 @@ export class CoordinatorPartition {
     return state.kind === 'ended' && state.error.code !== 'SHUTTING_DOWN' ? state.error.message : null
   }
 
-  /** Whether this broker leads the partition and is building the groups. */
+  /** Whether this broker leads the partition and is loading the groups. */
   get isLoading(): boolean {
     return this.#state.kind === 'loading'
   }
@@ -133,7 +135,7 @@ export class CoordinatorPartition {
     await this.#follower.close()
   }
 
-  /** Leadership may have changed, or more is applied. */
+  /** Called when leadership may have changed or more of the log was applied. */
   #onAdvance(): void {
     const { position } = this.#rows
     const hasMoved = position !== this.#lastPosition
@@ -192,7 +194,7 @@ export class CoordinatorPartition {
     logger.info({ ...this.#name, groups: shard.groupCount, epoch: loading.epoch, tookMs }, 'coordinates groups')
   }
 
-  /** The state in memory is invalid. It is built again from what is committed if this broker still leads. */
+  /** Discards the in-memory state, and reloads it from the committed log if this broker is still the leader. */
   #onAppendFailed(active: ActiveCoordinator, error: StratalogError): void {
     if (this.#state.kind !== 'leading' || this.#state.active !== active) return
     const { clock, logger } = this.#options
@@ -222,7 +224,7 @@ export class CoordinatorPartition {
     this.#become({ kind: 'ended', error }, error)
   }
 
-  /** @param error for requests that wait for what the former state began. */
+  /** @param error fails the requests that are still waiting in the previous state. */
   #become(state: State, error: StratalogError): void {
     const former = this.#state
     this.#state = state

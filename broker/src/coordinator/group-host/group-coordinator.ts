@@ -1,6 +1,6 @@
 /**
- * The groups that this broker coordinates, or could: one CoordinatorPartition for each replica of a partition of the offsets
- * topic. A group is kept in the partition that its id hashes to, and the leader of that partition is its coordinator.
+ * This broker's group coordinator, with one CoordinatorPartition per local replica of the offsets topic. A group is
+ * stored in the partition that its id hashes to, and the leader of that partition is its coordinator.
  */
 import { partitionForKey, StratalogError } from '@stratalog/proto'
 import type { FeatureGate } from '../../config/feature-levels.ts'
@@ -109,7 +109,7 @@ export class GroupCoordinator {
     return await this.activeOf(groupId).run(groupId, command)
   }
 
-  /** The commands that `work` runs before it returns are committed together, as far as their groups are in the same partition. */
+  /** Commits the commands that `work` runs synchronously in one batch per partition. */
   together<Answer>(work: () => Answer): Answer {
     const flushes = Array.from(this.actives(), (active) => active.gather())
     try {
@@ -119,7 +119,7 @@ export class GroupCoordinator {
     }
   }
 
-  /** See ActiveCoordinator.heartbeat. Errors: as {@link run}. */
+  /** See ActiveCoordinator.heartbeat. Errors: those of {@link run}. */
   async heartbeat(request: HeartbeatRequest, wait: HeartbeatWait): Promise<HeartbeatResponse> {
     return await this.activeOf(request.groupId).heartbeat(request, wait)
   }
@@ -139,7 +139,7 @@ export class GroupCoordinator {
     for (const active of this.actives()) active.endParking(new StratalogError('SHUTTING_DOWN'))
   }
 
-  /** Reads from the group's state; resolves when that is committed. Errors: as {@link run}. */
+  /** Reads the group's state, and resolves when that state is committed. Errors: those of {@link run}. */
   read<Answer>(groupId: string, query: (shard: GroupShard, nowMs: number) => Answer | StratalogError): Promise<Answer> {
     return this.run(groupId, (shard, nowMs) => {
       const response = query(shard, nowMs)
@@ -151,7 +151,7 @@ export class GroupCoordinator {
     return [...this.actives()].flatMap((active) => active.list())
   }
 
-  /** How far the groups have got that this broker coordinates. */
+  /** The positions of the groups that this broker coordinates. */
   positions(): GroupPosition[] {
     return [...this.actives()].flatMap((active) => active.positions())
   }
@@ -161,7 +161,7 @@ export class GroupCoordinator {
     return [...this.actives()].flatMap((active) => active.queueStarts(topicId, partitionCount))
   }
 
-  /** Whether this broker coordinates the group, and the group has begun to work on the topic. */
+  /** Whether this broker coordinates the group, and the group has started on the topic. */
   hasBegunWith(groupId: string, topicId: string): boolean {
     return [...this.actives()].some((active) => active.hasBegunWith(groupId, topicId))
   }
@@ -173,17 +173,17 @@ export class GroupCoordinator {
       .map(([partition]) => partition)
   }
 
-  /** Partitions that this broker leads and whose groups it is still building. */
+  /** Partitions that this broker leads and whose groups it is still loading. */
   loadingPartitions(): number[] {
     return [...this.#hosted].filter(([, { coordinator }]) => coordinator.isLoading).map(([partition]) => partition)
   }
 
-  /** Sentences for operators. */
+  /** Problem descriptions for operators. */
   problems(): string[] {
     return [...this.#hosted.values()].flatMap(({ coordinator }) => coordinator.problem ?? [])
   }
 
-  /** Waiting requests get SHUTTING_DOWN. */
+  /** Waiting requests fail with SHUTTING_DOWN. */
   async close(): Promise<void> {
     this.#closed = true
     await this.#changes.run(() => this.#closeAll([...this.#hosted.keys()]))
@@ -248,7 +248,7 @@ export class GroupCoordinator {
     return this.activeAt(partitionOfGroup(groupId, hosting.partitionCount))
   }
 
-  /** The coordinator of one partition of the offsets topic. Errors: as {@link activeOf}. */
+  /** The coordinator of one partition of the offsets topic. Errors: those of {@link activeOf}. */
   activeAt(partition: number): ActiveCoordinator {
     const active = this.#hosted.get(partition)?.coordinator.active ?? this.#notHere(partition)
     if (active instanceof StratalogError) throw active

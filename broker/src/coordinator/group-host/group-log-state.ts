@@ -1,8 +1,8 @@
 /**
- * The committed records of a coordinator's partition, applied to rows of the key-value store on every replica.
+ * Applies the committed records of a coordinator partition to rows of the key-value store, on every replica.
  *
- * The log is trimmed below the last whole checkpoint. A replica that was away while that happened forgets its rows and restarts
- * where the log begins now: the checkpoint lies there, and by its end the rows are complete.
+ * The log is trimmed below the last complete checkpoint. A replica that was offline during the trim discards its rows
+ * and replays from the new log start. The checkpoint begins there, so the rows are complete once its end is applied.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { DecodedBatch, ReplicatedState } from '../../replication/log-follower.ts'

@@ -1,9 +1,9 @@
 /**
  * The live records of one coordinator partition as rows of the key-value store (group-rows.ts).
  *
- * Records and the position in the log up to which they are applied are written together, so no crash applies a record twice or
- * leaves one out. Writes are not synced, as what a crash takes from the store is applied again from the log. Where a crash may
- * have kept a later write and lost an earlier one, {@link resetAppliedPositions} must be called first. One call at a time.
+ * Records are written atomically with the applied log position, so a crash never causes a record to be applied twice or
+ * skipped. Writes are not synced, because lost writes are replayed from the log. If a crash may have kept a later write
+ * but lost an earlier one, {@link resetAppliedPositions} must be called first. Calls must not overlap.
  */
 import { invariant } from '@stratalog/proto'
 import type { KeyValueStore, StoreOperation } from '../../storage/key-value-store.ts'
@@ -37,8 +37,8 @@ import {
 } from './group-rows.ts'
 
 /**
- * Has all coordinator partitions apply their logs from the start, for a store that may lack writes that were not synced: its rows
- * would miss records below their position. Errors: StoreError.
+ * Makes all coordinator partitions replay their logs from the start. Needed if the store may have lost unsynced writes,
+ * because its rows could then lack records below the applied position. Errors: StoreError.
  */
 export async function resetAppliedPositions(store: KeyValueStore): Promise<void> {
   const positions: StoreOperation[] = []
@@ -52,7 +52,7 @@ const REMOVED_COUNT_MAX = 10_000
 /** A query for due jobs ends with the job that takes it beyond this size. */
 const DUE_BYTES_MAX = 8 * 1024 * 1024
 
-/** A committed record, decoded and with its bytes. */
+/** A committed record, in both decoded and encoded form. */
 export interface AppliedRecord {
   readonly record: GroupRecord
   readonly encoded: EncodedRecord
@@ -74,7 +74,7 @@ export interface DueQuery {
 
 export interface DueJobs {
   readonly jobs: readonly DueJob[]
-  /** For the next query, if none comes that is to be put earlier. */
+  /** The start key for the next query, valid unless a job with an earlier due time is added. */
   readonly from: string
   /** The due time of the next job that was not returned. */
   readonly nextDueMs: number | null
@@ -141,7 +141,7 @@ export class GroupRecordStore {
     return groups
   }
 
-  /** A queue's jobs that are to be put by then, the first ones first. Errors: as {@link delayedGroups}. */
+  /** Returns a queue's jobs that are due by `untilMs`, earliest first. Errors: those of {@link delayedGroups}. */
   async dueJobs({ groupId, untilMs, countMax, from, isOver }: DueQuery): Promise<DueJobs> {
     const jobs: DueJob[] = []
     const range = { from: from ?? delayedFrom(this.#prefix, groupId, 0), to: delayedEnd(this.#prefix, groupId) }
@@ -163,7 +163,8 @@ export class GroupRecordStore {
   }
 
   /**
-   * The ids of a queue's delayed jobs, excluding entries kept only for deduplication. Errors: as {@link delayedGroups}.
+   * The ids of a queue's delayed jobs, excluding entries kept only for deduplication. Errors: those of {@link
+   * delayedGroups}.
    */
   async *delayedJobIds(groupId: string): AsyncGenerator<string> {
     for await (const { jobId, isPut } of this.delayedEntries(groupId, '')) if (!isPut) yield jobId
@@ -185,7 +186,7 @@ export class GroupRecordStore {
     }
   }
 
-  /** Null for one that was put or cancelled. Errors: as {@link delayedGroups}. */
+  /** Null for a job that was enqueued or cancelled. Errors: those of {@link delayedGroups}. */
   async delayedJob(name: DelayedJobName): Promise<DueJob | null> {
     for (let former: Buffer | null = null; ; ) {
       const entry = await this.#store.get(dueTimeKey(this.#prefix, name))
@@ -197,21 +198,21 @@ export class GroupRecordStore {
     }
   }
 
-  /** Jobs of a queue on their way into it. Errors: as {@link delayedGroups}. */
+  /** The delayed jobs that are currently being enqueued. Errors: those of {@link delayedGroups}. */
   async dispatch(groupId: string): Promise<JobDispatch | null> {
     const row = await this.#store.get(rowKey(this.#prefix, { type: 'job-dispatch', groupId, value: null }))
     const record = row === null ? null : delayedRecord(row)
     return record?.type === 'job-dispatch' ? record.value : null
   }
 
-  /** All delayed jobs, waiting or being dispatched. Errors: as {@link delayedGroups}. */
+  /** All delayed jobs, waiting or being dispatched. Errors: those of {@link delayedGroups}. */
   async *delayed(): AsyncGenerator<DelayedRecord> {
     for (const prefix of [delayedPrefix(this.#prefix), dispatchesPrefix(this.#prefix)]) {
       for await (const [, row] of this.#store.iterate(keysWithPrefix(prefix))) yield delayedRecord(row)
     }
   }
 
-  /** Removes the position first, so that the rows that a crash leaves do not count. Errors: StoreError. */
+  /** Removes the position first, so that any rows left by a crash are ignored. Errors: StoreError. */
   async clear(): Promise<void> {
     await this.#store.batch([{ kind: 'delete', key: positionKey(this.#prefix) }], { sync: false })
     let deletions: StoreOperation[] = []

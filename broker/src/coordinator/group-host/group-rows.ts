@@ -1,25 +1,24 @@
 /**
- * The live records of a coordinator partition as rows of the key-value store, and the position in the log up to which they are
- * applied.
+ * The key-value store layout of a coordinator partition: its live records and its applied log position.
  *
  * ```
  *  groups/<topic id>-<partition>/folded                        AppliedPosition, JSON
  *  groups/<topic id>-<partition>/g/<group>/0                   the group
- *  groups/<topic id>-<partition>/g/<group>/{1,2,3}/<member>    a member, its target, what it owns
+ *  groups/<topic id>-<partition>/g/<group>/{1,2,3}/<member>    a member, its target and its current assignment
  *  groups/<topic id>-<partition>/g/<group>/4/<topic>-<n>       a committed offset
- *  groups/<topic id>-<partition>/g/<group>/5/<topic>-<n>       how far the jobs of a queue were delivered
- *  groups/<topic id>-<partition>/g/<group>/5/<topic>-<n>/<p>   those of a page that are not done
- *  groups/<topic id>-<partition>/g/<group>/6                   what was set for the group
- *  groups/<topic id>-<partition>/g/<group>/7/<id>-<epoch>      what a transaction has staged, by producer id and epoch
- *  groups/<topic id>-<partition>/g/<group>/8/<topic>           its pause, rate limit and bindings on a queue
- *  groups/<topic id>-<partition>/s/<group>/<due>/<job>         a job that is delayed, in the order of their times
+ *  groups/<topic id>-<partition>/g/<group>/5/<topic>-<n>       the end offset of a queue partition's delivered jobs
+ *  groups/<topic id>-<partition>/g/<group>/5/<topic>-<n>/<p>   the open jobs of one page
+ *  groups/<topic id>-<partition>/g/<group>/6                   the group's settings
+ *  groups/<topic id>-<partition>/g/<group>/7/<id>-<epoch>      a transaction's staged state, by producer id and epoch
+ *  groups/<topic id>-<partition>/g/<group>/8/<topic>           the group's pause, rate limit and bindings on a queue
+ *  groups/<topic id>-<partition>/s/<group>/<due>/<job>         a delayed job, ordered by due time
  *  groups/<topic id>-<partition>/s/<group>/<due>/~<n>/<job>    the same with a sequence number, since feature level 3
  *  groups/<topic id>-<partition>/i/<group>/<job>               its index entry: `<due>[#<n>][ put| schedule]`
- *  groups/<topic id>-<partition>/d/<group>                     jobs on their way into the queue
+ *  groups/<topic id>-<partition>/d/<group>                     delayed jobs that are being enqueued
  * ```
- * In the order of their keys the rows below `g/` can be applied to an empty GroupShard. Ids of groups and members are in hexadecimal, so
- * that no id can look like another row's key. A value holds the record's key and value as in the log: `keyBytes uint32 | key |
- * value`.
+ * The rows below `g/` can be applied to an empty GroupShard in key order. Group and member ids are hex-encoded, so that
+ * no id can collide with another row's key. A value holds the record's key and value as in the log:
+ * `keyBytes uint32 | key | value`.
  */
 import { invariant } from '@stratalog/proto'
 import type { DelayedJob, GroupRecord } from '../consumer-groups/group-records.ts'
@@ -39,7 +38,7 @@ export function positionKey(prefix: string): string {
   return `${prefix}folded`
 }
 
-/** Ids of groups are in hexadecimal, so no other key ends like it. */
+/** Group ids are hex-encoded, so no other key has this suffix. */
 export function isPositionKey(key: string): boolean {
   return key.endsWith('/folded')
 }
@@ -60,7 +59,7 @@ export function delayedFrom(prefix: string, groupId: string, dueMs: number): str
   return `${delayedPrefix(prefix)}${hex(groupId)}/${String(Math.max(0, dueMs)).padStart(DUE_DIGITS, '0')}`
 }
 
-/** Behind all of a queue's jobs. */
+/** The key that follows all delayed jobs of a queue. */
 export function delayedEnd(prefix: string, groupId: string): string {
   return `${delayedPrefix(prefix)}${hex(groupId)}0`
 }
@@ -97,7 +96,7 @@ export interface DelayedJobTime extends DelayedJobName {
 
 /** The index entry of a delayed job, which is available without reading its contents. */
 export interface DelayedJobEntry extends DelayedJobTime {
-  /** Only its id is still stored. */
+  /** Whether the job was enqueued, so that only its id is still stored. */
   readonly isPut: boolean
   /** Null = unknown: entries without a sequence number keep the format of release 0.2.0. */
   readonly isSchedule: boolean | null
@@ -145,7 +144,7 @@ export function rowKey(prefix: string, record: Exclude<GroupRecord, { readonly t
   }
 }
 
-/** The rows that a record without a value removes. The group's removes all rows with {@link groupPrefix}. */
+/** The rows that a tombstone removes. A group tombstone removes all rows with {@link groupPrefix}. */
 export function rowsEnded(
   prefix: string,
   record: Exclude<GroupRecord, { readonly type: 'delayed-job' }>,

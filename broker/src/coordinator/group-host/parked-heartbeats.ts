@@ -1,6 +1,6 @@
 /**
- * Heartbeats that wait for a change, at most one for each member. They are found by member when there is a change for it, and by
- * deadline when there was none.
+ * Heartbeats that wait for a change, at most one per member. They are indexed by member, for when a change occurs, and
+ * by deadline, for when none does.
  */
 import { invariant } from '@stratalog/proto'
 import { DeadlineQueue } from '../consumer-groups/deadline-queue.ts'
@@ -8,7 +8,7 @@ import { DeadlineQueue } from '../consumer-groups/deadline-queue.ts'
 export interface Parked {
   readonly groupId: string
   readonly memberId: string
-  /** When it must be answered, ms. */
+  /** The time by which the response must be sent, in ms. */
   readonly deadlineMs: number
 }
 
@@ -24,14 +24,14 @@ export class ParkedHeartbeats<Heartbeat extends Parked> {
     this.#deadlines.schedule(heartbeat)
   }
 
-  /** Removes the member's heartbeat; null when it has none here. */
+  /** Removes and returns the member's parked heartbeat; null if it has none. */
   take(groupId: string, memberId: string): Heartbeat | null {
     const heartbeat = this.#groups.get(groupId)?.get(memberId) ?? null
     if (heartbeat !== null) this.remove(heartbeat)
     return heartbeat
   }
 
-  /** @returns whether the heartbeat was here. */
+  /** @returns whether the heartbeat was parked. */
   remove(heartbeat: Heartbeat): boolean {
     const { groupId, memberId } = heartbeat
     const members = this.#groups.get(groupId)

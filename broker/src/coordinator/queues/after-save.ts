@@ -8,13 +8,13 @@ export class AfterSave {
     this.#next.push(step)
   }
 
-  /** A save begins with all that has changed until now. */
+  /** Starts a save, which covers all changes made so far. */
   begin(): void {
     this.#underWay.push(this.#next)
     this.#next = []
   }
 
-  /** The save that was begun first has ended. @returns whether there were steps. */
+  /** Completes the oldest save in flight and runs its actions. @returns whether it had any. */
   end(): boolean {
     const steps = this.#underWay.shift() ?? []
     for (const step of steps) step()

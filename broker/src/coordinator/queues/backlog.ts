@@ -1,7 +1,9 @@
 /**
- * The new jobs in memory, and the removal of jobs that no worker is to receive: those of other groups, removed ones and expired ones.
+ * Holds the new jobs in memory, and drops jobs that must not be delivered: those for other groups, removed ones and
+ * expired ones.
  *
- * That needs no worker. The first job of each partition is checked on every run, and all jobs in memory when the earliest one expires.
+ * Dropping needs no worker. The first job of each partition is checked on every run, and all jobs in memory are checked
+ * when the earliest one expires.
  */
 import type { JobPolicy } from './job-policy.ts'
 import type { JobTransitions } from './job-transitions.ts'
@@ -20,9 +22,9 @@ export interface BacklogOptions {
   readonly mayExpire: () => boolean
 }
 
-/** The least time between two scans for expired jobs. */
+/** The minimum interval between scans for expired jobs. */
 export const EXPIRY_SCAN_MS = 250
-/** Dead letters in flight beyond which no further job expires without a worker. */
+/** Limit on dead letters in flight. Above it, no more jobs expire without a worker. */
 const EXPIRING_COUNT_MAX = 500
 const EXPIRED = 'the job expired before a worker finished it'
 
@@ -31,7 +33,7 @@ export class Backlog {
   readonly #options: BacklogOptions
   /** Expired jobs whose dead letters are being written while earlier jobs are still new. */
   readonly #expiring = new Set<NewJob>()
-  /** No job in memory expires earlier. */
+  /** A lower bound on the expiry time of the jobs in memory. */
   #nextExpiryMs = Number.POSITIVE_INFINITY
   #lastScanMs = Number.NEGATIVE_INFINITY
 
@@ -39,7 +41,7 @@ export class Backlog {
     this.#options = options
   }
 
-  /** Infinity = none is needed. */
+  /** The time of the next expiry scan; Infinity = no scan is needed. */
   get nextScanMs(): number {
     return Math.max(this.#nextExpiryMs, this.#lastScanMs + EXPIRY_SCAN_MS)
   }
@@ -55,12 +57,12 @@ export class Backlog {
     }
   }
 
-  /** Requests a scan for expired jobs at that time. */
+  /** Schedules a scan for expired jobs no later than `atMs`. */
   scanBy(atMs: number): void {
     if (atMs < this.#nextExpiryMs) this.#nextExpiryMs = atMs
   }
 
-  /** Passes a job that was just taken from {@link fresh}, if it is not for a worker of this group. @returns whether it did. */
+  /** Skips a job just taken from {@link fresh} if it must not be delivered to this group. @returns whether it did. */
   skip(job: NewJob): boolean {
     const { open } = this.#options
     const ledger = open.ledgerOf(job)
@@ -71,7 +73,7 @@ export class Backlog {
     return true
   }
 
-  /** As {@link skip}, and also for a job that has expired. */
+  /** Like {@link skip}, but also rejects an expired job. */
   reject(job: NewJob, nowMs: number, mayDeadLetter: WorkerOptions['mayDeadLetter']): boolean {
     if (this.skip(job)) return true
     if (nowMs < this.#expiryMs(job)) return false
@@ -80,7 +82,7 @@ export class Backlog {
     return true
   }
 
-  /** As {@link reject}, for a waiting job whose content is in memory. */
+  /** Like {@link reject}, for a waiting job whose content is in memory. */
   rejectOpen(known: KnownJob, nowMs: number, mayDeadLetter: WorkerOptions['mayDeadLetter']): boolean {
     const { policy, transitions } = this.#options
     const content = known.content!
@@ -90,7 +92,7 @@ export class Backlog {
     return true
   }
 
-  /** The dead letter of a job that is not open was written. */
+  /** Called when the dead letter of a job that is not open has been written. */
   deadLettered({ partition, offset }: JobPlace): void {
     for (const job of this.#expiring) {
       if (job.partition !== partition || job.offset !== offset) continue

@@ -15,7 +15,7 @@ export interface Binding {
   readonly headers: readonly RecordHeader[]
 }
 
-/** The states of a pattern's automaton, one more than its words, are the bits of a small integer. */
+/** A pattern's automaton has one state more than the pattern has words, and each state is a bit of a small integer. */
 export const PATTERN_WORDS_MAX = 30
 
 type KeyMatcher = (words: readonly string[]) => boolean

@@ -1,8 +1,9 @@
 /**
- * Finds the job that crashes or blocks its worker, so that the jobs that were lost with it do not become dead letters.
+ * Isolates a poison job, which crashes or blocks its worker, so that the other jobs lost with it are not dead-lettered.
  *
- * A job that is lost together with others is never dead-lettered for that. It becomes a suspect the second time, or when only one attempt
- * is left. A suspect is delivered alone (a trial), and losing it then counts in full.
+ * A job is never dead-lettered because it was lost together with others. It becomes a suspect after the second such
+ * loss, or when only one attempt is left. A suspect is delivered alone (a trial), and losing it then counts as a full
+ * attempt.
  *
  * Invariant: a group has at most one trial in flight, because several workers may share a process.
  */
@@ -20,11 +21,14 @@ interface Trial {
   readonly known: KnownJob
   readonly attempt: number
   readonly claim: Claim
-  /** The worker receives no other job until then. */
+  /** The worker receives no other job until this time. */
   readonly aloneUntilMs: number
 }
 
-/** How long a worker is kept from other jobs before a trial, and during one: a job that it holds may wait for another job. */
+/**
+ * The longest time that other jobs are withheld from a worker before or during a trial. It is bounded because a job
+ * that the worker holds may be waiting for another job.
+ */
 export const ISOLATION_MS_MAX = 30_000
 
 export function crashVerdict({ job, isPrefetched, hadNeighbours }: KnownJob, attemptsMax: number): CrashVerdict {
@@ -43,7 +47,7 @@ export class CrashIsolation {
   readonly suspects: Redeliveries
   readonly #open: OpenJobs
   #trial: Trial | null = null
-  /** A worker that finishes its jobs to receive the next trial. */
+  /** The worker that is draining its jobs so that it can receive the next trial. */
   #draining: { readonly worker: Worker; readonly untilMs: number } | null = null
 
   constructor(open: OpenJobs) {
@@ -55,13 +59,13 @@ export class CrashIsolation {
     return this.#trial !== null || this.suspects.countOf(null) > 0
   }
 
-  /** When a worker that is held back may receive jobs again; Infinity if none is. */
+  /** The time at which a held-back worker may receive jobs again; Infinity if there is none. */
   nextDeadlineMs(nowMs: number): number {
     const atMs = this.#trial?.aloneUntilMs ?? this.#draining?.untilMs ?? 0
     return atMs > nowMs ? atMs : Number.POSITIVE_INFINITY
   }
 
-  /** Whether the claim is to receive a suspect, an ordinary job, or none. */
+  /** Decides whether the claim receives a suspect, an ordinary job, or nothing. */
   decide(claim: Claim, nowMs: number): 'suspect' | 'ordinary' | 'none' {
     const { worker } = claim
     const trial = this.#trialInFlight()
@@ -72,14 +76,14 @@ export class CrashIsolation {
     if (!this.suspects.has(null)) this.#draining = null
     if (!this.suspects.has(claim.partitions)) return 'ordinary'
     if (claim === worker.aheadClaim) return 'none'
-    // A caller that requests each job decides itself what it runs concurrently.
+    // A caller that requests jobs individually controls its own concurrency.
     if (claim.isOnce || worker.taken.size === 0) return 'suspect'
     this.#draining ??= { worker, untilMs: nowMs + ISOLATION_MS_MAX }
     if (this.#draining.worker !== worker) return 'ordinary'
     return nowMs < this.#draining.untilMs ? 'none' : 'suspect'
   }
 
-  /** A suspect was taken for the claim. */
+  /** Starts the trial of a suspect that was taken for the claim. */
   begin(known: KnownJob, claim: Claim, nowMs: number): void {
     this.#trial = { known, attempt: known.job.attempts, claim, aloneUntilMs: nowMs + ISOLATION_MS_MAX }
     this.#draining = null

@@ -1,14 +1,14 @@
 /** The size and the key of a job's content. */
 import type { JobContent } from './queue-types.ts'
 
-/** Bytes of memory, roughly. */
+/** The approximate memory size in bytes. */
 export function sizeOf({ key, value, headers }: JobContent): number {
   let bytes = 100 + (key?.length ?? 0) + (value?.length ?? 0)
   for (const header of headers) bytes += 50 + header.key.length + (header.value?.length ?? 0)
   return bytes
 }
 
-/** Null for a job that waits for no other. */
+/** The ordering key; null for a job that is not ordered after any other. */
 export function keyOf({ key }: JobContent): string | null {
   return key?.toString('latin1') ?? null
 }

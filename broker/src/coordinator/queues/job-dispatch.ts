@@ -1,15 +1,17 @@
 /**
- * Gives the jobs of a queue to the workers of one group: each job to one worker at a time.
+ * Delivers the jobs of a queue to the workers of one group, each job to one worker at a time.
  *
  * ```
  *  log ──► new ──────────────┐                     ┌─ done
  *       redelivery (first) ──┴─► taken ─ worker ───┼─ retry, lock expired, worker lost ─► waits ─► redelivery
  *                                                  └─ failed, or out of attempts ─► dead
  * ```
- * This class takes the events and connects the parts: Backlog (new and expired jobs), JobHandout (who gets what), JobTransitions (outcomes),
- * KeyedJobs (order by key), CrashIsolation, StagedJobs (transactions) and RestoredJobs (failover).
+ * This class receives the events and coordinates the components: Backlog (new and expired jobs), JobHandout (matching
+ * jobs to workers), JobTransitions (outcomes), KeyedJobs (per-key ordering), CrashIsolation, StagedJobs (transactions)
+ * and RestoredJobs (failover).
  *
- * Owner: Queue, which reads the log, writes the changes and keeps the time. It calls {@link JobDispatch.run} after every event.
+ * Owner: Queue, which reads the log, writes the changes and runs the timers. It calls {@link JobDispatch.run} after
+ * every event.
  */
 import type { StratalogError } from '@stratalog/proto'
 import type { QueueRecord } from '../consumer-groups/group-records.ts'
@@ -62,7 +64,7 @@ export interface JobDispatchOptions {
   readonly mayExpire: () => boolean
   /** The stored part of {@link JobDispatch.staged}; default: none. */
   readonly staged?: readonly JobStaging[]
-  /** Then the options in the headers of jobs do not apply. Default: false. */
+  /** Whether this is a dead-letter queue, in which options in job headers are ignored. Default: false. */
   readonly holdsDeadLetters?: boolean
   /** Identifies jobs that were redriven in another queue. */
   readonly topicName?: string
@@ -73,7 +75,7 @@ export interface JobDispatchOptions {
 const DISCONNECTED = 'the worker disconnected while it held the job'
 
 export class JobDispatch {
-  /** Jobs that are done once a transaction is committed. */
+  /** Jobs whose acknowledgement takes effect when a transaction commits. */
   readonly staged: StagedJobs
   readonly policy: JobPolicy
   readonly #random: () => number
@@ -149,7 +151,7 @@ export class JobDispatch {
     return this.#restored.isReading || this.#selection?.isWaiting === true
   }
 
-  /** Null when there is nothing to wait for. */
+  /** Null if there is no deadline. */
   get nextDeadlineMs(): number | null {
     let atMs = Math.min(this.#handout.nextDeadlineMs, this.#backlog.nextScanMs)
     for (const { nextDeadlineMs } of this.ledgers) if (nextDeadlineMs !== null) atMs = Math.min(atMs, nextDeadlineMs)
@@ -161,7 +163,7 @@ export class JobDispatch {
     return this.#handout.isLimiting(nowMs)
   }
 
-  /** Whether more new jobs of a partition are to be read. */
+  /** Whether more new jobs of a partition should be read. */
   needsMore(partition: number): boolean {
     return this.#backlog.fresh.needsMore(partition)
   }
@@ -171,12 +173,12 @@ export class JobDispatch {
     return this.#open.get(place)
   }
 
-  /** Null unless it is in memory. */
+  /** Null unless the content is in memory. */
   contentOf(place: JobPlace): JobContent | null {
     return (this.#open.get(place) ?? this.#backlog.fresh.find(place))?.content ?? null
   }
 
-  /** After the construction, only for a ledger without open jobs. */
+  /** Adds a partition. After construction, the ledger must have no open jobs. */
   addPartition(ledger: JobLedger): void {
     this.#open.addPartition(ledger)
     this.#backlog.fresh.addPartition()
@@ -201,12 +203,12 @@ export class JobDispatch {
     this.#backlog.scanBy(0)
   }
 
-  /** New jobs of a partition, in the order of its log. */
+  /** Adds new jobs of a partition, in log order. */
   addFresh(partition: number, jobs: readonly Omit<LoadedJob, 'partition'>[]): void {
     this.#backlog.add(partition, jobs)
   }
 
-  /** The content of a job that was missing; null when the log does not have it any more. */
+  /** Supplies the content of a missing job; null if the log no longer has it. */
   addMissing(place: JobPlace, content: JobContent | null): void {
     const known = this.#open.get(place)
     if (known === undefined) return
@@ -224,24 +226,31 @@ export class JobDispatch {
     this.#selection?.confirm(ticket)
   }
 
-  /** @param count how many more jobs it has capacity for. @param aheadCount how many more it prefetches. */
+  /**
+   * Grants credit to a worker. @param count additional jobs that it can accept. @param aheadCount additional jobs to
+   * prefetch.
+   */
   want(worker: Worker, count: number, aheadCount = 0): void {
     this.#handout.want(worker, count, aheadCount)
   }
 
-  /** Requests one response with jobs. @param deliver is called once, unless {@link withdraw} is first. @param partitions null = any. */
+  /**
+   * Requests a single batch of jobs.
+   * @param deliver called once, unless {@link withdraw} is called first.
+   * @param partitions null = any.
+   */
   take(worker: Worker, count: number, deliver: Claim['deliver'], partitions: Claim['partitions'] = null): Claim {
     const claim = { worker, count, isOnce: true, partitions, deliver }
     this.#handout.line.add(claim)
     return claim
   }
 
-  /** Whether the claim has jobs that it receives when they are saved. */
+  /** Whether the claim has jobs that will be sent once they are saved. */
   hasUnsent(claim: Claim): boolean {
     return this.#unsent?.has(claim) ?? false
   }
 
-  /** Unsent jobs of the claim are given back. */
+  /** Cancels a claim and releases its unsent jobs. */
   withdraw(claim: Claim): void {
     this.#handout.withdraw(claim)
   }
@@ -261,7 +270,7 @@ export class JobDispatch {
     for (const taken of worker.taken) this.#open.ledgerOf(taken).extend(taken.job, nowMs + worker.options.lockMs)
   }
 
-  /** Moves the end of every lock by `byMs`, but not beyond `untilMs`. */
+  /** Extends every lock by `byMs`, but not beyond `untilMs`. */
   postponeLocks(byMs: number, untilMs: number): void {
     for (const ledger of this.ledgers) {
       if (ledger.takenCount === 0) continue
@@ -271,7 +280,10 @@ export class JobDispatch {
     }
   }
 
-  /** Errors: LOCK_LOST, INVALID_REQUEST. @param mayDeadLetter that of the sender, which need not be the worker that took the job. */
+  /**
+   * Applies a worker's result for a delivery. Errors: LOCK_LOST, INVALID_REQUEST.
+   * @param mayDeadLetter the permission of the sender, which need not be the worker that took the job.
+   */
   settle(
     { delivery, outcome }: JobResult,
     nowMs: number,
@@ -282,14 +294,14 @@ export class JobDispatch {
     if (ledger === undefined) return unknownPartition(delivery.partition, this.ledgers.length)
     const known = this.#open.get(delivery)
     if (known === undefined) {
-      // A response was lost, and the worker repeats its request.
+      // A response was lost, and the worker is retrying its request.
       return outcome.kind === 'done' && delivery.offset < ledger.nextOffset ? null : lockLost(delivery)
     }
     if (!known.job.isTaken) {
       const isStaged = outcome.kind === 'stage' && this.staged.isIn(outcome.transaction, known)
       const isAccepted = isStaged || outcome.kind === 'done'
       if (!isAccepted || !isLatest(known.job, delivery, epoch)) return lockLost(delivery)
-      // No worker has received it since, so it need not be done again.
+      // The job has not been redelivered since, so the late result still counts.
       if (!isStaged) this.#transitions.finish(known)
       return null
     }
@@ -319,7 +331,7 @@ export class JobDispatch {
     }
   }
 
-  /** The transaction before `raisedEpoch` has ended, and those before that one are aborted. */
+  /** Ends the transaction of the epoch before `raisedEpoch`, and aborts earlier ones. */
   endStaged(producerId: number, raisedEpoch: number, outcome: Marker['outcome']): void {
     for (const { known, isDone, postponed } of this.staged.end(producerId, raisedEpoch, outcome)) {
       if (isDone) this.#completedCount++
@@ -329,7 +341,7 @@ export class JobDispatch {
     }
   }
 
-  /** The dead letter of the job was written. */
+  /** Called when the job's dead letter has been written. */
   deadLettered({ delivery }: DeadJob): void {
     this.#deadLetteredCount++
     const known = this.#open.get(delivery)
@@ -372,18 +384,18 @@ export class JobDispatch {
     return this.ledgers.some(({ hasChanges }) => hasChanges)
   }
 
-  /** See {@link JobLedger.takeChanges}. They are to be saved before the next ones are taken. */
+  /** See {@link JobLedger.takeChanges}. The changes must be saved before the next call. */
   takeChanges(): QueueRecord[] {
     this.#afterSave.begin()
     return this.ledgers.flatMap((ledger) => ledger.takeChanges())
   }
 
-  /** The log has all changes that were taken. @returns whether there is more to do now. */
+  /** Called when all taken changes are committed to the log. @returns whether there is more work to do now. */
   saved(): boolean {
     return this.#afterSave.end()
   }
 
-  /** Handles the deadlines that have passed, and delivers what can be delivered. */
+  /** Handles expired deadlines and delivers all deliverable jobs. */
   run(nowMs: number): DispatchEffects {
     this.#restored.advance()
     this.#handleDue(nowMs)
@@ -434,7 +446,7 @@ export class JobDispatch {
   }
 }
 
-/** Any of the worker's jobs may be the reason why it has stopped. */
+/** Any of the worker's jobs may have caused it to stop. */
 function markNeighbours({ taken }: Worker): void {
   if (taken.size > 1) for (const known of taken) known.hadNeighbours = true
 }

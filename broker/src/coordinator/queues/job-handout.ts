@@ -37,7 +37,7 @@ export interface JobHandoutOptions {
 export class JobHandout {
   readonly line: WaitingWorkers = new WaitingWorkers()
   readonly #options: JobHandoutOptions
-  /** Claims for prefetching: they are served when no worker is left in the line. */
+  /** Prefetch claims, which are served only when no other claim is waiting. */
   readonly #ahead = new WaitingWorkers()
   #isPaused = false
   #limiter: RateLimiter | null = null
@@ -93,7 +93,7 @@ export class JobHandout {
       next: (claim) => this.#next(claim, nowMs),
     }
     serve(this.line, given, supply)
-    // A prefetched job waits in its worker, which would defeat an order or a rate limit.
+    // A prefetched job waits in its worker, which would defeat ordering or a rate limit.
     const isOrdered = selection !== null || policy.rules.hasPriorities || redeliveries.countOf(null) > 0
     if (!isOrdered && this.#limiter === null) serve(this.#ahead, given, supply)
     this.#nextDeadlineMs = Math.min(this.#nextDeadlineMs, isolation.nextDeadlineMs(nowMs))

@@ -30,7 +30,7 @@ export interface LedgerPlace {
 type Entry = { -readonly [Field in keyof Job]: Job[Field] }
 
 export interface DueJobs {
-  /** Their locks are over; they are still taken. */
+  /** Jobs whose locks have expired. They are still marked as taken. */
   readonly lapsed: readonly Job[]
   /** Jobs that became ready for redelivery, in enqueue order. Each is reported once. */
   readonly ready: readonly Job[]
@@ -56,7 +56,7 @@ export class JobLedger {
   #end: number
   readonly #changedPages = new Set<number>()
 
-  /** @param progress null for a group that begins with the partition, at `startOffset`. */
+  /** @param progress null if the group is new to the partition and starts at `startOffset`. */
   constructor(place: LedgerPlace, progress: QueueProgress | null, startOffset: number) {
     this.#place = place
     this.#end = progress?.endOffset ?? startOffset
@@ -71,14 +71,14 @@ export class JobLedger {
     return this.#nextOffset
   }
 
-  /** Everything below it is done. O(open jobs). */
+  /** All jobs below this offset are done. O(open jobs). */
   get firstOpenOffset(): number {
     let first = this.#nextOffset
     for (const offset of this.#jobs.keys()) first = Math.min(first, offset)
     return first
   }
 
-  /** Whether the group has not begun with the partition. */
+  /** Whether the group has not started on the partition. */
   get isNew(): boolean {
     return this.#storedEnd < 0
   }
@@ -96,7 +96,7 @@ export class JobLedger {
     return this.#deadlines.nextMs
   }
 
-  /** Null for a job that is done, or new. */
+  /** Null for a finished or new job. */
   find(offset: number): Job | null {
     return this.#jobs.get(offset) ?? null
   }
@@ -105,7 +105,7 @@ export class JobLedger {
     return this.#jobs.values()
   }
 
-  /** Hands out a new job. There are no records between `nextOffset` and `offset`. */
+  /** Takes a new job for delivery. There must be no records between `nextOffset` and `offset`. */
   takeNew(offset: number, lockedUntilMs: number): Job {
     invariant(offset >= this.#nextOffset, () => `offset ${offset} was handed out, as ${this.#nextOffset} is next`)
     const job = this.#add(newEntry(offset, lockedUntilMs))
@@ -128,7 +128,7 @@ export class JobLedger {
     this.#schedule(entry, notBeforeMs)
   }
 
-  /** Hands out a job again. */
+  /** Takes an open job for redelivery. */
   take(job: Job, lockedUntilMs: number): void {
     const entry = this.#entryOf(job)
     invariant(!entry.isTaken, () => `the job at ${job.offset} is taken`)
@@ -144,7 +144,7 @@ export class JobLedger {
     this.#schedule(entry, lockedUntilMs)
   }
 
-  /** The log is to count the delivery in flight. */
+  /** Marks the delivery in flight to be stored, so that it counts after a failover. */
   storeDelivery(job: Job, kind: DeliveryKind): void {
     this.#entryOf(job).storedDelivery = kind
     this.#changed(job.offset)
@@ -156,14 +156,14 @@ export class JobLedger {
     this.#entryOf(job).attempts--
   }
 
-  /** The stored delivery of a restored job does not count. */
+  /** Discards the stored delivery of a restored job, so that it does not count. */
   forgetDelivery(job: Job): void {
     const entry = this.#entryOf(job)
     entry.storedDelivery = null
     entry.freeCount++
   }
 
-  /** Takes a job back. @param crashCount see {@link Job.crashCount}. */
+  /** Releases a taken job. @param crashCount see {@link Job.crashCount}. */
   release(job: Job, notBeforeMs: number, crashCount = 0): void {
     const entry = this.#entryOf(job)
     invariant(entry.isTaken, () => `the job at ${job.offset} is not taken`)
@@ -175,23 +175,23 @@ export class JobLedger {
     this.#changed(entry.offset)
   }
 
-  /** Takes a job back that its worker has not begun with. */
+  /** Releases a job that its worker has not started. */
   giveBack(job: Job): void {
     this.interrupt(job, false, job.crashCount)
   }
 
-  /** Takes a job back for immediate redelivery. */
+  /** Releases a job for immediate redelivery. */
   interrupt(job: Job, isCounted: boolean, crashCount: number): void {
     if (!isCounted) this.#entryOf(job).freeCount++
     this.release(job, 0, crashCount)
   }
 
-  /** The log is to have the job as an open one. */
+  /** Marks the job to be stored as open. */
   save(job: Job): void {
     this.#changed(this.#entryOf(job).offset)
   }
 
-  /** No worker is to receive the job any more, under any coordinator. It counts as taken until {@link finish}. */
+  /** Ensures that no coordinator delivers the job again. It counts as taken until {@link finish}. */
   condemn(job: Job): void {
     if (!job.isTaken) this.#takenCount++
     this.#entryOf(job).isTaken = true
@@ -199,7 +199,7 @@ export class JobLedger {
     this.#changed(job.offset)
   }
 
-  /** The job is done, or will never be. */
+  /** Closes a job that is done or permanently dropped. */
   finish(job: Job): void {
     const entry = this.#entryOf(job)
     this.#remove(entry)
@@ -234,7 +234,7 @@ export class JobLedger {
     return true
   }
 
-  /** As {@link finishEarly}, at a user's request. Errors: INVALID_REQUEST if too many jobs are finished early. */
+  /** Like {@link finishEarly}, at a user's request. Errors: INVALID_REQUEST if too many jobs are finished early. */
   remove(offset: number): boolean {
     const isFull = this.#earlyCount >= EARLY_COUNT_MAX && offset > this.#nextOffset
     if (isFull) throw tooManyRemoved(this.#place.partition, EARLY_COUNT_MAX)
@@ -264,7 +264,7 @@ export class JobLedger {
     records.push({ type: 'queue-end', ...this.#place, value: { endOffset: this.#end } })
     this.#storedEnd = this.#end
     if (this.#earlyCount === 0) return records
-    // Only after the end, or a job that was finished early would be new again.
+    // This must follow the end record, or a job that was finished early would be new again.
     this.#dropPassedEarly()
     return [...records, ...this.#takePages()]
   }
@@ -286,7 +286,7 @@ export class JobLedger {
     else if (!isFinishedEarly(stored) && isPassed) {
       if (this.#add(restoredJob(stored)).isTaken) this.#takenCount++
     }
-    // A save was cut short. If its end is missing, the job is new, and must not be open when there is a later end.
+    // A partial save lacks its end record. The job is new, and must not become open when a later end is stored.
     else this.#changedPages.add(pageOf(stored.offset))
   }
 
@@ -349,7 +349,7 @@ export class JobLedger {
     this.#deadlines.schedule(entry)
   }
 
-  /** The log is to know what has become of a job, and so of those before it. */
+  /** Marks the state of a job to be stored, which also covers the jobs before it. */
   #changed(offset: number): void {
     this.#changedPages.add(pageOf(offset))
     if (offset < this.#end) return

@@ -13,7 +13,10 @@ export class JobPolicy {
   readonly #holdsDeadLetters: boolean
   #matches: ((content: JobContent) => boolean) | null = null
 
-  /** @param holdsDeadLetters dead letters keep the headers of their jobs, which do not apply to them. */
+  /**
+   * @param holdsDeadLetters whether this is a dead-letter queue. Dead letters keep their jobs' headers, but the options
+   * in them are ignored.
+   */
   constructor(rules: QueueRules, groupId: string, holdsDeadLetters: boolean, topic: string | null = null) {
     this.#topic = topic
     this.rules = rules

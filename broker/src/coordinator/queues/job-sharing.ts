@@ -1,4 +1,4 @@
-/** Shares the jobs that are there among the workers that wait for them, so that slow ones spread evenly. */
+/** Distributes the available jobs among the waiting workers, so that slow jobs spread evenly. */
 import type { Delivery } from './queue-types.ts'
 import type { Claim, WaitingWorkers } from './waiting-workers.ts'
 
@@ -6,11 +6,11 @@ export interface JobSupply {
   /** False if keys, bindings or a rate limit may hold back some of the available jobs. Then workers take turns job by job. */
   readonly isCountExact: boolean
   availableCount(partitions: Claim['partitions']): number
-  /** Null when there is none for the claim. */
+  /** Null if no job is available for the claim. */
   next(claim: Claim): Delivery | null
 }
 
-/** @param given gets the jobs of each. */
+/** @param given receives the deliveries of each claim. */
 export function serve(line: WaitingWorkers, given: Map<Claim, Delivery[]>, supply: JobSupply): void {
   let place = 0
   for (let claim = line.at(place); claim !== null; claim = line.at(place)) {
@@ -24,7 +24,7 @@ export function serve(line: WaitingWorkers, given: Map<Claim, Delivery[]>, suppl
     const share = supply.isCountExact ? Math.ceil(available / line.rivalCount(partitions)) : 1
     const deliveries = nextOnes(claim, Math.min(claim.count, share), supply)
     if (deliveries.length === 0) {
-      // There may be jobs of other partitions for those behind it.
+      // Later claims may still get jobs from other partitions.
       place++
       continue
     }

@@ -1,8 +1,9 @@
 /**
- * The changes of state of an open job: finished, released for redelivery, or condemned to the dead letters.
+ * The state transitions of an open job: finished, released for redelivery, or condemned (marked for dead-lettering).
  *
- * Invariant: a job is redelivered or dead-lettered only after the outcome of its last delivery is saved. So a lost coordinator forgets at most
- * one delivery of a job, and no worker receives a job that is among the dead letters. The next job of a key waits for the same save.
+ * Invariant: a job is redelivered or dead-lettered only after the outcome of its last delivery is saved. So a failover
+ * loses at most one delivery of a job, and no worker receives a dead-lettered job. The next job with the same key waits
+ * for the same save.
  */
 import type { AfterSave } from './after-save.ts'
 import { type CrashIsolation, crashVerdict } from './crash-isolation.ts'
@@ -26,14 +27,14 @@ export interface JobTransitionsOptions {
   readonly keyed: KeyedJobs | null
 }
 
-/** Each waiting job may keep one. */
+/** Bounds memory, because each waiting job may keep one error message. */
 const LAST_ERROR_LENGTH_MAX = 1024
 
 export class JobTransitions {
   /** See OutcomeCounts. */
   retriedCount = 0
   readonly #options: JobTransitionsOptions
-  /** By partition: jobs that are to be redelivered, before new ones, once they are saved. */
+  /** By partition: the number of jobs that will be redelivered ahead of new ones once they are saved. */
   readonly #heldCounts: number[] = []
   readonly #condemned = new Set<KnownJob>()
   #dead: DeadJob[] = []
@@ -71,7 +72,7 @@ export class JobTransitions {
     keyed?.finish(known, afterSave)
   }
 
-  /** The worker has not begun the job, so the delivery does not count. */
+  /** Releases a job that the worker has not started. The delivery does not count as an attempt. */
   giveBack(taken: KnownJob): void {
     if (this.#postpone(taken, () => this.giveBack(taken))) return
     this.#detach(taken)
@@ -79,7 +80,7 @@ export class JobTransitions {
     this.#holdUntilSaved(taken, true)
   }
 
-  /** The worker has reported a failed attempt. */
+  /** Handles a failed attempt that the worker reported. */
   retry(taken: KnownJob, notBeforeMs: number, error: JobError | undefined): void {
     if (this.#postpone(taken, () => this.retry(taken, notBeforeMs, error))) return
     const { open, policy } = this.#options
@@ -94,7 +95,7 @@ export class JobTransitions {
     this.#holdUntilSaved(taken, false)
   }
 
-  /** The job was lost with its worker or its lock. */
+  /** Handles a job whose worker was lost or whose lock expired. */
   interrupt(taken: KnownJob, reason: string): void {
     if (this.#postpone(taken, () => this.interrupt(taken, reason))) return
     const { open, policy } = this.#options
@@ -110,7 +111,7 @@ export class JobTransitions {
     this.#holdUntilSaved(taken, true)
   }
 
-  /** Sends a job to the dead letters. It counts as taken until {@link finish}. */
+  /** Marks a job for dead-lettering. It counts as taken until {@link finish}. */
   condemn(known: KnownJob, reason: string, error?: JobError): void {
     if (this.#postpone(known, () => this.condemn(known, reason, error))) return
     const { open, keyed, afterSave } = this.#options
@@ -130,7 +131,7 @@ export class JobTransitions {
     })
   }
 
-  /** For a job that the previous coordinator had condemned. */
+  /** Resumes dead-lettering a job that the previous coordinator condemned. */
   resumeCondemned(known: KnownJob): void {
     this.#condemned.add(known)
     this.#dead.push(this.#deadJob(known, 'the job failed; the reason was lost when its coordinator changed'))
@@ -144,7 +145,7 @@ export class JobTransitions {
   /** Offers a waiting job that is due to the workers, as soon as it is saved and loaded. */
   repeat(known: KnownJob): void {
     const { open, keyed, isolation, redeliveries } = this.#options
-    // Reading a restored job, and the turn of its key, make it due again.
+    // The job becomes due again when its restored content is read, or when its key's turn comes.
     if (known.timestampMs === null || keyed?.mayRepeat(known) === false) return
     if (!known.isSaved) known.isDue = true
     else if (known.content === null) open.load(known)
@@ -152,14 +153,14 @@ export class JobTransitions {
     else redeliveries.add(known)
   }
 
-  /** Whether the job is staged: then the step waits until its transaction is aborted. */
+  /** Returns whether the job is staged. If so, the step is deferred and runs only if its transaction aborts. */
   #postpone(taken: KnownJob, step: () => void): boolean {
     const isStaged = this.#options.staged.postpone(taken, step)
     if (isStaged) this.#detach(taken)
     return isStaged
   }
 
-  /** @param comesFirst whether new jobs wait for it: not for one that keeps failing. */
+  /** @param comesFirst whether new jobs wait for it; false for a job that keeps failing. */
   #holdUntilSaved(known: KnownJob, comesFirst: boolean): void {
     const { partition } = known
     known.isSaved = false

@@ -1,15 +1,15 @@
 /**
- * Order by key: of the open jobs with the same key, only the first may be delivered.
+ * Per-key ordering: among the open jobs with the same key, only the first may be delivered.
  *
- * Within a partition the log gives the order. Jobs of one key lie in different partitions after partitions were added, or if their
- * producer chose the partitions; their timestamps order those. A job that has been delivered is never overtaken.
+ * Within a partition, log order applies. Jobs with one key can be in different partitions if partitions were added or
+ * the producer chose the partition; those are ordered by timestamp. A job that has been delivered is never overtaken.
  */
 import { partitionForKey } from '@stratalog/proto'
 import type { KnownJob } from './waiting-workers.ts'
 
 export interface KeyedJob {
   readonly known: KnownJob
-  /** The key's bytes as latin1; null for a job that waits for no other. */
+  /** The key's bytes as latin1; null for a job that is not ordered after any other. */
   readonly key: string | null
   readonly timestampMs: number
   readonly priority: number
@@ -26,7 +26,7 @@ export interface KeyedJob {
 export class KeyOrder {
   readonly #lines = new Map<string, KeyedJob[]>()
 
-  /** The job of the same key that goes first; a job without a key is its own. */
+  /** The first job with the same key. For a job without a key, that is the job itself. */
   firstOf(member: KeyedJob): KeyedJob {
     return (member.key === null ? undefined : this.#lines.get(member.key)?.[0]) ?? member
   }
@@ -44,7 +44,7 @@ export class KeyOrder {
     line.splice(position, 0, member)
   }
 
-  /** The job is finished. @returns the one that is first instead. */
+  /** Removes a finished job. @returns the job that is now first for its key. */
   end(member: KeyedJob): KeyedJob | null {
     const line = member.key === null ? undefined : this.#lines.get(member.key)
     const position = line?.indexOf(member) ?? -1
@@ -59,7 +59,7 @@ function overtakes(added: KeyedJob, other: KeyedJob, partitionCount: number): bo
   if (added.known.partition === other.known.partition) return false
   if (added.hasBegun !== other.hasBegun) return added.hasBegun
   if (added.timestampMs !== other.timestampMs) return added.timestampMs < other.timestampMs
-  // A producer moves a key to its present partition when it learns of added partitions, and never back.
+  // A producer moves a key to its current partition when it learns of added partitions, and never back.
   const present = partitionForKey(Buffer.from(added.key!, 'latin1'), partitionCount)
   if (added.known.partition === present) return false
   return other.known.partition === present || added.known.partition < other.known.partition

@@ -1,10 +1,11 @@
 /**
- * The open jobs of a by-key queue, and whose turn it is.
+ * Tracks the open jobs of a by-key queue, and which job of each key may be delivered next.
  *
  * ```
- *  admitted ─► waits for its key ─► ready (lanes) ─► begun ─► finished and saved: the turn passes on
+ *  admitted ─► waits for its key ─► ready (lanes) ─► begun ─► finished and saved: the key's next job is ready
  * ```
- * After a failover the keys of the open jobs are unknown, and no job is first of its key until {@link KeyedJobs.endRestore}.
+ * After a failover the keys of the open jobs are unknown, so no job is first for its key until {@link
+ * KeyedJobs.endRestore}.
  */
 import type { AfterSave } from './after-save.ts'
 import { keyOf, sizeOf } from './job-content.ts'
@@ -23,7 +24,7 @@ export class KeyedJobs {
   readonly #hasPriorities: boolean
   readonly #order = new KeyOrder()
   readonly #members = new Map<KnownJob, KeyedJob>()
-  /** Null once they are in order. */
+  /** Restored jobs that are not ordered yet; null once the restore is complete. */
   #restored: KeyedJob[] | null = []
   #sequence = 0
   #unsavedEndCount = 0
@@ -60,7 +61,10 @@ export class KeyedJobs {
     this.#restored?.push(this.#memberOf(known, content, hasBegun))
   }
 
-  /** All restored jobs have been added, or are finished. @returns false while the end of one is not saved. */
+  /**
+   * Completes the restore once all restored jobs are added or finished. @returns false while a finished job is not
+   * saved.
+   */
   endRestore(): boolean {
     if (this.#unsavedEndCount > 0) return false
     const members = inPutOrder((this.#restored ?? []).filter(({ known }) => this.#open.isOpen(known)))
@@ -77,19 +81,19 @@ export class KeyedJobs {
     return true
   }
 
-  /** Whether the job has been delivered before and is first of its key. */
+  /** Whether the job has been delivered before and is first for its key. */
   mayRepeat(known: KnownJob): boolean {
     const member = this.#members.get(known)
     return member?.hasBegun === true && this.#order.firstOf(member) === member
   }
 
-  /** The job will not be delivered. It holds up its key until it is finished. */
+  /** Withdraws the job from delivery. It blocks its key until it is finished. */
   withdraw(known: KnownJob): void {
     const member = this.#members.get(known)
     if (member !== undefined) this.lanes.remove(member)
   }
 
-  /** The turn passes on once the end is saved, so that the job cannot be redelivered after the next one of its key. */
+  /** Unblocks the key once the job is saved as finished, so that it cannot be redelivered after the key's next job. */
   finish(known: KnownJob, afterSave: AfterSave): void {
     this.withdraw(known)
     this.#unsavedEndCount++
@@ -101,7 +105,7 @@ export class KeyedJobs {
     const member = this.#members.get(known)
     this.#members.delete(known)
     const next = member === undefined ? null : this.#order.end(member)
-    // The next one may be finished, condemned or staged as well.
+    // The next job may already be finished, condemned or staged.
     if (next === null || !this.#open.isWaiting(next.known) || this.#staged.has(next.known)) return
     if (next.hasBegun) this.#open.ledgerOf(next.known).wait(next.known.job, 0)
     else this.lanes.add(next)

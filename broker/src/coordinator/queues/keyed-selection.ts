@@ -16,15 +16,15 @@ export interface KeyedSelectionOptions {
   readonly open: OpenJobs
   readonly keyed: KeyedJobs
   readonly backlog: Backlog
-  /** Then any job of the backlog may be the most urgent one, so all are admitted. */
+  /** If true, all jobs of the backlog are admitted, because any of them may have the highest priority. */
   readonly hasPriorities: boolean
   /** Whether the partition is known to have records that were not added yet. */
   readonly isBehind: (partition: number) => boolean
 }
 
-/** Jobs admitted after the selected one. Covers timestamps that are not sorted within a partition. */
+/** The number of jobs admitted beyond the selected one, to cover out-of-order timestamps within a partition. */
 const LOOKAHEAD_COUNT = 1000
-/** Contents that are loaded together. */
+/** Maximum number of job contents loaded together. */
 const LOAD_COUNT_MAX = 1000
 const LOAD_BYTES_MAX = 4 * 1024 * 1024
 

@@ -1,4 +1,4 @@
-/** Jobs that were never delivered, as far as they are in memory: by partition, each in the order of its log. */
+/** The in-memory buffer of jobs that were never delivered, per partition and in log order. */
 
 import { sizeOf } from './job-content.ts'
 import type { JobOptions } from './job-options.ts'
@@ -9,7 +9,7 @@ export interface NewJob extends LoadedJob {
   readonly options: JobOptions | null
 }
 
-/** A partition with fewer jobs in memory is read further. */
+/** More jobs are read for a partition that has fewer than this in memory. */
 const COUNT_MIN = 250
 /** Above this total size, only partitions with no jobs in memory are read. */
 const BYTES_MAX = 8 * 1024 * 1024
@@ -28,7 +28,10 @@ export class NewJobs {
     this.#partitions.push([])
   }
 
-  /** Whether more jobs of a partition are to be read: none hides those of another one. */
+  /**
+   * Whether more jobs of a partition should be read. Always true for an empty one, so that no partition starves
+   * another.
+   */
   needsMore(partition: number): boolean {
     const { length } = this.#partitions[partition]!
     return length === 0 || (length < COUNT_MIN && this.#bytes < BYTES_MAX)
@@ -52,7 +55,7 @@ export class NewJobs {
     return this.#partitions.reduce((sum, { length }, partition) => sum + (isWanted(partition) ? length : 0), 0)
   }
 
-  /** Partitions take turns, but for those of other priorities. */
+  /** Takes the next job, round-robin across partitions, or by priority if the queue has priorities. */
   take(isWanted: (partition: number) => boolean, hasPriorities: boolean): NewJob | null {
     const isReady = (partition: number): boolean => this.#partitions[partition]!.length > 0 && isWanted(partition)
     const partition = hasPriorities ? this.#urgent(isReady) : this.#nextInTurn(isReady)
@@ -86,7 +89,7 @@ export class NewJobs {
     return partition
   }
 
-  /** Drops what lies below `offset`. */
+  /** Drops the jobs below `offset`. */
   skipTo(partition: number, offset: number): void {
     const jobs = this.#partitions[partition]!
     while (jobs[0] !== undefined && jobs[0].offset < offset) this.shift(partition)

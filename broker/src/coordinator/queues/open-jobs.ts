@@ -7,11 +7,14 @@ import type { DeliveryId, JobContent, JobPlace } from './queue-types.ts'
 import type { Job } from './stored-job.ts'
 import { type KnownJob, placeOf } from './waiting-workers.ts'
 
-/** Open jobs of a partition beyond which none of its new ones is opened. */
+/** Limit on open jobs per partition. Above it, no new job of that partition is opened. */
 const OPEN_COUNT_MAX = 10_000
-/** By key: many may wait for a few, and hide those behind them. Each takes about 500 bytes of memory. */
+/**
+ * The limit for by-key queues. It is higher because many jobs may wait for a few and block those behind them. Each
+ * takes about 500 bytes of memory.
+ */
 const OPEN_BY_KEY_COUNT_MAX = 200_000
-/** Beyond it, contents are read from the log again when they are needed. */
+/** Size limit of the content cache. Contents that do not fit are read from the log again when needed. */
 const KEPT_BYTES_MAX = 8 * 1024 * 1024
 
 export class OpenJobs {
@@ -30,7 +33,7 @@ export class OpenJobs {
     this.#countMax = isByKey ? OPEN_BY_KEY_COUNT_MAX : OPEN_COUNT_MAX
   }
 
-  /** The open jobs of the ledger are unread at first. */
+  /** Adds a partition. The contents of the ledger's open jobs are not loaded yet. */
   addPartition(ledger: JobLedger): void {
     const partition = this.ledgers.push(ledger) - 1
     this.known.push(new Map(Array.from(ledger.openJobs(), (job) => [job.offset, knownJob(partition, job, null)])))

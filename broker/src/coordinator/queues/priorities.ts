@@ -1,4 +1,4 @@
-/** Priorities of jobs: each is a partition of a queue that has them. */
+/** Job priorities. In a queue with priorities, each priority is one partition. */
 export const PRIORITIES = { normal: 0, high: 1, low: 2 } as const
 
 export type Priority = keyof typeof PRIORITIES
@@ -7,12 +7,12 @@ export const PRIORITY_COUNT = 3
 
 export const HIGHEST_FIRST: readonly number[] = [PRIORITIES.high, PRIORITIES.normal, PRIORITIES.low]
 
-/** Jobs of other priorities after which one of a lower priority comes first. */
+/** A lower priority is served after this many jobs of other priorities have overtaken it. */
 const PASSED_COUNT_MAX = 10
 
 /** Prefers higher priorities without starving lower ones. */
 export class PriorityTurns {
-  /** By priority: jobs of others that were taken since its last turn, although it had some. */
+  /** By priority: the number of jobs that overtook its waiting jobs since it was last served. */
   readonly #passedCounts: number[] = []
 
   /** @param ready the priorities that have jobs, highest first. */
@@ -20,7 +20,7 @@ export class PriorityTurns {
     return ready.find((each) => (this.#passedCounts[each] ?? 0) >= PASSED_COUNT_MAX) ?? ready[0]
   }
 
-  /** A job of `priority` was taken. */
+  /** Records that a job of `priority` was taken. */
   advance(ready: readonly number[], priority: number): void {
     for (const each of ready) this.#passedCounts[each] = each === priority ? 0 : (this.#passedCounts[each] ?? 0) + 1
   }

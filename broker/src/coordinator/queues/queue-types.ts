@@ -5,7 +5,7 @@ import type { RecordHeader } from '@stratalog/proto/records'
 import type { TransactionId } from '../transactions/transaction-types.ts'
 
 export interface JobContent {
-  /** When it was put, ms since 1970. */
+  /** The enqueue time, ms since 1970. */
   readonly timestampMs: number
   readonly key: Buffer | null
   readonly value: Buffer | null
@@ -57,7 +57,7 @@ export type Outcome =
   | { readonly kind: 'progress'; readonly progress: string }
   /** Renews the job's lock. */
   | { readonly kind: 'extend' }
-  /** The worker has not begun with it: this time does not count as an attempt. */
+  /** Returns a job that the worker has not started. The delivery does not count as an attempt. */
   | { readonly kind: 'give-back' }
   /** The worker has disconnected; reported by the broker that held its connection. See crash-isolation.ts. */
   | { readonly kind: 'lost' }
@@ -73,7 +73,7 @@ export interface JobResult {
 export interface DeadJob {
   /** `attempt` is the number of counted attempts. */
   readonly delivery: DeliveryId
-  /** Null when it was not kept. */
+  /** Null if the content is not cached. */
   readonly content: JobContent | null
   /** The reason given with `fail`, else the message of the last attempt's error, else the broker's own. */
   readonly reason: string
@@ -86,7 +86,7 @@ export interface DispatchEffects {
   readonly dead: readonly DeadJob[]
   /** Failed jobs that were finished without a dead letter: see {@link WorkerOptions.mayDeadLetter}. */
   readonly discarded: readonly DeadJob[]
-  /** Jobs that are to be repeated, and whose content was not kept. */
+  /** Jobs that are due for redelivery and whose content must be read from the log again. */
   readonly missing: readonly JobPlace[]
   /** If not null, the owner queries the ends of all partitions, for `isBehind`, and then passes this ticket to `confirmOrder`. */
   readonly confirmation: number | null
@@ -101,9 +101,12 @@ export interface DeliveryBudget {
 
 export interface WorkerOptions {
   readonly lockMs: number
-  /** Whether its jobs are taken back when it goes. Otherwise only time does that. */
+  /** Whether its jobs are released when it disconnects. Otherwise they are released only when their locks expire. */
   readonly isBound: boolean
-  /** Whether its process may hold jobs that it took as another worker, so that a lost job is not known to have been alone. Default: false. */
+  /**
+   * Whether its process may also hold jobs as another worker, so that a lost job may not have been the only one.
+   * Default: false.
+   */
   readonly mayHoldOthers?: boolean
   /** Whether it is an exclusive worker, of which only one receives jobs at a time. */
   readonly isExclusive?: boolean
@@ -170,13 +173,13 @@ export interface JobPage {
 }
 
 export interface QueueRules {
-  /** Deliveries after which a job goes to the dead letters; Infinity = never. */
+  /** The number of deliveries after which a job is dead-lettered; Infinity = never. */
   readonly attemptsMax: number
   readonly backoffMs: number
   readonly backoffMaxMs: number
-  /** ms after which a job goes to the dead letters instead of a worker; Infinity = never. */
+  /** The age in ms after which a job is dead-lettered instead of delivered; Infinity = never. */
   readonly ttlMs: number
-  /** Whether a job waits until those of its key that were put before it are done. */
+  /** Whether a job waits until all earlier jobs with the same key are done. */
   readonly isByKey: boolean
   /** Whether each partition is a priority: see priorities.ts. */
   readonly hasPriorities: boolean

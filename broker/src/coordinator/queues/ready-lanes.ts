@@ -1,4 +1,7 @@
-/** The undelivered jobs of a by-key queue that are first of their key: by priority and partition, each lane in the order of admission. */
+/**
+ * The undelivered jobs of a by-key queue that are first for their key. There is one lane per priority and partition,
+ * each in admission order.
+ */
 import { Heap } from '../consumer-groups/heap.ts'
 import type { KeyedJob } from './key-order.ts'
 import { HIGHEST_FIRST, PRIORITY_COUNT, PriorityTurns } from './priorities.ts'
@@ -35,7 +38,7 @@ export class ReadyLanes {
     for (const lanes of this.#lanes) for (const lane of lanes.values()) this.#leading(lane, Number.POSITIVE_INFINITY)
   }
 
-  /** The job that is to be delivered next. */
+  /** The next job to deliver. */
   first(partitions: Claim['partitions']): KeyedJob | null {
     const priority = this.#priorities.next(this.#readyPriorities(partitions))
     return priority === undefined ? null : this.#firstOf(priority, partitions)

@@ -1,7 +1,8 @@
 /**
  * Reads the jobs that the previous coordinator left open, because their keys and options are not stored with the group.
  *
- * Jobs that go before new ones are read first: all of a by-key queue, else those that are due.
+ * Urgent jobs, which must be delivered before new ones, are read first: all jobs in a by-key queue, otherwise those
+ * that are due.
  */
 import type { Backlog } from './backlog.ts'
 import type { JobPolicy } from './job-policy.ts'
@@ -23,9 +24,9 @@ export interface RestoredJobsOptions {
 
 export class RestoredJobs {
   readonly #options: RestoredJobsOptions
-  /** By partition: unread jobs that go before new ones. */
+  /** By partition: unread jobs that must be delivered before new ones. */
   readonly #urgent: readonly Set<KnownJob>[]
-  /** By partition: jobs that are requested after those. */
+  /** By partition: jobs that are read after the urgent ones. */
   readonly #later: readonly KnownJob[][]
   #isOver = false
 

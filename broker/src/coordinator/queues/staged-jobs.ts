@@ -19,7 +19,7 @@ import { type KnownJob, placeOf } from './waiting-workers.ts'
 
 interface Stage {
   readonly transaction: TransactionId
-  /** With what becomes of each if the transaction is aborted; null = its worker has it still. */
+  /** Each job with the action to run if the transaction aborts; null = its worker still holds it. */
   readonly jobs: Map<KnownJob, (() => void) | null>
   /** The jobs that are not in the log yet. */
   unsaved: KnownJob[]
@@ -53,12 +53,12 @@ export class StagedJobs {
     return isSameTransaction(this.#stageOf.get(known)?.transaction ?? null, transaction)
   }
 
-  /** Whether the worker has the job no more, and something becomes of it if its transaction is aborted. */
+  /** Whether the worker no longer holds the job, and an action is deferred until its transaction aborts. */
   isPostponed(known: KnownJob): boolean {
     return (this.#stageOf.get(known)?.jobs.get(known) ?? null) !== null
   }
 
-  /** For a job that is taken. Errors: CONCURRENT_TRANSACTIONS while another one may still be committed. */
+  /** Stages a taken job. Errors: CONCURRENT_TRANSACTIONS while another transaction with this job may still commit. */
   add(taken: KnownJob, transaction: TransactionId): StratalogError | null {
     if (this.isIn(transaction, taken)) return null
     if (this.#stageOf.has(taken)) return stagedElsewhere(placeOf(taken))
@@ -83,15 +83,15 @@ export class StagedJobs {
   }
 
   /**
-   * The worker has the job no more. @returns false for a job that is not staged.
-   * @param step is taken if its transaction is aborted, unless there is an earlier one.
+   * Defers an action for a job that its worker no longer holds. @returns false if the job is not staged.
+   * @param step runs if the transaction aborts, unless an earlier action is already deferred.
    */
   postpone(taken: KnownJob, step: () => void): boolean {
     const stage = this.#stageOf.get(taken)
     if (stage === undefined) return false
     if (this.isPostponed(taken)) return true
     stage.jobs.set(taken, step)
-    // The coordinator of the transaction can be asked once the log has the stage.
+    // The transaction coordinator can be queried once the staged job is in the log.
     this.#save(taken)
     this.#afterSave.add(() => {
       if (this.#stageOf.get(taken) === stage) this.#abandoned.push(stage.transaction)
@@ -104,7 +104,7 @@ export class StagedJobs {
     return this.#abandoned.splice(0)
   }
 
-  /** The job is done, or will never be. */
+  /** Removes a job that is done or permanently dropped. */
   remove(known: KnownJob): void {
     const stage = this.#stageOf.get(known)
     if (stage === undefined) return
@@ -112,7 +112,7 @@ export class StagedJobs {
     stage.jobs.delete(known)
   }
 
-  /** Ends the transaction before `raisedEpoch`, and aborts those before that one. */
+  /** Ends the transaction of the epoch before `raisedEpoch`, and aborts earlier ones. */
   end(producerId: number, raisedEpoch: number, outcome: Outcome): readonly UnstagedJob[] {
     const stages = this.#byProducer.get(producerId) ?? []
     const later = stages.filter(({ transaction }) => transaction.producerEpoch >= raisedEpoch)
@@ -126,7 +126,7 @@ export class StagedJobs {
     })
   }
 
-  /** For the log: what was added since the last call. */
+  /** Returns the jobs staged since the last call, to be written to the log. */
   takeUnsaved(topicId: string, nowMs: number): readonly JobStaging[] {
     return Array.from(this.#byProducer.values()).flatMap((stages) => {
       return stages.flatMap((stage) => {

@@ -1,8 +1,8 @@
 /**
- * How a ledger's entry is stored as an {@link OpenJob}.
+ * Converts between a ledger entry and its stored form, {@link OpenJob}.
  *
- * A `notBeforeMs` below {@link FLAGS_END} holds flags instead of a date. Release 0.2.0 reads those as jobs that are due, and ignores
- * entries beyond the end offset, so they need no feature level.
+ * A `notBeforeMs` below {@link FLAGS_END} holds flags instead of a timestamp. Release 0.2.0 reads such entries as jobs
+ * that are due, and ignores entries beyond the end offset, so they need no feature level.
  */
 import type { OpenJob } from '../consumer-groups/group-records.ts'
 
@@ -17,7 +17,7 @@ export interface Job {
   /** The number of `attempts` that do not count against the limit. */
   readonly freeCount: number
   readonly isTaken: boolean
-  /** ms since 1970: the end of the lock if it is taken, else the earliest redelivery. */
+  /** The lock expiry if the job is taken, else the earliest redelivery time; ms since 1970. */
   readonly deadlineMs: number
   /** How often it was lost together with other jobs of a worker since its last result, up to {@link SUSPECT_CRASH_COUNT}. */
   readonly crashCount: number
@@ -28,7 +28,7 @@ export interface Job {
 /** With this `crashCount` a job is delivered alone. */
 export const SUSPECT_CRASH_COUNT = 2
 
-/** The job is on its way to the dead letters. */
+/** Marks a job that is being dead-lettered. */
 const NEVER_MS = Number.MAX_SAFE_INTEGER
 const CRASH_COUNT_MASK = 3
 const IN_FLIGHT = 4
@@ -36,7 +36,7 @@ const PREFETCHED = 8
 const FINISHED_EARLY = 16
 const FLAGS_END = 32
 
-/** Unless it is stored, the delivery in flight is left out: the end of its coordinator is no fault of the job. */
+/** Omits the delivery in flight unless it is marked as stored, because a coordinator failure is not the job's fault. */
 export function storedJob(job: Job): OpenJob {
   const { offset, isTaken, deadlineMs, crashCount, storedDelivery } = job
   const attempts = countedAttempts(job)
@@ -73,7 +73,10 @@ export function finishedEarly(offset: number): OpenJob {
   return { offset, attempts: 0, notBeforeMs: FINISHED_EARLY }
 }
 
-/** Such an entry is no open job, and may lie beyond the end offset. */
+/**
+ * Whether the entry marks a job that was finished early. Such an entry is not an open job, and may lie beyond the end
+ * offset.
+ */
 export function isFinishedEarly({ notBeforeMs }: Pick<OpenJob, 'notBeforeMs'>): boolean {
   return notBeforeMs === FINISHED_EARLY
 }

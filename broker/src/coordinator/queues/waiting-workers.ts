@@ -10,12 +10,14 @@ export interface KnownJob {
   /** Null until a restored job has been read. */
   timestampMs: number | null
   options: JobOptions | null
-  /** Null when it was not kept. */
+  /** Null if the content is not cached. */
   content: JobContent | null
   worker: Worker | null
   /** The lock duration of the current delivery. */
   lockMs: number
-  /** That of the worker which took or failed it last. It outlives the worker, whose lock may expire later. */
+  /**
+   * The permission of the worker that last took or failed the job. Kept here because the lock may outlive the worker.
+   */
   mayDeadLetter: WorkerOptions['mayDeadLetter']
   /** Whether its delivery count is stored. It is not redelivered before that. */
   isSaved: boolean
@@ -23,7 +25,7 @@ export interface KnownJob {
   isDue: boolean
   /** Whether its content is being read. */
   isLoading: boolean
-  /** Whether it is among the Redeliveries. */
+  /** Whether it is queued in Redeliveries. */
   isQueued: boolean
   /** Whether it is taken, but its worker receives it only after the next save. */
   isUnsent: boolean
@@ -35,12 +37,12 @@ export interface KnownJob {
   lastError: string | null
 }
 
-/** A place in the line for jobs. */
+/** A worker's pending request for jobs. */
 export interface Claim {
   readonly worker: Worker
   /** The number of jobs that the claim can still accept. */
   count: number
-  /** Whether the first jobs end it, even if there are fewer. */
+  /** Whether the first delivery completes the claim, even with fewer than `count` jobs. */
   readonly isOnce: boolean
   /** Null = any. */
   readonly partitions: ReadonlySet<number> | null
@@ -53,7 +55,7 @@ export class Worker {
   readonly claim: Claim
   /** The claim for prefetched jobs, which is served only when no other claim waits. */
   readonly aheadClaim: Claim
-  /** Jobs that it has. */
+  /** The jobs that it holds. */
   readonly taken: Set<KnownJob> = new Set()
 
   constructor(options: WorkerOptions) {
@@ -73,7 +75,7 @@ export class WaitingWorkers {
     return this.#line.length
   }
 
-  /** The claim at a place of the line; null behind the last one. */
+  /** The claim at a position in the waiting list; null beyond the end. */
   at(place: number): Claim | null {
     return this.#line[place] ?? null
   }
@@ -82,7 +84,7 @@ export class WaitingWorkers {
     this.#line.push(claim)
   }
 
-  /** @param count more jobs that the claim is for. */
+  /** @param count the number of jobs to add to the claim. */
   grow(claim: Claim, count: number): void {
     if (claim.count === 0 && count > 0) this.add(claim)
     claim.count += count
@@ -93,7 +95,7 @@ export class WaitingWorkers {
     if (place >= 0) this.#line.splice(place, 1)
   }
 
-  /** The worker has gone. @returns the claims that it had. */
+  /** Removes a worker that has left. @returns its claims. */
   leave(worker: Worker): readonly Claim[] {
     if (worker === this.#onlyWorker) this.#onlyWorker = null
     const claims = this.#line.filter((claim) => claim.worker === worker)
@@ -101,20 +103,23 @@ export class WaitingWorkers {
     return claims
   }
 
-  /** The worker has let the time of a job pass: of those that want to be the only one, it is the last to have the next job. */
+  /**
+   * Called when a worker's lock has expired. If it is the active exclusive worker, it loses that role and moves to the
+   * back of the waiting list.
+   */
   passOver(worker: Worker): void {
     if (worker !== this.#onlyWorker) return
     for (const claim of this.leave(worker)) this.add(claim)
   }
 
-  /** Whether the worker may have jobs while others are there. */
+  /** Whether the worker may receive jobs. Of the exclusive workers, only the active one may. */
   mayWork(worker: Worker): boolean {
     if (!worker.options.isExclusive) return true
     this.#onlyWorker ??= worker
     return worker === this.#onlyWorker
   }
 
-  /** Claims that may get jobs of these partitions. */
+  /** The number of claims that compete for jobs of these partitions. */
   rivalCount(partitions: Claim['partitions']): number {
     if (partitions === null) return this.#line.length
     const wanted = [...partitions]

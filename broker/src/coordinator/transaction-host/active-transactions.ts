@@ -50,7 +50,7 @@ export interface ActiveTransactionsOptions {
 const TICK_MS = 1000
 /** Limit on uncommitted record bytes; above it, requests fail with OVERLOADED. */
 const PENDING_BYTES_MAX = 8 * 1024 * 1024
-/** Kept ready for new producers, and for those that have used up their epochs. */
+/** The number of ids kept in reserve for new producers and for those that have exhausted their epochs. */
 const FRESH_ID_COUNT = 200
 /** Maximum log size, as a multiple of the live state. */
 const GROWTH_MAX = 4
@@ -83,7 +83,7 @@ export class ActiveTransactions {
     void this.#refillIds()
   }
 
-  /** Whether the term is over, or the state in memory is dropped. */
+  /** Whether the term has ended or the in-memory state was discarded. */
   get isOver(): boolean {
     return this.#ended !== null
   }
@@ -112,7 +112,7 @@ export class ActiveTransactions {
     return result.response
   }
 
-  /** The commands that `work` runs before it returns are committed together. */
+  /** Commits the commands that `work` runs synchronously in one batch. */
   together<Answer>(work: () => Answer): Answer {
     const flush = this.#appender.gather()
     try {
@@ -122,7 +122,7 @@ export class ActiveTransactions {
     }
   }
 
-  /** All waiting requests get `error`. */
+  /** Fails all waiting requests with `error`. */
   end(error: StratalogError): void {
     if (this.#ended !== null) return
     this.#ended = error

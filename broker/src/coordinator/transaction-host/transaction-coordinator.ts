@@ -1,7 +1,7 @@
 /**
- * The transactions that this broker coordinates, or could: one TransactionPartition for each replica of a partition of
- * `__transaction_state`. A producer's id names its partition, whose leader is its coordinator. A producer with a `transactional.id` has one of
- * the partition that this hashes to.
+ * This broker's transaction coordinator, with one TransactionPartition per local replica of `__transaction_state`. A
+ * producer id determines a partition, whose leader is the producer's coordinator. A producer with a `transactional.id`
+ * gets a producer id from the partition that the `transactional.id` hashes to.
  */
 import { partitionForKey, StratalogError } from '@stratalog/proto'
 import { TRANSACTIONS_TOPIC } from '../../metadata/transactions-topic.ts'
@@ -44,7 +44,7 @@ export class TransactionCoordinator {
   readonly #hosted = new Map<number, Hosted>()
   /** Producer ids that were not used, by partition. */
   readonly #spareIds = new Map<number, number[]>()
-  /** Brings markers to their participants. */
+  /** Sends markers to their participants. */
   #send: ActiveTransactionsOptions['send'] = () => undefined
   #partitionCount = 0
   #isClosed = false
@@ -53,7 +53,7 @@ export class TransactionCoordinator {
     this.#options = options
   }
 
-  /** To be called before the first {@link host}. */
+  /** Must be called before the first {@link host}. */
   sendWith(send: ActiveTransactionsOptions['send']): void {
     this.#send = send
   }
@@ -101,12 +101,12 @@ export class TransactionCoordinator {
     }
   }
 
-  /** Sentences for operators. */
+  /** Problem descriptions for operators. */
   problems(): string[] {
     return [...this.#hosted.values()].flatMap(({ coordinator }) => coordinator.problem ?? [])
   }
 
-  /** Waiting requests get SHUTTING_DOWN. */
+  /** Waiting requests fail with SHUTTING_DOWN. */
   close(): void {
     this.#isClosed = true
     for (const { coordinator } of this.#hosted.values()) coordinator.close()

@@ -41,7 +41,9 @@ export class TransactionPartition {
   readonly #stopListening: () => void
   #state: State = { kind: 'following' }
   #cancelRebuild: (() => void) | null = null
-  /** Until it has led, all in-process clients in the stored state belong to an earlier run of the broker. */
+  /**
+   * Until this partition first becomes leader, all stored in-process clients belong to an earlier run of the broker.
+   */
   #hasLed = false
 
   constructor(options: TransactionPartitionOptions) {
@@ -116,7 +118,7 @@ export class TransactionPartition {
     if (producers > 0) logger.info({ topic, partition, producers, epoch }, 'coordinates transactions')
   }
 
-  /** The state in memory is invalid. It is read again if this broker still leads. */
+  /** Discards the in-memory state, and reloads it if this broker is still the leader. */
   #onAppendFailed(active: ActiveTransactions, error: StratalogError): void {
     if (this.#state.kind !== 'leading' || this.#state.active !== active) return
     const { clock, logger, topic, partition } = this.#options
@@ -143,7 +145,7 @@ export class TransactionPartition {
     this.#become({ kind: 'ended', error }, error)
   }
 
-  /** @param error for requests that wait for what the former state began. */
+  /** @param error fails the requests that are still waiting in the previous state. */
   #become(state: State, error: StratalogError): void {
     const former = this.#state
     this.#state = state
@@ -165,7 +167,7 @@ export class TransactionPartition {
   }
 }
 
-/** The state that the log's records lead to. */
+/** The state that results from replaying the log. */
 class LoadedTransactions implements ReplicatedState {
   readonly gathersBatches = true
   readonly #config: TransactionConfig

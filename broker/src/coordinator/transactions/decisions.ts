@@ -22,26 +22,28 @@ export class Decisions {
     this.#table = table
   }
 
-  /** Whether the producer can begin no more transactions. */
+  /** Whether the producer has exhausted its epochs and can begin no more transactions. */
   isUsedUp({ value }: Producer): boolean {
     return value.producerEpoch > this.#config.producerEpochMax
   }
 
-  /** Whether the log does not have the transaction before. */
+  /** Whether the transaction's epoch is ahead of the producer's epoch in the log, or above the maximum. */
   isAhead({ producerEpoch }: TransactionId, { value }: Producer): boolean {
     return producerEpoch > Math.min(value.producerEpoch, this.#config.producerEpochMax)
   }
 
-  /** Ends the open transaction and responds with the producer's next transaction id. Errors: as for {@link decide}. */
+  /**
+   * Ends the open transaction and responds with the producer's next transaction id. Errors: those of {@link decide}.
+   */
   end(producer: Producer, ending: Omit<EndRequest, 'principal'>, nowMs: number): Result<EndAnswer> {
     const decision = this.decide(producer, ending, nowMs)
     return isStratalogError(decision) ? decision : this.answer(producer, { ...decision, error: null }, nowMs)
   }
 
   /**
-   * Ends the open transaction as its producer asks for it. Errors: CONCURRENT_TRANSACTIONS while a participant has not confirmed an earlier
-   * commit.
-   * @param ending has each participant once. Its transaction is what the client calls it.
+   * Ends the open transaction with the outcome that its producer requests. Errors: CONCURRENT_TRANSACTIONS while a
+   * participant has not confirmed an earlier commit.
+   * @param ending lists each participant once, and identifies the transaction as the client does.
    */
   decide(
     producer: Producer,
@@ -64,7 +66,10 @@ export class Decisions {
     return this.#close(producer, { committedEpoch: producerEpoch, commits: [...earlier, ...commits] })
   }
 
-  /** Aborts without being asked by the producer, and tells the participants that are known. @param change made in the same record. */
+  /**
+   * Aborts the transaction without the producer's request, and notifies the known participants.
+   * @param change additional changes to write in the same record.
+   */
   abandon(producer: Producer, change: Partial<ProducerValue> = {}): Decision {
     const { producerEpoch } = producer.value
     const participants = [...(producer.reports?.participants.values() ?? [])]
@@ -109,12 +114,12 @@ export class Decisions {
       return { records: [...records, ...succeeded.records], response: { error, next }, markers }
     }
     const successor = successorId === null ? undefined : this.#table.get(successorId)
-    // One that has ended a transaction is in use.
+    // A successor that has already ended a transaction is in use.
     const next = successor?.value.producerEpoch === 0 ? successor.transaction : null
     return { records, response: { error, next }, markers }
   }
 
-  /** Replaces a producer that is used up. There must be a fresh id. */
+  /** Replaces a producer that has exhausted its epochs. Requires an unused producer id. */
   succeed(
     { producerId, value }: Producer,
     nowMs: number,
@@ -123,16 +128,19 @@ export class Decisions {
     const successor = this.#table.create({ ...value, registration }, nowMs)
     const named = this.#table.set(producerId, { ...value, successorId: successor.producerId })
     const created = this.#table.unchanged(successor.producerId)
-    // In this order, as otherwise two could have a transactional id.
+    // In the opposite order, two producers could hold the same transactional id.
     return { successor, records: [named, created] }
   }
 
-  /** A refusal that rests on what is not in the log: it is true once the record is committed, as another broker may lead by now. */
+  /**
+   * Rejects a request because of something that is absent from the log. It writes a record, because another broker may
+   * be the leader by now and the rejection is valid only once that record commits.
+   */
   refuse({ producerId }: TransactionId, refusal: StratalogError): Change<StratalogError> {
     return { records: [this.#table.unchanged(producerId)], response: refusal, markers: [] }
   }
 
-  /** The same record raises the epoch, so that nothing that comes late counts as a part of the next transaction. */
+  /** Bumps the epoch in the same record, so that late requests cannot become part of the next transaction. */
   #close(producer: Producer, change: Partial<ProducerValue>): TransactionRecord {
     const { producerId, value } = producer
     producer.reports = null

@@ -24,7 +24,7 @@ export function joiningFault(
   return producer.mustWaitFor(joined) ? concurrent(producer.transaction) : null
 }
 
-/** To be called when there is no {@link joiningFault}. @param alias what the client calls the producer from now on. */
+/** Requires that {@link joiningFault} returned null. @param alias the id and epoch that the client uses from now on. */
 export function join(
   table: ProducerTable,
   producer: RegisteredProducer,

@@ -1,4 +1,7 @@
-/** The producers of a partition of `__transaction_state`, the size of their records, and the producer ids for new ones. */
+/**
+ * The producers of one `__transaction_state` partition, the size of their records, and the unused ids for new
+ * producers.
+ */
 import { invariant } from '@stratalog/proto'
 import { DeadlineQueue } from '../consumer-groups/deadline-queue.ts'
 import { Producer } from './producer.ts'
@@ -18,7 +21,7 @@ const REGISTRATION_BYTES = 85
 const ALIAS_BYTES = 70
 const SEQUENCE_BYTES = 60
 const COMMIT_BYTES = 75
-/** In the JSON of a commit. */
+/** Estimated size of a partition in the JSON of a commit. */
 const PARTITION_BYTES = 40
 const GROUP_BYTES = 3
 
@@ -39,7 +42,7 @@ export class ProducerTable {
     return this.#producers.size
   }
 
-  /** Estimate of the bytes of all records. */
+  /** Estimated size of all records in bytes. */
   get stateBytes(): number {
     return this.#stateBytes
   }
@@ -56,7 +59,7 @@ export class ProducerTable {
     return this.#producers.get(producerId)
   }
 
-  /** The one that has the transactional id now: not those whose epochs are used up. */
+  /** The current holder of the transactional id, never a predecessor that has exhausted its epochs. */
   registered(transactionalId: string): Producer | undefined {
     return this.#registered.get(transactionalId)
   }
@@ -65,7 +68,7 @@ export class ProducerTable {
     return this.#producers.values()
   }
 
-  /** @param value null forgets the producer. @returns the record of the change. */
+  /** @param value null removes the producer. @returns the record of the change. */
   set(producerId: number, value: ProducerValue | null): TransactionRecord {
     const producer = this.#producers.get(producerId)
     this.#stateBytes += bytesOf(value) - bytesOf(producer?.value ?? null)
@@ -75,7 +78,7 @@ export class ProducerTable {
     } else if (producer === undefined) {
       const created = new Producer(producerId, value)
       this.#producers.set(producerId, created)
-      // A successor is created before its predecessor names it.
+      // A successor is created before its predecessor refers to it.
       if (value.registration !== null && value.successorId === null) {
         this.#registered.set(value.registration.transactionalId, created)
       }
@@ -91,7 +94,7 @@ export class ProducerTable {
     return { type: 'producer', producerId, value: this.#producers.get(producerId)?.value ?? null }
   }
 
-  /** A producer with one of the fresh ids, of which there must be one. */
+  /** Creates a producer. Requires an unused producer id. */
   create({ principal, timeoutMs, registration = null }: NewProducer, nowMs: number): Producer {
     const producerId = this.#freshIds.pop()
     invariant(producerId !== undefined, 'there is no fresh producer id')
@@ -108,18 +111,18 @@ export class ProducerTable {
     this.schedule(producer)
   }
 
-  /** Postpones its expiry. */
+  /** Marks the producer as used, which postpones its expiry. */
   use(producer: Producer, nowMs: number): void {
     const { producerExpiryMs, registrationExpiryMs } = this.#config
     producer.expiresAtMs = nowMs + (producer.value.registration === null ? producerExpiryMs : registrationExpiryMs)
   }
 
-  /** To be called when its deadline may have become earlier. */
+  /** Must be called when the producer's deadline may have moved earlier. */
   schedule(producer: Producer): void {
     this.#deadlines.schedule(producer)
   }
 
-  /** No producer is due earlier; null when there is none. */
+  /** A lower bound on the next deadline; null if there is none. */
   get nextDeadlineMs(): number | null {
     return this.#deadlines.nextMs
   }

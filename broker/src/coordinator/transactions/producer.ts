@@ -1,5 +1,5 @@
 /**
- * A producer of transactions: its state as the log has it, and what only the leader of the partition knows.
+ * A transactional producer: its durable state, and the state that only the partition's leader keeps in memory.
  *
  * Changed only by its TransactionShard.
  */
@@ -12,13 +12,13 @@ import { type Marker, markersOf, type Participant, participantKey, type Transact
 /** A commit that a participant has not confirmed. */
 interface Unconfirmed {
   readonly producerEpoch: number
-  /** The marker of a later transaction. */
+  /** The marker of a later transaction, held back until this commit is confirmed. */
   nextMarker: Marker | null
 }
 
 /** The participants that have queried or joined the open transaction. */
 export interface Reports {
-  /** When the transaction began, as far as is known. */
+  /** The earliest known start time of the transaction. */
   sinceMs: number
   readonly participants: Map<string, Participant>
 }
@@ -26,13 +26,13 @@ export interface Reports {
 export class Producer implements Timed {
   readonly producerId: number
   value: ProducerValue
-  /** When the producer expires unless it is used again. Leader only. */
+  /** The time at which the producer expires unless it is used again. Leader only. */
   expiresAtMs: number = Number.POSITIVE_INFINITY
   /** Null until a participant has queried or joined. Leader only. */
   reports: Reports | null = null
-  /** Its process is known to have exited. Leader only. */
+  /** Whether its process is known to have exited. Leader only. */
   isDead = false
-  /** By key of the participant. Null = none. Leader only. */
+  /** By participant key. Null = none. Leader only. */
   #unconfirmed: Map<string, Unconfirmed> | null = null
 
   constructor(producerId: number, value: ProducerValue) {
@@ -40,12 +40,12 @@ export class Producer implements Timed {
     this.value = value
   }
 
-  /** The transaction that it may begin, or has open. */
+  /** The producer's open or next transaction. */
   get transaction(): TransactionId {
     return { producerId: this.producerId, producerEpoch: this.value.producerEpoch }
   }
 
-  /** When the open transaction is aborted; Infinity = never, or when a participant asks. */
+  /** The time at which the open transaction is aborted; Infinity = never, or only when a participant queries it. */
   get timeoutAtMs(): number {
     const { registration, timeoutMs } = this.value
     if (this.reports === null || registration === null || registration.joined.length === 0)
@@ -57,7 +57,7 @@ export class Producer implements Timed {
     return Math.min(this.expiresAtMs, this.timeoutAtMs)
   }
 
-  /** All participants of these commits are to confirm them. */
+  /** Starts waiting for every participant of these commits to confirm. */
   expect(commits: readonly Commit[]): void {
     for (const { producerEpoch, participants } of commits) {
       this.#unconfirmed ??= new Map()
@@ -72,7 +72,7 @@ export class Producer implements Timed {
     return this.#unconfirmed?.get(participantKey(participant))?.producerEpoch ?? null
   }
 
-  /** @returns the marker that has waited for this, if there is one. */
+  /** Records a confirmation. @returns the marker that was held back for it, if any. */
   confirm(participant: Participant, producerEpoch: number): Marker | null {
     if (this.unconfirmedBy(participant) !== producerEpoch) return null
     const key = participantKey(participant)
@@ -81,7 +81,7 @@ export class Producer implements Timed {
     return nextMarker
   }
 
-  /** Whether all participants have confirmed a commit that the log has as unconfirmed. */
+  /** Whether all participants have confirmed a commit that the log still lists as unconfirmed. */
   isNewlyConfirmed(producerEpoch: number): boolean {
     for (const unconfirmed of this.#unconfirmed?.values() ?? []) {
       if (unconfirmed.producerEpoch === producerEpoch) return false
@@ -89,14 +89,17 @@ export class Producer implements Timed {
     return this.value.commits.some((commit) => commit.producerEpoch === producerEpoch)
   }
 
-  /** Whether one of them may not know of an earlier commit: the next marker would have it abort that. */
+  /**
+   * Whether a participant may have missed an earlier commit, which the next marker would make it abort. Also true if
+   * the unconfirmed and new participants together exceed the limits.
+   */
   mustWaitFor(participants: readonly Participant[]): boolean {
     if (participants.some((each) => this.unconfirmedBy(each) !== null)) return true
     const earlier = this.unconfirmedCommits().flatMap((commit) => commit.participants)
     return earlier.length > 0 && checkParticipants([...earlier, ...participants]) !== null
   }
 
-  /** With the participants that have not confirmed them. */
+  /** The unconfirmed commits, each with the participants that have yet to confirm it. */
   unconfirmedCommits(): readonly Commit[] {
     return this.value.commits.flatMap((commit) => {
       const participants = commit.participants.filter((each) => this.unconfirmedBy(each) === commit.producerEpoch)
@@ -104,7 +107,10 @@ export class Producer implements Timed {
     })
   }
 
-  /** Participants that have not confirmed a commit get theirs afterwards: before, it would have them abort that. */
+  /**
+   * The abort markers to send now. The marker for a participant with an unconfirmed commit is held back, because it
+   * would make the participant abort that commit.
+   */
   abortMarkers(producerEpoch: number, participants: readonly Participant[]): readonly Marker[] {
     return markersOf({ producerId: this.producerId, producerEpoch }, 'abort', participants).filter((marker) => {
       const unconfirmed = this.#unconfirmed?.get(participantKey(marker.participant))

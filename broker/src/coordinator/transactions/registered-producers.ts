@@ -1,12 +1,12 @@
 /**
- * Producers with a `transactional.id`, as clients of the Kafka protocol have them, on the leader of their partition.
+ * Handles Kafka-protocol producers with a `transactional.id`, on the leader of their partition.
  *
  * ```
  *  register ─> epoch e ─> join, join, ... ─> end ─> epoch e + 1 ─> join ...
- *       └── another client registers: what is open is aborted, and requests with epochs up to e are refused
+ *       └── another client registers: the open transaction is aborted, and epochs up to e are fenced
  * ```
- * Participants join before they get anything of a transaction, since its end does not name them. So a transaction has a time-out here, and
- * need not be asked about.
+ * Participants join before they receive any data of a transaction, because the end request does not list them. So the
+ * coordinator enforces the transaction timeout itself, and participants need not query it.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { Decisions } from './decisions.ts'
@@ -69,10 +69,10 @@ export class RegisteredProducers {
   }
 
   /**
-   * Adds participants to the open transaction, or begins one. May be repeated.
+   * Adds participants to the open transaction, or begins one. Safe to retry.
    *
-   * Errors: INVALID_REQUEST, INVALID_GROUP_ID, CONCURRENT_TRANSACTIONS while a participant has not confirmed an earlier commit; in the
-   * response PRODUCER_FENCED, UNKNOWN_PRODUCER_ID.
+   * Errors: INVALID_REQUEST, INVALID_GROUP_ID, CONCURRENT_TRANSACTIONS while a participant has not confirmed an earlier
+   * commit; in the response PRODUCER_FENCED, UNKNOWN_PRODUCER_ID.
    */
   join({ transactionalId, transaction, participants }: Joining, nowMs: number): Result<Refusal | null> {
     const error = checkTransaction(transaction)
@@ -88,10 +88,10 @@ export class RegisteredProducers {
   }
 
   /**
-   * Commits or aborts what has joined. May be repeated: a transaction has one outcome.
+   * Commits or aborts the transaction at the participants that joined. Safe to retry: a transaction has one outcome.
    *
-   * Errors: INVALID_REQUEST, PRODUCER_FENCED, CONCURRENT_TRANSACTIONS; in the answer TRANSACTION_ABORTED, UNKNOWN_PRODUCER_ID, and
-   * INVALID_TXN_STATE for the commit of nothing, or of what was aborted.
+   * Errors: INVALID_REQUEST, PRODUCER_FENCED, CONCURRENT_TRANSACTIONS; in the response TRANSACTION_ABORTED,
+   * UNKNOWN_PRODUCER_ID, and INVALID_TXN_STATE for committing an empty or aborted transaction.
    */
   end({ transactionalId, transaction, outcome }: RegisteredEnding, nowMs: number): Result<EndAnswer> {
     const error = checkTransaction(transaction)
@@ -114,7 +114,7 @@ export class RegisteredProducers {
     return this.#decisions.end(producer, { transaction, outcome, participants }, nowMs)
   }
 
-  /** All of them, for tools. */
+  /** Lists all registered producers, for admin tools. */
   list(nowMs: number): readonly RegisteredSummary[] {
     return Array.from(this.#table.values()).flatMap((producer) => {
       const { registration, successorId } = producer.value
@@ -155,7 +155,7 @@ export class RegisteredProducers {
     return known.producerEpoch === producerEpoch - 1 && (named === producer || isSucceeded) ? 'behind' : 'fenced'
   }
 
-  /** Aborts what is open. @param isTakenOver whether all earlier epochs belong to another client. */
+  /** Aborts the open transaction. @param isTakenOver whether all earlier epochs belong to another client. */
   #renew(
     producer: Producer,
     { transactionalId, principal, timeoutMs, known }: Registering,

@@ -16,7 +16,7 @@ const PARTITION_MAX = 0x7fff_ffff
 const SEQUENCE_MAX = 0x7fff_ffff
 
 export type TransactionRecordErrorCode =
-  /** Not what any release wrote. */
+  /** The bytes match the format of no release. */
   | 'TRANSACTION_RECORD_CORRUPT'
   /** Written by a newer release. */
   | 'TRANSACTION_RECORD_TOO_NEW'

@@ -1,8 +1,8 @@
 /**
- * The records of `__transaction_state`. The state of all producers is what results from applying them.
+ * The records of `__transaction_state`. Replaying them yields the state of all producers.
  *
- * Each has the whole state of one producer, or removes it when its value is null, so any prefix of the log is a valid state, and
- * the records of one event may be split over batches. transaction-codec.ts has their bytes.
+ * Each record holds the whole state of one producer, or removes it if its value is null. So any prefix of the log is a
+ * valid state, and the records of one event may be split across batches. transaction-codec.ts defines the encoding.
  */
 import type { Participant, TransactionId } from './transaction-types.ts'
 
@@ -39,11 +39,11 @@ export interface ProducerValue {
  */
 export interface Registration {
   readonly transactionalId: string
-  /** The first one of the present client: lower ones belong to those from whom it took over. */
+  /** The first epoch of the current client. Lower epochs belong to the clients that it fenced. */
   readonly firstEpoch: number
   /** Participants of the open transaction. Invariant: none of them has an unconfirmed commit. */
   readonly joined: readonly Participant[]
-  /** Null for a client that gets an epoch with each transaction. */
+  /** Null for a client that gets a new epoch with each transaction. */
   readonly alias: Alias | null
   /** The client's alias when it requested a new epoch, kept because that request may be retried. */
   readonly renewedFrom: TransactionId | null
@@ -51,7 +51,10 @@ export interface Registration {
 
 /** The producer id and epoch as seen by a pre-KIP-890 client, which keeps both across transactions. */
 export interface Alias extends TransactionId {
-  /** The client's sequence number of the first record of the open transaction, by key of the partition: here it has sequence 0. */
+  /**
+   * By partition key: the client's sequence number of the open transaction's first record, which the broker maps to
+   * sequence 0.
+   */
   readonly sequences: Readonly<Record<string, number>>
 }
 

@@ -7,16 +7,16 @@ import type { TransactionRecord } from './transaction-records.ts'
 import type { Marker, Outcome, Participant, TransactionId } from './transaction-types.ts'
 
 export interface TransactionConfig {
-  /** How long a transaction may stay open, if its client does not say. */
+  /** The transaction timeout if the client specifies none. */
   readonly timeoutDefaultMs: number
   readonly timeoutMaxMs: number
-  /** A producer that has not been used for that long is forgotten. */
+  /** The idle time after which a producer is removed. */
   readonly producerExpiryMs: number
-  /** The same for one with a transactional id. */
+  /** The idle time after which a producer with a transactional id is removed. */
   readonly registrationExpiryMs: number
-  /** Most producers of a partition. */
+  /** Maximum number of producers per partition. */
   readonly producerCountMax: number
-  /** The last epoch of a producer id; 32,766 but in tests. */
+  /** The last epoch of a producer id; 32,766 except in tests. */
   readonly producerEpochMax: number
 }
 
@@ -24,18 +24,23 @@ export interface TransactionConfig {
 export interface Change<Response> {
   /** To be appended to the log in this order. */
   readonly records: readonly TransactionRecord[]
-  /** To be sent once these records, and all that were appended before, are committed. */
+  /** Sent once these records and all earlier ones are committed. */
   readonly response: Response
   /**
-   * To be sent then as well, again and again until the participant has confirmed: see TransactionShard.markerWritten. Those of aborts may
-   * be given up.
+   * Sent after the same commit, and retried until the participant confirms: see TransactionShard.markerWritten. Retries
+   * of abort markers may be abandoned.
    */
   readonly markers: readonly Marker[]
-  /** Whether the response may be wrong if another broker leads by now. It must be sent when that is excluded, as by a record. Default false. */
+  /**
+   * Whether the response could be wrong if another broker has become the leader. If so, it must wait until leadership
+   * is confirmed, for example by committing a record. Default: false.
+   */
   readonly needsLead?: boolean
 }
 
-/** With an error nothing has changed. It must wait for the commit of earlier records, too, as it may rest on them. */
+/**
+ * An error means that nothing changed. It must also wait for earlier records to commit, because it may depend on them.
+ */
 export type Result<Response> = Change<Response> | StratalogError
 
 export interface InitRequest {
@@ -57,19 +62,19 @@ export interface Registering {
   readonly known: TransactionId | null
 }
 
-/** Participants are about to get something of a transaction. */
+/** A request to add participants to a transaction before they receive its data. */
 export interface Joining {
   readonly transactionalId: string
   readonly transaction: TransactionId
   readonly participants: readonly Participant[]
 }
 
-/** Ends a transaction for those that have joined it. */
+/** A request to end a transaction at the participants that have joined it. */
 export interface RegisteredEnding extends Omit<Joining, 'participants'> {
   readonly outcome: Outcome
 }
 
-/** A participant is about to get something of a client that keeps one epoch for all of its transactions. */
+/** A request to translate a write from a client that keeps one epoch for all its transactions. */
 export interface Translating extends Omit<Joining, 'participants'> {
   readonly participant: Participant
   /** The batch's first sequence number; 0 for a group. */
@@ -78,7 +83,7 @@ export interface Translating extends Omit<Joining, 'participants'> {
 
 export interface Translation {
   readonly transaction: TransactionId
-  /** The client's sequence number for what has sequence 0 there. */
+  /** The client's sequence number that maps to sequence 0 at the participant. */
   readonly firstSequence: number
 }
 
@@ -86,32 +91,35 @@ export interface EndRequest {
   readonly transaction: TransactionId
   readonly principal: string
   readonly outcome: Outcome
-  /** All that may have got something of the transaction. Before a commit each has acknowledged all that it got. */
+  /**
+   * All participants that may have received data of the transaction. Before a commit, each must have acknowledged all
+   * its data.
+   */
   readonly participants: readonly Participant[]
 }
 
 export interface EndAnswer {
   /**
-   * Null = it ended as asked for. TRANSACTION_ABORTED for a commit that came too late. UNKNOWN_PRODUCER_ID: it can never be committed, unless
-   * that was done before the producer was forgotten.
+   * Null = the transaction ended as requested. TRANSACTION_ABORTED: the commit came too late. UNKNOWN_PRODUCER_ID: it
+   * can no longer commit, but may have committed before the producer expired.
    */
   readonly error: StratalogError | null
   /** The producer's next transaction id. Null = it needs a new producer id. */
   readonly next: TransactionId | null
 }
 
-/** A participant asks what has become of a transaction that it has open. */
+/** A participant's query for the outcome of one of its open transactions. */
 export interface Question {
   readonly transaction: TransactionId
   readonly participant: Participant
-  /** Since the transaction began there. */
+  /** Time since the transaction began at the participant. */
   readonly ageMs: number
-  /** Its client is known to be gone, so it need not wait for the timeout. */
+  /** Whether its client is known to be gone, so that it can be aborted before the timeout. */
   readonly isAbandoned: boolean
 }
 
 export type Verdict =
-  /** The participant asks again after that time, or earlier. */
+  /** The participant queries again after `timeLeftMs` at the latest. */
   | { readonly kind: 'open'; readonly timeLeftMs: number }
   /**
    * May concern an earlier transaction of the producer whose commit must come first; the participant then queries
@@ -123,7 +131,7 @@ export type Verdict =
 export interface TransactionSummary {
   readonly transaction: TransactionId
   readonly state: 'open' | 'committing'
-  /** Since it began, or since it was committed. */
+  /** Time since it began, or since it was committed. */
   readonly ageMs: number
   /** The participants that have queried it, or that have not confirmed the commit. */
   readonly participants: readonly Participant[]
@@ -135,7 +143,7 @@ export interface RegisteredSummary {
   readonly transaction: TransactionId
   readonly state: 'empty' | 'open' | 'committing' | 'committed' | 'aborted'
   readonly timeoutMs: number
-  /** Since the open transaction began; null while there is none. */
+  /** Time since the open transaction began; null if there is none. */
   readonly ageMs: number | null
   /** Participants of the open transaction, or those that have not confirmed the commit. */
   readonly participants: readonly Participant[]

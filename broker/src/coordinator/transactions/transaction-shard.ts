@@ -59,7 +59,7 @@ export class TransactionShard {
     this.older = new TransactionV1Clients(this.#table, this.#decisions)
   }
 
-  /** Estimate of the bytes of all live records. */
+  /** Estimated size of all live records in bytes. */
   get stateBytes(): number {
     return this.#table.stateBytes
   }
@@ -74,7 +74,7 @@ export class TransactionShard {
     return Array.from(this.#table.values(), ({ producerId }) => producerId)
   }
 
-  /** None when the producer was forgotten. */
+  /** Empty if the producer was removed. */
   recordsOf(producerId: number): readonly TransactionRecord[] {
     return this.#table.get(producerId) === undefined ? [] : [this.#table.unchanged(producerId)]
   }
@@ -100,12 +100,15 @@ export class TransactionShard {
     return markers
   }
 
-  /** The present producers of a principal have exited: their open transactions are aborted without waiting for the timeout. */
+  /**
+   * Marks a principal's current producers as exited, so that their open transactions are aborted without waiting for
+   * the timeout.
+   */
   markDead(principal: string): void {
     for (const producer of this.#table.values()) if (producer.value.principal === principal) producer.isDead = true
   }
 
-  /** How many of {@link addFreshIds} are left. */
+  /** The number of unused ids left from {@link addFreshIds}. */
   get freshIdCount(): number {
     return this.#table.freshIdCount
   }
@@ -116,8 +119,8 @@ export class TransactionShard {
   }
 
   /**
-   * Producers that are new, each for one transaction at a time. Errors: INVALID_REQUEST, INVALID_TRANSACTION_TIMEOUT, OVERLOADED, and
-   * COORDINATOR_LOAD_IN_PROGRESS when there are too few fresh ids.
+   * Creates producers, each of which runs one transaction at a time. Errors: INVALID_REQUEST,
+   * INVALID_TRANSACTION_TIMEOUT, OVERLOADED, and COORDINATOR_LOAD_IN_PROGRESS if there are too few unused ids.
    */
   init(request: InitRequest, nowMs: number): Result<readonly TransactionId[]> {
     const { principal, count } = request
@@ -133,10 +136,11 @@ export class TransactionShard {
   }
 
   /**
-   * Commits or aborts. May be repeated: a transaction has one outcome.
+   * Commits or aborts a transaction. Safe to retry: a transaction has one outcome.
    *
-   * Errors: INVALID_REQUEST, INVALID_GROUP_ID, TRANSACTIONAL_ID_AUTHORIZATION_FAILED, PRODUCER_FENCED, CONCURRENT_TRANSACTIONS while a
-   * participant has not confirmed an earlier commit. The answer has those that come with a change.
+   * Errors: INVALID_REQUEST, INVALID_GROUP_ID, TRANSACTIONAL_ID_AUTHORIZATION_FAILED, PRODUCER_FENCED,
+   * CONCURRENT_TRANSACTIONS while a participant has not confirmed an earlier commit. Errors that accompany a state
+   * change are returned in the response.
    */
   end(ending: EndRequest, nowMs: number): Result<EndAnswer> {
     const { transaction, principal } = ending
@@ -189,7 +193,7 @@ export class TransactionShard {
     return { ...ended(transaction, 'abort', participant, records), markers }
   }
 
-  /** A participant has committed the marker to its log, had done so before, or was deleted. */
+  /** Called when a participant has committed the marker to its log, already had it, or was deleted. */
   markerWritten({ producerId, producerEpoch, participant }: Omit<Marker, 'outcome'>): Change<null> {
     const producer = this.#table.get(producerId)
     const marker = producer?.confirm(participant, producerEpoch - 1) ?? null
@@ -200,9 +204,10 @@ export class TransactionShard {
   }
 
   /**
-   * Aborts a transaction that its producer does not end. May be repeated.
+   * Aborts a transaction that its producer has not ended. Safe to retry.
    *
-   * Errors: INVALID_REQUEST, UNKNOWN_PRODUCER_ID, INVALID_TXN_STATE when it is committed, or neither open nor the last one.
+   * Errors: INVALID_REQUEST, UNKNOWN_PRODUCER_ID; INVALID_TXN_STATE if it is committed, or is neither open nor the most
+   * recent one.
    */
   abort(transaction: TransactionId): Result<null> {
     const error = checkTransaction(transaction)
@@ -221,12 +226,12 @@ export class TransactionShard {
     return Array.from(this.#table.values()).flatMap((producer) => producer.summaries(nowMs))
   }
 
-  /** No deadline is earlier; null when there is none. */
+  /** A lower bound on the next deadline; null if there is none. */
   nextDeadlineMs(): number | null {
     return this.#table.nextDeadlineMs
   }
 
-  /** Aborts transactions that were joined and take too long, and forgets producers that were not used for long. */
+  /** Aborts timed-out transactions that participants have joined, and removes idle producers. */
   tick(nowMs: number): Change<null> {
     const records: TransactionRecord[] = []
     const markers: Marker[] = []

@@ -15,14 +15,14 @@ export interface TransactionId {
 }
 
 /**
- * Ends a transaction at a participant, which then confirms it; again if it has done so before.
+ * Ends a transaction at a participant. The participant confirms every marker, including duplicates.
  *
- * A participant that has seen an epoch takes nothing of lower ones, and ignores markers of that epoch or lower ones. If it has a
- * transaction open that is older than the marker's, it aborts that one.
+ * A participant that has seen an epoch rejects data of lower epochs, and ignores markers of that epoch or lower. If it
+ * has an open transaction older than the marker's, it aborts that transaction.
  */
 export interface Marker {
   readonly producerId: number
-  /** One above that of the transaction. */
+  /** The transaction's epoch plus one. */
   readonly producerEpoch: number
   readonly outcome: Outcome
   readonly participant: Participant
@@ -33,14 +33,14 @@ export function isSameTransaction(left: TransactionId | null, right: Transaction
   return left?.producerId === right.producerId && left.producerEpoch === right.producerEpoch
 }
 
-/** Equal for equal participants, and only for them. */
+/** A key that uniquely identifies a participant. */
 export function participantKey(participant: Participant): string {
   return participant.kind === 'group'
     ? `group ${participant.groupId}`
     : `partition ${participant.topicId}-${participant.partition}`
 }
 
-/** Without those that are named again. */
+/** Removes duplicate participants. */
 export function distinctParticipants(participants: readonly Participant[]): readonly Participant[] {
   const byKey = new Map(participants.map((each) => [participantKey(each), each]))
   return byKey.size === participants.length ? participants : [...byKey.values()]

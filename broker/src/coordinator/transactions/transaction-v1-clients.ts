@@ -27,7 +27,7 @@ export class TransactionV1Clients {
     this.#decisions = decisions
   }
 
-  /** Errors: as of RegisteredProducers.join, COORDINATOR_LOAD_IN_PROGRESS. */
+  /** Errors: those of RegisteredProducers.join, COORDINATOR_LOAD_IN_PROGRESS. */
   join({ transactionalId, transaction, participants }: Joining, nowMs: number): Result<StratalogError | null> {
     const error = checkTransaction(transaction)
     if (error !== null) return error
@@ -46,9 +46,11 @@ export class TransactionV1Clients {
   }
 
   /**
-   * The names of the open transaction and of its first record at a participant that is about to get something of it.
+   * Translates a write to a participant: returns the id of the open transaction and the client's sequence number of its
+   * first record there.
    *
-   * In the response errors PRODUCER_FENCED, UNKNOWN_PRODUCER_ID; INVALID_TXN_STATE for a participant that has not joined.
+   * Errors in the response: PRODUCER_FENCED, UNKNOWN_PRODUCER_ID; INVALID_TXN_STATE for a participant that has not
+   * joined.
    */
   translate(
     { transactionalId, transaction, participant, baseSequence }: Translating,
@@ -78,7 +80,7 @@ export class TransactionV1Clients {
   }
 
   /**
-   * Ends the open transaction, or answers as before if there is none.
+   * Ends the open transaction, or repeats the previous response if there is none.
    *
    * Errors: CONCURRENT_TRANSACTIONS; in the response PRODUCER_FENCED, UNKNOWN_PRODUCER_ID, INVALID_TXN_STATE.
    */
@@ -99,7 +101,10 @@ export class TransactionV1Clients {
     return isStratalogError(decision) ? decision : { ...decision, response: null }
   }
 
-  /** Errors: UNKNOWN_PRODUCER_ID, PRODUCER_FENCED, also when the last transaction was aborted without being asked for. */
+  /**
+   * Errors: UNKNOWN_PRODUCER_ID; PRODUCER_FENCED, also if the last transaction was aborted without the client's
+   * request.
+   */
   #find(transactionalId: string, transaction: TransactionId): RegisteredProducer | StratalogError {
     const producer = this.#table.registered(transactionalId) as RegisteredProducer | undefined
     if (producer === undefined) return unknownTransaction(transaction)

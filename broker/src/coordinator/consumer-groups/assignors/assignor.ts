@@ -1,8 +1,8 @@
 /**
  * An assignor decides which member owns which partitions, from the members, their topics and the previous assignment.
  *
- * Every partition of a subscribed topic gets exactly one owner among the subscribers. The same input gives the same result, and a
- * result that is passed in again as `previous` stays as it is.
+ * Every partition of a subscribed topic gets exactly one owner among the subscribers. Assignors are deterministic and
+ * stable: passing a result back in as `previous` returns it unchanged.
  */
 import type { Assignment } from '../assignment.ts'
 import type { TopicSummary } from '../topic-catalog.ts'
@@ -16,7 +16,7 @@ export interface AssignorMember {
   readonly previous: Assignment
 }
 
-/** The order of the members must not change between calls. @returns one assignment for each, in their order. */
+/** The order of the members must not change between calls. @returns one assignment per member, in that order. */
 export type Assignor = (members: readonly AssignorMember[]) => readonly Assignment[]
 
 /** A topic and the positions of its subscribers, ascending. Topics with the same subscribers share one array. */

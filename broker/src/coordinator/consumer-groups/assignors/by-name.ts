@@ -7,7 +7,10 @@ import { assignUniform } from './uniform.ts'
 
 export const ASSIGNORS: Readonly<Record<AssignorName, Assignor>> = { uniform: assignUniform, range: assignRange }
 
-/** The most requested assignor; in a tie the broker's default, else the first. @param wishes null = the default. */
+/**
+ * Returns the most requested assignor. A tie goes to the broker's default, else to the first.
+ * @param wishes each member's requested assignor; null = the default.
+ */
 export function mostAskedFor(wishes: Iterable<string | null>, byDefault: AssignorName): AssignorName {
   const votes: Record<AssignorName, number> = { uniform: 0, range: 0 }
   for (const wish of wishes) {

@@ -1,5 +1,6 @@
 /**
- * The least or most loaded members, while their loads change: a heap whose entries are checked when they come up.
+ * A heap of the least or most loaded members that tolerates changing loads. Stale entries are corrected when they reach
+ * the top.
  *
  * Invariant: every member has an entry that is not above its load (not below, in a heap of the most loaded).
  */
@@ -24,12 +25,12 @@ export class LoadHeap {
     for (const member of members) this.push(member)
   }
 
-  /** To be called for new members, and when a load came nearer to the top. */
+  /** Must be called for a new member, and when a load change moves a member toward the top. */
   push(member: number): void {
     this.#heap.push({ load: this.#loads[member]!, member })
   }
 
-  /** The first member by its present load, which stays in the heap; null when there is none. */
+  /** Returns the top member by current load without removing it; null if the heap is empty. */
   peek(): number | null {
     for (let { top } = this.#heap; top !== undefined; { top } = this.#heap) {
       if (top.load === this.#loads[top.member]) return top.member

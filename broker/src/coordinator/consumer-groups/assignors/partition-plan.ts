@@ -1,5 +1,5 @@
 /**
- * An assignment while it is made: the partitions of all topics in one array, the owner of each, and how many each member has.
+ * An assignment under construction: the partitions of all topics in one array, their owners, and each member's load.
  *
  * Invariant: `loads[i]` is the number of partitions that member i owns; only subscribers own a partition.
  */

@@ -1,9 +1,9 @@
 /**
  * The range assignor: each topic's partitions are divided into as many ranges as the topic has subscribers.
  *
- * Members that subscribe to the same topics get the same partition numbers of each, as a join by key needs. When the division
- * leaves a remainder, the first members get one partition more, so topics with few partitions burden them. Previous assignments
- * and racks do not matter. Source: Kafka's RangeAssignor.
+ * Members that subscribe to the same topics get the same partition numbers of each topic, which joins by key require.
+ * If the division leaves a remainder, the first members get one extra partition, so topics with few partitions skew the
+ * load toward them. Previous assignments and racks are ignored. Source: Kafka's RangeAssignor.
  */
 import { type Assignment, assignmentOf } from '../assignment.ts'
 import { type AssignorMember, subscribedTopics } from './assignor.ts'

@@ -3,7 +3,7 @@ import { invariant } from '@stratalog/proto'
 import { heapsByRack, LoadHeap } from './load-heap.ts'
 import { NOBODY, type PartitionPlan } from './partition-plan.ts'
 
-/** Moves the fewest partitions that any even plan needs. */
+/** Balances the plan with the fewest possible partition moves. */
 export function balanceEqual(plan: PartitionPlan): void {
   if (plan.members.length === 0) return
   const least = Math.floor(plan.size / plan.members.length)
@@ -27,7 +27,7 @@ function dropSurplus(plan: PartitionPlan, least: number, extraCount: number): nu
   return extrasLeft
 }
 
-/** From the end, so that members keep their first partitions. */
+/** Drops partitions from the end, so that members keep their first ones. */
 function drop(plan: PartitionPlan, surplus: Int32Array, passes: (position: number, owner: number) => boolean): void {
   for (let position = plan.size - 1; position >= 0; position--) {
     const owner = plan.owners[position]!

@@ -3,7 +3,10 @@ import { invariant } from '@stratalog/proto'
 import { heapsByRack, LoadHeap } from './load-heap.ts'
 import { NOBODY, type PartitionPlan } from './partition-plan.ts'
 
-/** Moves partitions until no single move makes the plan more even. It ends, as every move lowers the sum of the squared loads. */
+/**
+ * Moves partitions until no single move improves the balance. This terminates because every move lowers the sum of the
+ * squared loads.
+ */
 export function balanceMixed(plan: PartitionPlan): void {
   distributeFree(plan)
   for (let hasMoved = true; hasMoved; ) {
@@ -12,7 +15,7 @@ export function balanceMixed(plan: PartitionPlan): void {
   }
 }
 
-/** Starts with the topics of few subscribers, which leave the least choice. */
+/** Assigns the free partitions, starting with the topics that have the fewest subscribers and so the least choice. */
 function distributeFree(plan: PartitionPlan): void {
   const order = [...plan.topics.keys()].sort((left, right) => {
     const difference = plan.topics[left]!.subscribers.length - plan.topics[right]!.subscribers.length
@@ -33,7 +36,7 @@ function distributeFree(plan: PartitionPlan): void {
   }
 }
 
-/** The subscribers of some topics by load, and those of each rack. */
+/** The subscribers of a set of topics, ordered by load, both overall and per rack. */
 class Pool {
   readonly #plan: PartitionPlan
   readonly #all: LoadHeap
@@ -101,7 +104,7 @@ function isUneven(plan: PartitionPlan, t: number): boolean {
   return false
 }
 
-/** The partition to move: one that comes into the member's rack, else one that does not leave a rack, else the last. */
+/** Picks the partition to move: one that becomes rack-local, else one that loses no rack locality, else the last. */
 function choose(plan: PartitionPlan, t: number, positions: readonly number[], from: number, to: number): number {
   const last = positions.length - 1
   if (plan.topics[t]!.topic.racks === null) return last

@@ -1,14 +1,14 @@
 /**
- * The uniform assignor: as even as the subscriptions allow, over all topics together, with as few moves as possible.
+ * The uniform assignor: as balanced as the subscriptions allow, across all topics, with as few moves as possible.
  *
- * 1. Members keep what they had.
- * 2. If all subscribe to the same topics, members above their share release the rest. Free partitions go to members below their
- * share, first to those in a rack with a replica. The counts then differ by one at most (uniform-equal.ts).
- * 3. Otherwise free partitions go to the least loaded subscriber. Then partitions move from more to less loaded members until no
- * single move makes the result more even (uniform-mixed.ts).
+ * 1. Members keep their previous partitions.
+ * 2. If all subscribe to the same topics, members above their share release the surplus. Free partitions go to members
+ * below their share, preferably in a rack with a replica. The counts then differ by at most one (uniform-equal.ts).
+ * 3. Otherwise free partitions go to the least loaded subscriber. Then partitions move from more to less loaded members
+ * until no single move improves the balance (uniform-mixed.ts).
  *
- * Racks decide who gets free partitions and which are released first; nothing moves only because of a rack. After the idea of
- * Kafka's UniformAssignor.
+ * Racks determine which members get free partitions and which partitions are released first; no partition moves only
+ * because of a rack. Modelled on Kafka's UniformAssignor.
  */
 import type { Assignment } from '../assignment.ts'
 import { type AssignorMember, subscribedTopics } from './assignor.ts'
