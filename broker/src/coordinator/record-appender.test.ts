@@ -19,10 +19,10 @@ function start() {
   cluster.holdsCommits = true
   const clock = new ManualClock()
   const appender = new RecordAppender(log, encodeRecord, clock, assert.fail)
-  /** Records of each batch since the last call. */
+  /** The record count of each batch since the last call. */
   const takeCounts = (): number[] => cluster.batches.splice(0).map((batch) => recordCountOf(batch, 0))
   const append = (count: number): Promise<void>[] => Array.from({ length: count }, () => appender.append([RECORD]))
-  /** Commits what was flushed, so many ms later. */
+  /** Commits the flushed batches after `ms`. */
   const commitAfter = async (ms: number, waiting: readonly Promise<void>[]): Promise<void> => {
     await clock.advance(ms)
     cluster.commit()

@@ -5,8 +5,8 @@
  * being committed. Clients that have just received a response are likely to send again, so the next batch waits for
  * them for half of the last commit's duration. A single caller never waits.
  *
- * After a batch fails, nothing more is appended and all waiting requests fail with its error. The owner limits {@link
- * pendingBytes}.
+ * After a batch fails, nothing more is appended and all waiting requests fail with its error. The owner limits
+ * {@link pendingBytes}.
  */
 import { StratalogError, withResolvers } from '@stratalog/proto'
 import { estimateRecordBytes, RecordBatchBuilder } from '@stratalog/proto/records'

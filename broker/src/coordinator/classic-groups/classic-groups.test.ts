@@ -1,4 +1,4 @@
-/** Kafka's classic groups event by event: what each request is answered, and when. */
+/** Tests Kafka's classic groups event by event: the response to each request, and its timing. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { assignedOf, ClassicFixture, codeOf, joinedOf, protocols } from './test/classic-fixture.ts'

@@ -1,4 +1,4 @@
-/** What consumers write for each other, read by the broker: it comes back, and no bytes of other programs do harm. */
+/** Tests the embedded consumer protocol: it round-trips, and arbitrary bytes from other programs are harmless. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'

@@ -1,4 +1,4 @@
-/** Members of both kinds in one group: it changes its kind while it runs, and no partition is read twice. */
+/** Tests groups with members of both protocols: the group converts while running, and no partition has two readers. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Assignment, EMPTY_ASSIGNMENT } from '../consumer-groups/assignment.ts'
@@ -24,7 +24,7 @@ function withClassicMember(): { group: ClassicFixture; memberId: string; generat
   return { group, memberId, generation }
 }
 
-/** The member joins again and asks for its assignment. @param owned what it keeps meanwhile. */
+/** Rejoins the member and fetches its assignment. @param owned the partitions that it keeps meanwhile. */
 function rejoin(
   group: ClassicFixture,
   memberId: string,

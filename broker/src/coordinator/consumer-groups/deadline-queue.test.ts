@@ -1,4 +1,4 @@
-/** Deadlines: each comes up when it is due, however it was moved. */
+/** Tests that each deadline fires when it is due, however it was rescheduled. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'

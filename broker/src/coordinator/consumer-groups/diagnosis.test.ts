@@ -1,4 +1,4 @@
-/** Why a group does not move: the sentences, from the states that call for them. */
+/** Tests the diagnosis messages for each state in which a group makes no progress. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { diagnoseGroup, type PartitionIssue } from './diagnosis.ts'

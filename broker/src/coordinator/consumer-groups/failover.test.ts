@@ -1,4 +1,4 @@
-/** A new coordinator: what it takes over, what it must not lose, and batches that were cut off. */
+/** Tests coordinator failover: the restored state, the state that must not be lost, and truncated batches. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { GroupRecord } from './group-records.ts'

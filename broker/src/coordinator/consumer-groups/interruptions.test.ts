@@ -1,4 +1,4 @@
-/** Members that fall silent at their records: one test a rule. */
+/** Tests members that stop sending heartbeats while processing records, one rule per test. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Interruption } from './group-records.ts'

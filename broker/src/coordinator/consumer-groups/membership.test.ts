@@ -1,4 +1,4 @@
-/** Members joining, staying, moving partitions and leaving: one test a rule. */
+/** Tests joining, heartbeats, partition moves and leaving, one rule per test. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { EMPTY_ASSIGNMENT, partitionCount } from './assignment.ts'

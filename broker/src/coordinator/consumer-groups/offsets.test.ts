@@ -1,4 +1,4 @@
-/** Committed offsets: one test a rule. */
+/** Tests committed offsets, one rule per test. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'

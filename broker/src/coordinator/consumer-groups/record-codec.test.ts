@@ -1,4 +1,4 @@
-/** Bytes of coordinator records: they come back as they were, and hostile bytes are refused by name. */
+/** Tests the encoding of coordinator records: they round-trip, and malformed bytes are rejected with a named error. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'

@@ -1,4 +1,4 @@
-/** Jobs that transactions have staged, in the records of a group that works on queues. */
+/** Tests how a queue group's records store jobs that transactions have staged. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { QueueRecord } from './group-records.ts'
@@ -15,7 +15,7 @@ class QueueFixture extends ShardFixture {
     this.save(2)
   }
 
-  /** Of partition 0. */
+  /** Stages jobs of partition 0. */
   save(topicNumber: number, producerEpoch = 0, ...offsets: number[]): void {
     const place = { groupId: 'g', topicId: topicId(topicNumber), partition: 0 }
     const end: QueueRecord = { type: 'queue-end', ...place, value: { endOffset: 100 } }

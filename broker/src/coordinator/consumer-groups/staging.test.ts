@@ -1,4 +1,4 @@
-/** Offsets that are committed with a transaction: one test a rule. */
+/** Tests transactional offset commits, one rule per test. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { TRANSACTION_EPOCH_MAX } from '@stratalog/proto/records'
@@ -21,7 +21,7 @@ function offsetOf({ shard }: ShardFixture, partition: number, id = 1): number {
   return ok(shard.offsets.fetch('g', null, parts(id, partition))).response[0]!.offset
 }
 
-/** Offsets of the group, or their errors, as a client gets them that waits for transactions. */
+/** The group's offsets or their errors, as returned to a client that requires stable offsets. */
 function stable({ shard }: ShardFixture, ...partitions: number[]): (number | string)[] {
   const wanted = partitions.length === 0 ? null : parts(1, ...partitions)
   return ok(shard.offsets.fetch('g', null, wanted, true)).response.map(({ offset, error }) => error?.code ?? offset)

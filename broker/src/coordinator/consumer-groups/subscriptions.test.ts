@@ -1,4 +1,4 @@
-/** Subscriptions: what may be asked for, patterns, and following the topics. */
+/** Tests subscriptions: validation, patterns and topic changes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { EMPTY_ASSIGNMENT, partitionCount } from './assignment.ts'

@@ -1,4 +1,7 @@
-/** JoinGroup and SyncGroup at a coordinator: they wait for other members, for the commit, and for no coordinator that is gone. */
+/**
+ * Tests JoinGroup and SyncGroup at a coordinator: they wait for other members and for the commit, but not for a
+ * coordinator that has stopped.
+ */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError } from '@stratalog/proto'

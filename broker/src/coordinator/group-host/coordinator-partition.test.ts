@@ -188,7 +188,7 @@ test('rows that a crash has made holes in are built from the log again', async (
   const expected = await rowsOf(store)
   await partition.close()
   const crashed = store.kill()
-  // An earlier write is gone, the position of a later one is there.
+  // An earlier write is lost, but the position of a later one survives.
   await crashed.batch([{ kind: 'delete', key: [...expected.keys()][0]! }], { sync: true })
   await resetAppliedPositions(crashed)
   const again = await openReplica(cluster, 2, clock, { store: crashed })
@@ -246,7 +246,7 @@ test('a checkpoint lets the log be trimmed; a replica that begins at the new sta
     log: Object.assign(cluster.replica(3), { logStartOffset }),
   })
   assert.deepEqual(await rowsOf(fresh.store), expected)
-  // The one that was away knows a group that is gone, and the log does not say so any more.
+  // The replica that was offline still has a deleted group, and the log no longer records the deletion.
   assert.ok([...(await rowsOf(stale.store)).keys()].some((key) => key.includes(Buffer.from('dropped').toString('hex'))))
   stale.log.logStartOffset = logStartOffset
   stale.log.setBehind(false)
@@ -265,7 +265,7 @@ test('a checkpoint that its leader did not end counts for nothing', async () => 
   await Promise.all(Array.from({ length: groupCount }, (_, i) => commit(first.partition, 1, `group-${i}`)))
   const append = first.log.append.bind(first.log)
   let hasBegun = false
-  // The first part of the checkpoint gets into the log, and nothing after it.
+  // Only the first part of the checkpoint reaches the log.
   first.log.append = (batch) => {
     if (hasBegun) return { place: null, committed: new Promise(() => undefined) }
     hasBegun = recordCountOf(batch, 0) >= 2000

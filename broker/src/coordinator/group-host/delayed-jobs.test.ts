@@ -1,4 +1,4 @@
-/** Jobs that are to be put later, on the replicas of the groups' log: through checkpoints, trimming and changes meanwhile. */
+/** Tests delayed jobs on the replicas of the group log, across checkpoints, trimming and concurrent changes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { MemoryStore } from '../../testing/disk/memory-store.ts'

@@ -163,8 +163,8 @@ export class GroupRecordStore {
   }
 
   /**
-   * The ids of a queue's delayed jobs, excluding entries kept only for deduplication. Errors: those of {@link
-   * delayedGroups}.
+   * The ids of a queue's delayed jobs, excluding entries kept only for deduplication. Errors: those of
+   * {@link delayedGroups}.
    */
   async *delayedJobIds(groupId: string): AsyncGenerator<string> {
     for await (const { jobId, isPut } of this.delayedEntries(groupId, '')) if (!isPut) yield jobId

@@ -1,4 +1,4 @@
-/** Who gets which job, in situations in which queues have been known to stop, or to hand out too much. */
+/** Tests job delivery in situations where other queue systems have stalled or delivered too much. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Outcome } from './queue-types.ts'
@@ -101,7 +101,7 @@ test('what a worker had that is gone is with others at once, or when its lock is
   assert.equal(jobs.length, 2)
   queue.advance(1)
   for (const job of jobs.slice(0, 2)) queue.settle(job)
-  // They were lost together twice, so each comes alone.
+  // They were lost together twice, so each is delivered alone.
   assert.deepEqual(offsetsOf(jobs), [2, 3, 0])
   queue.settle(jobs[2]!)
   assert.deepEqual(offsetsOf(jobs), [2, 3, 0, 1])

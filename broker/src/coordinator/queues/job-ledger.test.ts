@@ -1,4 +1,4 @@
-/** The ledger against a model, with a new coordinator at any moment that has only a beginning of what was written. */
+/** Tests the ledger against a model, with failovers at any moment that keep only a prefix of the written records. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
@@ -59,9 +59,9 @@ test('jobs that were written without the end that includes them are gone when th
 })
 
 interface Model {
-  /** Done, and the coordinator has said so. */
+  /** Jobs that the coordinator has acknowledged as done. */
   readonly done: Set<number>
-  /** Of jobs that were released, and the coordinator has said so. */
+  /** Attempt counts of jobs whose release the coordinator has acknowledged. */
   readonly attempts: Map<number, number>
 }
 
@@ -94,7 +94,7 @@ test('property: what was answered holds, and everything else comes again, whatev
       const log = new GroupQueues('emails')
       const model: Model = { done: new Set(), attempts: new Map() }
       const given = new Set<number>()
-      /** The log may know of them although a crash came before the answer. */
+      /** The log may have these even though a crash preceded the response. */
       const ended = new Set<number>()
       let ledger = reopened(log)
       let unanswered: Array<() => void> = []
@@ -111,7 +111,7 @@ test('property: what was answered holds, and everything else comes again, whatev
       }
       for (const { kind, pick, gap } of steps) {
         if (kind === 'new') {
-          // Jobs that a lost coordinator had handed out are still in the partition.
+          // Jobs that a failed coordinator delivered are still in the partition.
           const known = [...given].filter((offset) => offset >= ledger.nextOffset)
           const offset = known.length > 0 ? Math.min(...known) : ledger.nextOffset + gap
           given.add(ledger.takeNew(offset, LOCK_MS).offset)

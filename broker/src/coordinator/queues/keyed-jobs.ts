@@ -4,8 +4,8 @@
  * ```
  *  admitted ─► waits for its key ─► ready (lanes) ─► begun ─► finished and saved: the key's next job is ready
  * ```
- * After a failover the keys of the open jobs are unknown, so no job is first for its key until {@link
- * KeyedJobs.endRestore}.
+ * After a failover the keys of the open jobs are unknown, so no job is first for its key until
+ * {@link KeyedJobs.endRestore}.
  */
 import type { AfterSave } from './after-save.ts'
 import { keyOf, sizeOf } from './job-content.ts'

@@ -103,7 +103,7 @@ test('while nothing can be written, clients that start again and again use up no
   for (let attempt = 0; attempt < 100; attempt++) {
     const { length } = ledger.log
     ledger.register()
-    // The disks are full: the answer waits for records that are given up.
+    // The disks are full, so the response waits for records that are then lost.
     ledger.failOver(ledger.log.length - length)
   }
   assert.deepEqual(ledger.register(), { ...first, producerEpoch: 1 })

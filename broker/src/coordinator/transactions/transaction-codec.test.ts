@@ -1,4 +1,7 @@
-/** Bytes of transaction records: they come back as they were, and hostile or newer ones are refused by name. */
+/**
+ * Tests the encoding of transaction records: they round-trip, and malformed or newer ones are rejected with a named
+ * error.
+ */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'

@@ -1,4 +1,4 @@
-/** Classic members that the test directs, at a time that only the test moves. */
+/** A test fixture with scripted classic members and a manual clock. */
 import assert from 'node:assert/strict'
 import { type ErrorName, StratalogError } from '@stratalog/proto'
 import { type Assignment, EMPTY_ASSIGNMENT } from '../../consumer-groups/assignment.ts'
@@ -19,7 +19,7 @@ import type { ClassicDescription } from '../classic-description.ts'
 import type { ClassicAnswer, ClassicJoin, ClassicLeave, JoinAnswer, SyncAnswer } from '../classic-types.ts'
 import { readAssignment, writeSubscription } from '../consumer-protocol.ts'
 
-/** The answer to a request, once it has one. */
+/** Holds the response to a request once it arrives. */
 export interface Reply<Answer> {
   readonly answer: Answer | StratalogError | null
 }
@@ -43,7 +43,7 @@ export class ClassicFixture {
     this.shard.takeLead(TOPICS, this.nowMs)
   }
 
-  /** A JoinGroup; by default of a new member that takes no id first. */
+  /** Sends a JoinGroup, by default for a new member that skips the MEMBER_ID_REQUIRED step. */
   join(memberId = '', more: Partial<ClassicJoin> = {}): Reply<JoinAnswer> {
     const request: ClassicJoin = {
       groupId: this.groupId,
@@ -63,7 +63,7 @@ export class ClassicFixture {
     return this.#exchange((requestId) => this.shard.classic.join(request, requestId, this.nowMs))
   }
 
-  /** A SyncGroup. @param assignments by member id; of the leader only. */
+  /** Sends a SyncGroup. @param assignments by member id; only the leader sends them. */
   sync(
     memberId: string,
     generation: number,
@@ -92,8 +92,8 @@ export class ClassicFixture {
   }
 
   /**
-   * The error of a commit of one offset, or null.
-   * @param memberId null from outside the group. @param transaction null = the offset is committed at once.
+   * Commits one offset and returns the error, or null.
+   * @param memberId null = a caller outside the group. @param transaction null = commit immediately.
    */
   commit(
     memberId: string | null,
@@ -109,7 +109,7 @@ export class ClassicFixture {
     return result instanceof StratalogError ? result.code : (result.response[0]?.error?.code ?? null)
   }
 
-  /** A heartbeat of a member that leaves assigning to the coordinator; without an epoch it joins. */
+  /** Sends a heartbeat for a member that uses server-side assignment. Without an epoch, the member joins. */
   coordinated(memberId: string, memberEpoch = 0, owned: Assignment = EMPTY_ASSIGNMENT): Result<HeartbeatResponse> {
     const subscription = memberEpoch === 0 ? subscribe(['orders']) : null
     const request = { groupId: this.groupId, memberId, memberEpoch, instanceId: '', subscription, owned }
@@ -122,7 +122,7 @@ export class ClassicFixture {
     return description
   }
 
-  /** Lets time pass, in steps as the coordinator ticks. */
+  /** Advances the clock in steps of the coordinator's tick. */
   pass(ms: number): void {
     const endMs = this.nowMs + ms
     for (let next = this.shard.nextDeadlineMs(); next !== null && next <= endMs; next = this.shard.nextDeadlineMs()) {
@@ -133,7 +133,7 @@ export class ClassicFixture {
     this.nowMs = endMs
   }
 
-  /** Another broker takes over, with what was written. Parked requests are lost. */
+  /** Fails over to another broker, which loads the written records. Parked requests are lost. */
   failOver(): void {
     this.shard = new GroupShard(this.config)
     for (const record of this.log) {
@@ -144,10 +144,10 @@ export class ClassicFixture {
     for (const change of this.shard.takeLead(TOPICS, this.nowMs)) this.#take(change)
   }
 
-  /** A stable group of so many members. @returns their ids, the leader's first, and the generation. */
+  /** Creates a stable group of `count` members. @returns their ids, leader first, and the generation. */
   stable(count: number, more: (i: number) => Partial<ClassicJoin> = () => ({})): { ids: string[]; generation: number } {
     const first = Array.from({ length: count }, (_, i) => this.join('', more(i)))
-    // Those who were let in alone join again with the others.
+    // Members that completed a join on their own rejoin with the others.
     const replies = first.map((reply, i) => {
       if (reply.answer === null || reply.answer instanceof StratalogError) return reply
       return count === 1 ? reply : this.join(reply.answer.memberId, more(i))
@@ -206,19 +206,19 @@ export function protocols(...names: readonly string[]): ClassicJoin['protocols']
   return names.map((name) => ({ name, metadata: Buffer.from(`${name} metadata`) }))
 }
 
-/** What a consumer says when it joins. @param owned what it keeps meanwhile, as members with a cooperative strategy do. */
+/** The join fields of a consumer. @param owned the partitions that it keeps meanwhile, as cooperative members do. */
 export function consumer(owned: Assignment = EMPTY_ASSIGNMENT, ...names: readonly string[]): Partial<ClassicJoin> {
   const metadata = writeSubscription({ version: 1, topics: ['orders'], owned, generation: -1, rack: '' }, TOPICS)
   return { protocols: (names.length === 0 ? ['range'] : names).map((name) => ({ name, metadata })) }
 }
 
-/** The partitions of `orders` in the answer to a SyncGroup. */
+/** The partitions of `orders` in a SyncGroup response. */
 export function partitionsOf({ answer }: Reply<SyncAnswer>): readonly number[] {
   if (answer === null || answer instanceof StratalogError) assert.fail(`not assigned: ${answer?.message ?? 'it waits'}`)
   return [...readAssignment(answer.assignment, TOPICS).values()].flat()
 }
 
-/** Fails unless the request has this error, or waits for `null`. */
+/** The error code of a result or reply; null if it has none. */
 export function codeOf(outcome: unknown): ErrorName | null {
   const answer = typeof outcome === 'object' && outcome !== null && 'answer' in outcome ? outcome.answer : outcome
   return answer instanceof StratalogError ? answer.code : null

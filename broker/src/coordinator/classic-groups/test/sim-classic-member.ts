@@ -23,12 +23,12 @@ export interface ClassicWorld extends TransactionalWorld {
   readonly topics: TopicCatalog
   /** Whether connections may break. */
   readonly isFaulty: boolean
-  /** A request to the coordinator; `answer` runs when all before it is committed. */
+  /** Sends a request to the coordinator. `answer` runs when all earlier records are committed. */
   ask<Response>(
     request: (shard: GroupShard, nowMs: number) => Result<Response>,
     answer: (response: Response | StratalogError) => void,
   ): void
-  /** The same for JoinGroup and SyncGroup, whose answer may come much later. */
+  /** Like `ask`, for JoinGroup and SyncGroup, whose response may come much later. */
   exchange(
     request: (shard: GroupShard, requestId: number, nowMs: number) => Result<null>,
     answer: (response: JoinAnswer | SyncAnswer | StratalogError) => void,
@@ -66,7 +66,7 @@ export class SimClassicMember {
   #joinCount = 0
   #isJoining = false
   #pausedUntilMs = 0
-  /** When the last request arrives. */
+  /** The arrival time of the last request. */
   #lineMs = 0
 
   constructor(world: ClassicWorld, groupId: string, name: string, instanceId: string | null, isCooperative: boolean) {
@@ -149,7 +149,7 @@ export class SimClassicMember {
   #joined(answer: JoinAnswer, number: number): void {
     const { memberId, generation, leaderId, skipsAssignment, members } = answer
     this.memberId = memberId
-    // In a group that the coordinator assigns each member has an epoch of its own. Only a sync clears the flag, and its response may be lost.
+    // Server-assigned members each have their own epoch. Only a sync clears the flag, and its response may be lost.
     this.hasMissedGeneration ||= leaderId !== '' && generation > this.generation + 1
     this.generation = generation
     const { topics } = this.#world
@@ -169,7 +169,7 @@ export class SimClassicMember {
 
   #assigned(assignment: Assignment): void {
     this.#isJoining = false
-    // Others may have read on from there.
+    // Other members may have advanced these partitions.
     if (this.hasMissedGeneration) this.#held.clear()
     this.hasMissedGeneration = false
     const hasRevoked = this.#release((topicId, partition) => hasPartition(assignment, topicId, partition))
@@ -280,7 +280,7 @@ export class SimClassicMember {
     this.#send(() => this.#world.ask(request, (response) => this.#receive(() => answer(response))))
   }
 
-  /** The answer counts only while the member waits for it. It asks again when none comes. */
+  /** Ignores a response that the member no longer waits for, and retries if none arrives. */
   #exchange<Answer extends JoinAnswer | SyncAnswer>(
     request: (shard: GroupShard, requestId: number, nowMs: number) => Result<null>,
     number: number,
@@ -301,7 +301,7 @@ export class SimClassicMember {
     })
   }
 
-  /** Requests arrive in their order; one is lost when the connection breaks. */
+  /** Requests arrive in order, but one is lost when the connection breaks. */
   #send(deliver: () => void): void {
     const { timeline, random, isFaulty } = this.#world
     this.#lineMs = Math.max(this.#lineMs, timeline.now + 1 + random.below(isFaulty ? 200 : 5))

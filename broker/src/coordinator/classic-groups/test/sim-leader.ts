@@ -1,4 +1,7 @@
-/** How the leader of a simulated classic group assigns partitions: evenly, few moves, and nothing that another member still reads. */
+/**
+ * The assignor of a simulated classic group's leader: balanced and sticky, and it never assigns a partition that
+ * another member still reads.
+ */
 import { type Assignment, assignmentOf } from '../../consumer-groups/assignment.ts'
 import type { TopicCatalog } from '../../consumer-groups/topic-catalog.ts'
 import type { JoinedMember } from '../classic-types.ts'

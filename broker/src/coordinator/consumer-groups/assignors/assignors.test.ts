@@ -22,13 +22,13 @@ function topicsOf(counts: readonly number[]): TopicSummary[] {
   })
 }
 
-/** Members that all subscribe to the same. */
+/** Members with identical subscriptions. */
 const equalGroup = fc.record({ sizes, racks: fc.array(rack, { minLength: 1, maxLength: 9 }) }).map((shape) => {
   const topics = topicsOf(shape.sizes)
   return shape.racks.map((each, i) => member(i, topics, each))
 })
 
-/** Members that subscribe to whatever. */
+/** Members with arbitrary subscriptions. */
 const mixedGroup = fc
   .record({
     sizes,
@@ -62,7 +62,7 @@ function loads(targets: readonly Assignment[]): number[] {
 
 const spread = (values: readonly number[]): number => Math.max(...values) - Math.min(...values)
 
-/** Each partition of a topic that is subscribed to has one owner, and that one subscribes to it. */
+/** Checks that each partition of a subscribed topic has exactly one owner, which subscribes to the topic. */
 function checkCoverage(members: readonly AssignorMember[], targets: readonly Assignment[]): void {
   assert.equal(targets.length, members.length)
   const owned = new Set<string>()
@@ -85,7 +85,7 @@ function checkCoverage(members: readonly AssignorMember[], targets: readonly Ass
   )
 }
 
-/** Partitions that another member has than before, of those that had one. */
+/** Counts the previously owned partitions whose owner changed. */
 function movedCount(before: readonly AssignorMember[], after: readonly Assignment[], ids: readonly string[]): number {
   let moved = 0
   for (const { memberId, previous } of before) {

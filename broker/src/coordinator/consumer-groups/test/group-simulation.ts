@@ -1,16 +1,16 @@
 /**
- * Groups under faults, from one seed: members join, leave, die, pause and come back; requests and answers are lost, doubled
- * and late; the coordinator fails over and its log is cut at any record; topics come, grow and go. Some groups have members of Kafka's
- * classic protocol alongside others, one has only those.
+ * A seeded simulation of groups under faults. Members join, leave, crash, pause and return; requests and responses are
+ * lost, duplicated and delayed; the coordinator fails over and its log is truncated at any record; topics are created,
+ * grown and deleted. Some groups mix classic-protocol members with others, and one has only classic members.
  *
  * After every event:
- * - No partition is in the hands of two members that are not fenced, by what the members themselves hold.
- * - A committed offset never goes back while its topic is there, but by a reset; what was acknowledged stays.
- * - A commit that is accepted is for a partition that no other member of the group holds.
- * - No record is passed over: a member begins at an offset below which all was processed.
- * - Offsets that are committed with a transaction are visible if and only if it is committed (sim-transactions.ts).
- * - The leader's state is what its records give when applied (sim-coordinator.ts).
- * At the end faults stop: within a bounded time all is stable, and every partition is in the hands of one member.
+ * - No two unfenced members hold the same partition, according to the members' own state.
+ * - A committed offset never moves back while its topic exists, except by a reset. Acknowledged commits are not lost.
+ * - A commit is accepted only for a partition that no other member of the group holds.
+ * - No record is skipped: a member starts at an offset below which everything was processed.
+ * - Transactional offsets are visible if and only if their transaction is committed (sim-transactions.ts).
+ * - The leader's state equals the result of replaying its records (sim-coordinator.ts).
+ * At the end faults stop. Within a bounded time every group is stable, and every partition has exactly one owner.
  */
 import assert from 'node:assert/strict'
 import { StratalogError } from '@stratalog/proto'
@@ -69,7 +69,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
   #topicCount = 0
   #memberCount = 0
   #isFaulty = true
-  /** The leader learns nothing of topics: it is about to be lost. */
+  /** Whether the leader receives no topic changes, because it is about to fail. */
   #isLeaderDeaf = false
   /** Highest committed offset by group and partition, of committed records. */
   readonly #committed = new Map<string, number>()
@@ -77,7 +77,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
   #describedVersion = -1
   /** By member id: the epoch with which it was last added. A delayed join may add a member again after its removal. */
   readonly #joinEpochs = new Map<string, number>()
-  /** End of what was processed without a gap. */
+  /** The end of the contiguous range of processed offsets. */
   readonly #processedEnd = new Map<string, number>()
 
   constructor(seed: number) {
@@ -93,7 +93,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     })
   }
 
-  /** Runs to the end. Throws at the first thing that is malformed. @returns how many events there were. */
+  /** Runs to the end, and throws at the first violation. @returns the number of events. */
   run(): number {
     for (let i = 0; i < 3; i++) this.#createTopic()
     for (let i = 0; i < 5; i++) this.#addMember()
@@ -197,7 +197,9 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     this.#processedEnd.set(key, Math.max(end, offset + 1))
   }
 
-  /** A request and its answer on the network: each may be late or lost, a request doubled too. */
+  /**
+   * Sends a request and its response over the network. Either may be delayed or lost, and a request may be duplicated.
+   */
   #send<Response>(answer: (response: Response) => void, deliver: (reply: (response: Response) => void) => void): void {
     const copies = this.#isFaulty && this.random.chance(0.15) ? 2 : 1
     for (let copy = 0; copy < copies; copy++) {
@@ -252,7 +254,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     }
   }
 
-  /** The next leader may know of topics that the last one did not, or not know yet of some that it did. */
+  /** The next leader's topic catalog may be newer or older than the previous leader's. */
   #failOver(): void {
     const former = this.#topics
     const isAhead = this.random.chance(0.4)
@@ -264,7 +266,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     this.timeline.after(this.random.below(2000), () => this.#coordinator.setTopics(this.#topics))
   }
 
-  /** A static member is replaced by its next process; a dynamic one leaves, and another comes. */
+  /** A static member is replaced by its next process; a dynamic one leaves and a new one joins. */
   #restart(member: SimMember | null): void {
     if (member === null) return
     if (this.random.chance(0.3)) member.die()
@@ -303,7 +305,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
   #createTopic(): void {
     if (this.#topics.byName.size >= 6) return
     const number = ++this.#topicCount
-    // A name may come back, with another id.
+    // A name may be reused with a new id.
     const taken = [...this.#topics.byName.keys()]
     const name = this.random.pick(['t-1', 't-2', 't-3', 't-4', 't-5', 't-6', 'other'].filter((n) => !taken.includes(n)))
     const partitionCount = 1 + this.random.below(6)
@@ -363,7 +365,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     }
   }
 
-  /** Whether the coordinator would still take the member at its word. */
+  /** Whether the coordinator would now reject the member's requests. */
   #isFenced(holder: SimMember | SimClassicMember): boolean {
     const { groupId, memberId } = holder
     const member = this.#membersOf(groupId).get(memberId)
@@ -375,7 +377,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     return isOfRemovedMember || holder.memberEpoch > member.memberEpoch
   }
 
-  /** Described once for each state of the coordinator. */
+  /** Cached for each state of the coordinator. */
   #membersOf(groupId: string): ReadonlyMap<string, MemberDescription> {
     const { version } = this.#coordinator
     if (version !== this.#describedVersion) this.#described.clear()
@@ -396,7 +398,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
       const { owned } = member
       if (owned.size === 0 || this.#isFenced(member)) continue
       for (const [id, partitions] of owned) {
-        // Classic members name topics, and one that is gone has no name any more.
+        // Classic members identify topics by name, and a deleted topic has none.
         if (member instanceof SimClassicMember && !this.#topics.byId.has(id)) continue
         for (const partition of partitions) {
           const key = `${member.groupId}/${id}/${partition}`
@@ -452,7 +454,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     }
   }
 
-  /** What the coordinator believes of a member is what the member says. */
+  /** Checks that the coordinator's view of a member matches the member's own. */
   #checkMember(member: SimMember): void {
     const known = this.#coordinator.describe(member.groupId)!.members.find((each) => each.memberId === member.memberId)!
     assert.deepEqual(known.assigned, member.owned, `${member.memberId} does not have what it was assigned`)

@@ -1,4 +1,4 @@
-/** A shard with a clock and members that the test directs. */
+/** A test fixture with a shard, a manual clock and scripted members. */
 import assert from 'node:assert/strict'
 import { type ErrorName, StratalogError } from '@stratalog/proto'
 import type { Outcome as TransactionOutcome } from '../../transactions/transaction-types.ts'
@@ -67,13 +67,13 @@ export function subscribe(topics: readonly string[], more: Partial<Subscription>
   }
 }
 
-/** Fails unless the event was taken. */
+/** Asserts that the request succeeded. */
 export function ok<Response>(result: Result<Response>): Outcome<Response> {
   if (result instanceof StratalogError) assert.fail(`refused: ${result.message}`)
   return result
 }
 
-/** Fails unless the event was refused with this error. */
+/** Asserts that the request was rejected with this error. */
 export function refused(result: unknown, code: ErrorName, message?: RegExp): StratalogError {
   assert.ok(result instanceof StratalogError, 'it was not refused')
   assert.equal(result.code, code)
@@ -81,7 +81,7 @@ export function refused(result: unknown, code: ErrorName, message?: RegExp): Str
   return result
 }
 
-/** One group and its shard, at a time that only the test moves. */
+/** One group and its shard, with a manual clock. */
 export class ShardFixture {
   readonly groupId = 'g'
   readonly config: GroupConfig
@@ -114,7 +114,7 @@ export class ShardFixture {
     return this.#note(this.shard.heartbeat(request, this.nowMs))
   }
 
-  /** Joins, and fails unless that is taken. */
+  /** Joins, and asserts that the join succeeded. */
   join(
     memberId: string,
     topics: readonly string[],
@@ -153,7 +153,7 @@ export class ShardFixture {
     return ok(this.#note(this.shard.offsets.endStaged(this.groupId, 7, producerEpoch + 1, outcome, this.nowMs))).records
   }
 
-  /** Lets time pass and does what is due. */
+  /** Advances the clock and handles expired deadlines. */
   pass(ms: number): GroupChange[] {
     this.nowMs += ms
     return this.#noteAll(this.shard.tick(this.nowMs))
@@ -170,14 +170,14 @@ export class ShardFixture {
     return this.#noteAll(this.shard.dropUnknownTopics(this.nowMs))
   }
 
-  /** The coordinator is lost and another one, with the same log, takes over. */
+  /** Fails over to another coordinator with the same log. */
   failOver(records: readonly GroupRecord[] = this.log): GroupChange[] {
     this.shard = new GroupShard(this.config)
     for (const record of records) this.shard.apply(record)
     return this.#noteAll(this.shard.takeLead(this.topics, this.nowMs))
   }
 
-  /** Every member heartbeats, as a good client does, until no answer has anything new. */
+  /** Sends heartbeats for every member, as a well-behaved client does, until no response reports a change. */
   settle(members: Map<string, HeartbeatResponse>): void {
     const owned = new Map([...members].map(([id, { assignment }]) => [id, assignment!]))
     for (let round = 0; round < 20; round++) {
@@ -218,7 +218,7 @@ export class ShardFixture {
   }
 }
 
-/** What is to be committed for a partition. */
+/** An offset commit for a partition. */
 export function at(id: number, partition: number, offset: number, more: Partial<OffsetCommit> = {}): OffsetCommit {
   return { topicId: topicId(id), partition, offset, leaderEpoch: 1, metadata: '', ...more }
 }

@@ -1,9 +1,9 @@
 /**
- * A coordinator under simulation: a leading shard, a log that commits late, and failovers that cut it at any record.
+ * A simulated coordinator: a leader shard, a log with delayed commits, and failovers that truncate it at any record.
  *
- * Every record goes through its bytes. The leader's state must be what a follower that applies the same records has (`mirror`): of the
- * groups that an event changed after that event, of all groups before a failover and at the end. After a failover it must be what
- * applying the whole log, and its checkpoint, gives.
+ * Every record is encoded and decoded. The leader's state must equal that of a follower that applies the same records
+ * (`mirror`). This is checked for the changed groups after each event, and for all groups before a failover and at the
+ * end. After a failover, the state must equal the result of replaying the whole log, and of replaying its checkpoint.
  */
 import assert from 'node:assert/strict'
 import { StratalogError } from '@stratalog/proto'
@@ -16,7 +16,7 @@ import type { GroupChange, GroupConfig, GroupDescription, Outcome, Result } from
 import { decodeRecord, encodeRecord } from '../record-codec.ts'
 import { NO_TOPICS, type TopicCatalog, topicsDelta } from '../topic-catalog.ts'
 
-/** What is sent when all records before `end` are committed. */
+/** A response that is sent when all records before `end` are committed. */
 interface Parked {
   readonly end: number
   readonly release: () => void
@@ -32,13 +32,13 @@ export class SimCoordinator {
   /** Called with each record once it is committed. */
   readonly #onCommitted: (record: GroupRecord) => void
   shard: GroupShard
-  /** Counts coordinators: what is for an earlier one is lost. */
+  /** Counts coordinators. Messages for an earlier one are dropped. */
   reign = 0
   #mirror: GroupShard
   #log: GroupRecord[] = []
   #committedEnd = 0
   #parked: Parked[] = []
-  /** JoinGroup and SyncGroup requests that have no answer yet, by their ids. */
+  /** Pending JoinGroup and SyncGroup requests, by id. */
   readonly #waiting = new Map<number, ClassicReply>()
   #lastRequestId = 0
   #changeCount = 0
@@ -58,7 +58,7 @@ export class SimCoordinator {
     this.#note(this.shard.takeLead(this.#topics, this.nowMs))
   }
 
-  /** Another one whenever the state of a group has changed. */
+  /** Changes whenever the state of a group changes. */
   get version(): number {
     return this.reign * 1_000_000 + this.#changeCount
   }
@@ -107,7 +107,7 @@ export class SimCoordinator {
     this.#note(this.shard.tick(this.nowMs))
   }
 
-  /** The lead is lost; of what was not committed, the next leader has a part that ends at any record. */
+  /** Fails over. The next leader keeps an arbitrary prefix of the uncommitted records. */
   failOver(topicsOfNext: TopicCatalog): void {
     this.checkFollower()
     const kept = this.#random.between(this.#committedEnd, this.#log.length)
@@ -138,12 +138,12 @@ export class SimCoordinator {
     return description instanceof StratalogError ? null : description
   }
 
-  /** Throws if a follower has another state of any group. */
+  /** Throws if a follower's state of any group differs from the leader's. */
   checkFollower(): void {
     assertSame(this.shard, this.#mirror, 'what a follower applied')
   }
 
-  /** Throws when something is malformed. */
+  /** Throws if an invariant is violated. */
   check(): void {
     this.shard.checkInvariants()
     assert.equal(this.shard.stateBytes, this.#mirror.stateBytes, "the leader's size is not that of a follower")
@@ -229,7 +229,7 @@ function bytesOf(records: Iterable<GroupRecord>): string[] {
     .sort()
 }
 
-/** Maps in one order, so that equal sets have equal bytes. */
+/** Sorts the record's maps, so that equal sets have equal bytes. */
 function sorted(record: GroupRecord): GroupRecord {
   const inOrder = <Value>(map: ReadonlyMap<string, Value>) => new Map([...map].sort())
   if (record.type === 'target' && record.value !== null) {
@@ -240,7 +240,7 @@ function sorted(record: GroupRecord): GroupRecord {
   return { ...record, value: { ...record.value, assigned: inOrder(assigned), revoking: inOrder(revoking) } }
 }
 
-/** Whether the next heartbeat of the member would bring something, judged by the description alone. */
+/** Whether the member's next heartbeat would report a change, judging by the description alone. */
 function hasNews(group: GroupDescription, member: GroupDescription['members'][number]): boolean {
   if (member.away) return false
   const isOwned = (topicId: string, partition: number): boolean =>

@@ -1,9 +1,9 @@
 /**
- * A member's process under simulation: a client that does what good clients do, on a network that does not.
+ * A simulated member process: a well-behaved client on an unreliable network.
  *
- * It presents the epoch it received last; an answer with another epoch is followed by a heartbeat in full. Partitions that it is
- * not to have any more it releases when the current record is processed. It commits as it goes, sometimes with a transaction.
- * When it is fenced it drops everything and joins again. It may be paused at any moment, with requests in flight that arrive late.
+ * It sends the epoch that it last received, and follows a response with a new epoch with a full heartbeat. It releases
+ * revoked partitions once the current record is processed. It commits as it goes, sometimes in a transaction. When
+ * fenced, it drops everything and rejoins. It may be paused at any moment, and its requests in flight then arrive late.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { Random, Timeline } from 'raft-ts/testing'
@@ -18,11 +18,11 @@ import type {
 } from '../group-types.ts'
 import type { TransactionalWorld } from './sim-transactions.ts'
 
-/** What a member asks of the world. */
+/** The simulation services that a member uses. */
 export interface SimWorld extends TransactionalWorld {
   readonly timeline: Timeline
   readonly random: Random
-  /** Sends; `answer` may run never, late, or for each duplicate of the request. */
+  /** Sends a heartbeat. `answer` may run late, never, or once for each duplicate of the request. */
   heartbeat(request: HeartbeatRequest, answer: (response: HeartbeatResponse | StratalogError) => void): void
   commit(
     sender: SimMember,
@@ -40,7 +40,7 @@ export interface SimWorld extends TransactionalWorld {
   processed(topicId: string, partition: number, offset: number): void
 }
 
-/** One partition in a member's hands. */
+/** A partition that the member holds. */
 interface Held {
   readonly topicId: string
   readonly partition: number
@@ -58,12 +58,12 @@ export class SimMember {
   #subscription: Subscription
   readonly #held = new Map<string, Held>()
   memberEpoch = 0
-  /** Ends of its life: it sends no more and takes no more. */
+  /** Whether it has exited, and so neither sends nor receives. */
   isDead = false
   isLeaving = false
   #pausedUntilMs = 0
   #needsFull = true
-  /** The request that is waited for; answers to others are too late. */
+  /** The number of the pending request. Responses to other requests are stale. */
   #requestNumber = 0
   #isWaiting = false
   #intervalMs = 100
@@ -78,7 +78,7 @@ export class SimMember {
     this.#work()
   }
 
-  /** What it may be reading. */
+  /** The partitions that it may be reading. */
   get owned(): Assignment {
     return assignmentOf([...this.#held.values()].map(({ topicId, partition }) => [topicId, [partition]] as const))
   }
@@ -96,7 +96,7 @@ export class SimMember {
     this.#needsFull = true
   }
 
-  /** Stops where it is, as a process that gets no time does. */
+  /** Pauses the member, like a process that gets no CPU time. */
   pause(ms: number): void {
     this.#pausedUntilMs = Math.max(this.#pausedUntilMs, this.#world.timeline.now + ms)
   }
@@ -110,7 +110,10 @@ export class SimMember {
     this.#held.clear()
   }
 
-  /** Ends in order: releases its partitions, commits, leaves. @param epoch -1, or -2 for a static member that will be back. */
+  /**
+   * Shuts down cleanly: releases its partitions, commits and leaves. @param epoch -1, or -2 for a static member that
+   * will return.
+   */
   leave(epoch: number): void {
     this.#commit()
     this.die()
@@ -131,7 +134,7 @@ export class SimMember {
     }
   }
 
-  /** Runs `step` when the process gets time next; never when it is dead. */
+  /** Runs `step` when the process is next scheduled; never if it is dead. */
   #run(delayMs: number, step: () => void): void {
     const { timeline } = this.#world
     timeline.after(delayMs, () => {
@@ -187,7 +190,7 @@ export class SimMember {
       const slow = this.#world.random.chance(0.2)
       this.#run(this.#world.random.below(slow ? 8000 : 200), () => this.#giveUp(held))
     }
-    // Some begin at once, some after their hooks: until then they do not say that they have it.
+    // Some start immediately, others after their hooks. Until then they do not report the partition as owned.
     const { memberEpoch } = this
     this.#run(this.#world.random.chance(0.8) ? 0 : this.#world.random.below(1500), () => {
       if (this.memberEpoch === memberEpoch) this.#take(assignment)
@@ -227,7 +230,7 @@ export class SimMember {
     )
   }
 
-  /** Processes what it holds, and commits now and then. */
+  /** Processes its partitions and commits occasionally. */
   #work(): void {
     const { random } = this.#world
     for (const held of this.#held.values()) {
@@ -261,7 +264,7 @@ export class SimMember {
   }
 }
 
-/** No partitions: what a member that joins says that it has. */
+/** The empty assignment that a joining member reports. */
 export const NOTHING: Assignment = EMPTY_ASSIGNMENT
 
 function keyOf(topicId: string, partition: number): string {

@@ -1,12 +1,13 @@
 /**
- * Transactions of simulated members, and the coordinator that decides about them, which never fails.
+ * Transactions of simulated members, and a transaction coordinator that never fails.
  *
- * A member stages offsets, and then commits or aborts the transaction, or is gone. Ends are repeated until the group confirms them; all
- * messages may be late, doubled or lost. Groups ask about transactions whose member is gone, or that are old: undecided ones are
- * aborted.
+ * A member stages offsets, and then commits, aborts or disappears. End markers are retried until the group confirms
+ * them; all messages may be delayed, duplicated or lost. Groups query transactions that are old or whose member is
+ * gone, and undecided ones are aborted.
  *
- * - A staged offset is visible if and only if its transaction is committed. So each has the transaction's name as its metadata.
- * - Who begins to read a partition gets no offset below one that a transaction has committed.
+ * - A staged offset is visible if and only if its transaction is committed. To check this, each offset has the
+ *   transaction's name as its metadata.
+ * - A member that starts reading a partition never gets an offset below one that a transaction has committed.
  */
 import assert from 'node:assert/strict'
 import type { StratalogError } from '@stratalog/proto'
@@ -39,12 +40,12 @@ export interface SimTransactionsOptions {
   readonly timeline: Timeline
   readonly random: Random
   readonly coordinator: SimCoordinator
-  /** A request and its answer on the network. */
+  /** Sends a request and its response over the network. */
   readonly send: <Response>(
     answer: (response: Response) => void,
     deliver: (reply: (response: Response) => void) => void,
   ) => void
-  /** What is committed in the log; undefined = nothing, or the topic is gone. */
+  /** The offset that is committed in the log; undefined = none, or the topic was deleted. */
   readonly committedOffset: (key: string) => number | undefined
   readonly hasTopic: (topicId: string) => boolean
 }
@@ -54,11 +55,11 @@ interface Transaction extends TransactionId {
   outcome: Outcome | null
   /** Whether the group may not know the outcome yet. */
   isOwed: boolean
-  /** What the group has confirmed. */
+  /** The offsets that the group has confirmed. */
   staged: readonly CommittedOffset[]
 }
 
-/** After this time a group asks what became of a transaction. */
+/** After this time a group queries the outcome of a transaction. */
 const ASK_AFTER_MS = 5000
 const REPEAT_MS = 300
 
@@ -105,7 +106,7 @@ export class SimTransactions implements TransactionalWorld {
       if ((!each.isAbandoned && each.ageMs < ASK_AFTER_MS) || random.chance(0.5)) continue
       const transaction = this.#transactions.get(nameOf(each))!
       if (transaction.outcome === null) this.#decide(transaction, 'abort')
-      // A request to stage offsets came once more, after the end.
+      // A duplicate staging request arrived after the transaction ended.
       else if (!transaction.isOwed) this.#end({ ...transaction, outcome: 'abort' }, () => undefined)
     }
   }
@@ -128,7 +129,7 @@ export class SimTransactions implements TransactionalWorld {
     assert.equal(outcome, 'commit', `an offset of transaction ${metadata} is visible, and its outcome is ${outcome}`)
   }
 
-  /** @returns what checks the answer to a member that asks now where to begin. */
+  /** @returns a function that checks the response to a start offset request made now. */
   expectStart(groupId: string): (offsets: readonly CommittedOffset[]) => void {
     const before = new Map(this.#floors)
     return (offsets) => {
@@ -144,7 +145,7 @@ export class SimTransactions implements TransactionalWorld {
     }
   }
 
-  /** Nothing is staged for long once faults have stopped. */
+  /** Checks that nothing stays staged for long once faults have stopped. */
   checkHealed(): void {
     const { coordinator } = this.#options
     for (const { ageMs, ...transaction } of coordinator.shard.offsets.staged(coordinator.nowMs)) {

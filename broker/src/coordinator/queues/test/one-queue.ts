@@ -1,4 +1,4 @@
-/** A queue of one partition whose log is always at hand, for tests of what is handed out. */
+/** A single-partition queue with an in-memory log, for delivery tests. */
 import { GroupQueues } from '../../consumer-groups/group-queues.ts'
 import { JobDispatch, type JobDispatchOptions } from '../job-dispatch.ts'
 import { JobLedger } from '../job-ledger.ts'
@@ -14,7 +14,7 @@ const RULES = {
 export const LOCK_MS = 30_000
 const READ_COUNT = 500
 
-/** What it was given is in `jobs`. */
+/** A worker that collects its deliveries in `jobs`. */
 export interface TestWorker {
   readonly worker: Worker
   readonly jobs: Delivery[]
@@ -31,7 +31,7 @@ export class OneQueue {
   dispatch!: JobDispatch
   ledger!: JobLedger
   nowMs = 0
-  /** Jobs that are to go to the dead letters. */
+  /** Jobs that are waiting to be dead-lettered. */
   readonly dead: DeadJob[] = []
 
   constructor(rules: Partial<QueueRules> = {}, options: Partial<JobDispatchOptions> = {}) {
@@ -40,7 +40,7 @@ export class OneQueue {
     this.failOver()
   }
 
-  /** The next coordinator has what was saved. Workers have to join it. */
+  /** Fails over to a coordinator with the saved state. Workers must rejoin. */
   failOver(): void {
     this.ledger = new JobLedger(PLACE, this.#log.get(PLACE.topicId, 0), 0)
     this.dispatch = new JobDispatch({
@@ -65,7 +65,7 @@ export class OneQueue {
     this.run()
   }
 
-  /** @param count jobs that it has room for. */
+  /** @param count the number of jobs that the worker can accept. */
   join(count: number, options: Partial<WorkerOptions> = {}): TestWorker {
     const [jobs, lost]: [Delivery[], DeliveryId[]] = [[], []]
     const worker = new Worker({
@@ -85,7 +85,7 @@ export class OneQueue {
     this.run()
   }
 
-  /** @returns the code of the refusal, or null. */
+  /** @returns the error code, or null. */
   settle(delivery: DeliveryId, outcome: Outcome = { kind: 'done' }): string | null {
     const error = this.dispatch.settle({ delivery, outcome }, this.nowMs)
     this.run()
@@ -97,7 +97,7 @@ export class OneQueue {
     this.run()
   }
 
-  /** Does all that can be done now. */
+  /** Runs all pending work. */
   run(): void {
     for (let isOver = false; !isOver; ) {
       const { dead, missing } = this.dispatch.run(this.nowMs)

@@ -1,13 +1,15 @@
 /**
- * A queue under faults, from one seed: workers take jobs, finish them late or never, alone or with transactions, vanish and come back; the
- * coordinator fails over and has only a beginning of what was written; contents are forgotten and read again; jobs are purged, deleted by
- * retention, removed, or expire; the group's controls change. Keys are spread over all partitions, whose reads lag in a by-key queue.
+ * A seeded simulation of a queue under faults. Workers take jobs, finish them late or never, with or without
+ * transactions, disconnect and return; the coordinator fails over and keeps only a prefix of the written records;
+ * contents are evicted and read again; jobs are purged, deleted by retention, removed, or expire; the group's controls
+ * change. Keys are spread over all partitions, whose reads lag in a by-key queue.
  *
- * What must always hold for jobs is in the sim-*.ts files. For workers:
- * - No worker waits for a job while there is one that could be handed out.
- * - Who waits gets one before another one gets a second at the same time, and of those that want to be the only one, one has jobs.
- * - No priority waits for more than a dozen jobs of others.
- * At the end faults stop: every job that was put is done, dropped or among the dead letters.
+ * The invariants for jobs are in the sim-*.ts files. For workers:
+ * - No worker waits while a job is deliverable.
+ * - A waiting worker gets one job before another worker gets a second in the same round, and only one exclusive worker
+ *   has jobs.
+ * - No priority waits for more than a dozen jobs of other priorities.
+ * At the end faults stop, and every enqueued job is done, dropped or dead-lettered.
  */
 import assert from 'node:assert/strict'
 import { JOB_HEADERS, type StratalogError } from '@stratalog/proto'
@@ -34,10 +36,10 @@ const HEALING_STEPS = 5000
 const LOCK_MS = 1000
 const BACKOFF_MS = 50
 const RULES = { attemptsMax: 3, backoffMs: BACKOFF_MS, backoffMaxMs: 400, ttlMs: Number.POSITIVE_INFINITY }
-/** Jobs of other priorities between two of one. */
+/** Maximum number of jobs of other priorities between two jobs of one priority. */
 const PASSED_COUNT_MAX = 11
 
-/** What a worker has been given and may still speak of. */
+/** A delivery that a worker has received and may still report on. */
 interface Held {
   readonly worker: SimWorker
   readonly delivery: Delivery
@@ -49,7 +51,7 @@ interface SimWorker {
   readonly isExclusive: boolean
 }
 
-/** Records on their way to the log, and who waits for them. */
+/** Records being written to the log, and the callbacks that wait for them. */
 interface Save {
   readonly records: readonly GroupRecord[]
   readonly answers: readonly (() => void)[]
@@ -71,35 +73,35 @@ export class QueueSimulation implements TransactionsQueue {
   #isHealing = false
   #isRunning = false
   #epoch = 1
-  /** What is committed. */
+  /** The committed state. */
   readonly #log = new GroupShard(CONFIG)
-  /** What the present coordinator has in memory of its group. */
+  /** The current coordinator's in-memory state of the group. */
   #shard!: GroupShard
-  /** Its records that are not on their way. */
+  /** Its records that are not being saved yet. */
   #unsaved: GroupRecord[] = []
   readonly #transactions: SimTransactions
   #coordinator: Coordinator
   readonly #loaded: number[] = Array.from({ length: PARTITIONS }, () => 0)
-  /** Where the partitions begin. */
+  /** The start offset of each partition. */
   readonly #logStarts: number[] = Array.from({ length: PARTITIONS }, () => 0)
   readonly #workers: SimWorker[] = []
   #held: Held[] = []
-  /** One at a time, as others wait for it. */
+  /** Only one save is in flight; later ones wait for it. */
   #save: Save | null = null
   #answers: (() => void)[] = []
-  /** The rest is of the present coordinator. */
+  /** The remaining fields belong to the current coordinator. */
   #dying: DispatchEffects['dead'][number][] = []
-  /** Jobs whose contents are on their way from the log. */
+  /** Jobs whose contents are being read from the log. */
   #asked: JobPlace[] = []
-  /** Those who wait for jobs of one partition only. */
+  /** Claims that are limited to one partition. */
   readonly #limited = new Map<Claim, number>()
-  /** The worker that has jobs of those that want to be the only one. */
+  /** The active exclusive worker. */
   #onlyWorker: SimWorker | null = null
-  /** Jobs that each worker was given at the same time. */
+  /** The number of jobs that each worker received in the current round. */
   readonly #shares = new Map<SimWorker, number>()
-  /** New ones among them. */
+  /** The number of new jobs among them. */
   #freshCount = 0
-  /** By partition: new jobs of others that were delivered while it had some, since it had its turn at an offset. */
+  /** By partition: how many new jobs of other partitions overtook its waiting jobs since it was last served. */
   readonly #passed = Array.from({ length: PARTITIONS }, () => ({ count: 0, nextOffset: 0 }))
 
   constructor(seed: number) {
@@ -147,7 +149,7 @@ export class QueueSimulation implements TransactionsQueue {
     this.#react()
   }
 
-  /** Workers that are quick and right. */
+  /** Stops the faults, with workers that are fast and correct. */
   #heal(): void {
     this.#nowMs += 20
     const [held] = this.#held
@@ -164,7 +166,7 @@ export class QueueSimulation implements TransactionsQueue {
     this.#transactions.step(this.#shard.offsets.staged(this.#nowMs), this.#nowMs, this.#isHealing)
   }
 
-  /** As StagedEnds has it. */
+  /** Mirrors StagedEnds. */
   endStaged({ producerId, producerEpoch, outcome }: Marker, done: Iterable<SimJob>, confirmed: () => void): void {
     const { dispatch } = this.#coordinator
     const forget = (epoch: number, end: Marker['outcome']): void => {
@@ -250,7 +252,7 @@ export class QueueSimulation implements TransactionsQueue {
     this.#limited.set(claim, partition)
   }
 
-  /** A worker says something, maybe of a job that it has no more. */
+  /** A worker reports a result, possibly for a job that it no longer holds. */
   #speak(): void {
     const held = this.#pick(this.#held)
     if (held === undefined) return
@@ -344,7 +346,7 @@ export class QueueSimulation implements TransactionsQueue {
   }
 
   #failOver(): void {
-    // The last save may have come to the log in part.
+    // The last save may have been partially written.
     const records = this.#save?.records ?? []
     this.#apply(records.slice(0, this.#random.below(records.length + 1)))
     this.#save = null
@@ -445,7 +447,7 @@ export class QueueSimulation implements TransactionsQueue {
     }
   }
 
-  /** New jobs that could have been of any priority were delivered. */
+  /** Checks for starvation after new jobs were delivered that could have had any priority. */
   #checkPriorities(): void {
     const count = this.#freshCount
     this.#freshCount = 0
@@ -461,7 +463,7 @@ export class QueueSimulation implements TransactionsQueue {
     }
   }
 
-  /** What the owner of the queue does after every event. */
+  /** Does what the owner of the queue does after every event. */
   #react(): void {
     const { dispatch } = this.#coordinator
     this.#readNew()
@@ -498,7 +500,7 @@ export class QueueSimulation implements TransactionsQueue {
     }
   }
 
-  /** @returns whether nothing but a lack of jobs may keep a worker waiting. */
+  /** @returns whether a lack of jobs is the only valid reason for a worker to wait. */
   #run(): boolean {
     const coordinator = this.#coordinator
     this.#jobs.lapse(coordinator, this.#nowMs)
@@ -580,7 +582,7 @@ export class QueueSimulation implements TransactionsQueue {
     for (const dead of this.#dying.splice(0)) {
       const job = this.#jobs.at(dead.delivery)
       job.hasLetter = true
-      // The coordinator may be lost before it knows.
+      // The coordinator may fail before it learns the result.
       if (!this.#isHealing && this.#random.below(4) === 0) {
         this.#failOver()
         return

@@ -1,6 +1,6 @@
 /**
- * The controls of a simulated group, which change at random, and what must hold for deliveries under them:
- * none while it is paused, none beyond its rate limit, and none of a job that is for another group or matches no binding.
+ * The randomly changing controls of a simulated group, and their invariants: no delivery while the group is paused,
+ * none beyond its rate limit, and none of a job that is for another group or matches no binding.
  */
 import { invariant, JOB_HEADERS } from '@stratalog/proto'
 import type { Random } from 'raft-ts/testing'
@@ -12,7 +12,7 @@ const RATE_LIMIT = { max: 4, periodMs: 300 }
 
 export class SimControls {
   current: GroupControls = NO_CONTROLS
-  /** Of the deliveries under the current limit and coordinator. */
+  /** The times of the deliveries under the current limit and coordinator. */
   #timesMs: number[] = []
 
   change(random: Random): void {

@@ -1,8 +1,8 @@
 /**
- * What must hold when simulated workers lose jobs:
- * - A job that was lost together with others does not become a dead letter for that, unless it was a suspect.
+ * The invariants for simulated workers that lose jobs:
+ * - A job is not dead-lettered because it was lost together with others, unless it was a suspect.
  * - A job that was lost together with others twice in a row is a suspect.
- * - The group has one suspect in flight at most, and a worker that streams holds no other job with it.
+ * - The group has at most one suspect in flight, and a streaming worker holds no other job with it.
  */
 import { invariant } from '@stratalog/proto'
 import type { DeadJob } from '../queue-types.ts'
@@ -13,7 +13,7 @@ import { type Coordinator, nameOf, type SimJob } from './sim-jobs.ts'
 export class SimCrashes {
   /** Losses together with others since the job's last result, under the present coordinator. */
   readonly #lossCounts = new Map<SimJob, number>()
-  /** Those whose last delivery was no trial, and was lost together with others. */
+  /** Jobs whose last delivery was not a trial and was lost together with others. */
   readonly #innocent = new Set<SimJob>()
   #trial: { readonly job: SimJob; readonly worker: Worker | null } | null = null
 

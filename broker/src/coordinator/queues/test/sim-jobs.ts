@@ -1,7 +1,7 @@
 /**
- * The jobs of a simulated queue, what has become of each, and what must always hold for them.
+ * The jobs of a simulated queue, their states and their invariants.
  *
- * Throws InvariantError at the event that breaks a rule.
+ * Throws InvariantError at the event that violates an invariant.
  */
 import { invariant } from '@stratalog/proto'
 import { EXPIRY_SCAN_MS } from '../backlog.ts'
@@ -14,20 +14,20 @@ export interface SimJob extends JobPlace {
   readonly content: JobContent
   /** When the job expires; Infinity = never. */
   readonly expiryMs: number
-  /** Who has it, as far as the present coordinator knows. */
+  /** The delivery that holds it, as far as the current coordinator knows. */
   holder: Delivery | null
   readonly attemptsMax: number
   /** Whether its last delivery was prefetched. */
   isPrefetched: boolean
-  /** The present coordinator has requested its dead letter. */
+  /** Whether the current coordinator has requested its dead letter. */
   isDying: boolean
-  /** Since when it has been seen waiting although it has expired. */
+  /** The time at which it was first seen waiting after its expiry. */
   overdueSinceMs: number | null
-  /** The present coordinator knows that it is done, purged or dead-lettered. */
+  /** Whether the current coordinator knows that it is done, purged or dead-lettered. */
   hasEnded: boolean
   /** Whether that outcome was acknowledged. */
   isEndStored: boolean
-  /** Its record is not in the partition any more. */
+  /** Whether its record was deleted from the partition. */
   isDeleted: boolean
   /** A purge was requested, possibly without a response: later jobs of its key may have begun. */
   isPurged: boolean
@@ -36,9 +36,9 @@ export interface SimJob extends JobPlace {
   /** Upper bound of the attempts that count. */
   deliveryCount: number
   wasTaken: boolean
-  /** Number of the save with its end. */
+  /** The number of the save that stores it as finished. */
   endSavedWith: number
-  /** Number of the save with what became of its last delivery. */
+  /** The number of the save that stores the outcome of its last delivery. */
   savedWith: number
 }
 
@@ -50,7 +50,7 @@ export interface JobRulesOfQueue {
   readonly accepts: (content: JobContent) => boolean
 }
 
-/** In the log and in memory of the present coordinator. */
+/** The state in the log and in the current coordinator's memory. */
 export interface Coordinator {
   readonly dispatch: JobDispatch
   readonly ledgers: readonly JobLedger[]
@@ -60,9 +60,9 @@ export class SimJobs {
   readonly #rules: JobRulesOfQueue
   readonly #partitions: readonly SimJob[][]
   readonly #all: SimJob[] = []
-  /** Those whose ends are not saved. */
+  /** Jobs that are not saved as finished. */
   #open: SimJob[] = []
-  /** Saves that have begun, and that have ended. */
+  /** The numbers of started and completed saves. */
   #saveCount = 0
   #savedCount = 0
 
@@ -75,7 +75,7 @@ export class SimJobs {
     return this.#partitions[partition]!
   }
 
-  /** In the order in which they were put. */
+  /** All jobs, in enqueue order. */
   all(): readonly SimJob[] {
     return this.#all
   }
@@ -116,7 +116,7 @@ export class SimJobs {
     this.#saveCount++
   }
 
-  /** To be called when those who waited for it are answered. */
+  /** Must be called when the requests that waited for the save receive their responses. */
   endSave(): void {
     this.#savedCount = this.#saveCount
     this.#open = this.#open.filter(({ isEndStored }) => !isEndStored)
@@ -159,7 +159,7 @@ export class SimJobs {
     job.holder = delivery
   }
 
-  /** To be called before the coordinator looks at the time: it takes back what is over. */
+  /** Must be called before the coordinator checks its deadlines and releases jobs with expired locks. */
   lapse({ ledgers }: Coordinator, nowMs: number): void {
     for (const job of this.#open) {
       const found = ledgers[job.partition]!.find(job.offset)
@@ -167,13 +167,15 @@ export class SimJobs {
     }
   }
 
-  /** Its worker holds the job no more, and has reported nothing. */
+  /** Records that the job's worker lost it without reporting a result. */
   lose(job: SimJob): void {
     if (job.holder !== null && job.isPrefetched) job.deliveryCount--
     job.holder = null
   }
 
-  /** Expired jobs leave without a worker. @param isRead whether the coordinator has the job's record. */
+  /**
+   * Checks that expired jobs are removed without a worker. @param isRead whether the coordinator has the job's record.
+   */
   checkExpiry({ ledgers }: Coordinator, nowMs: number, isRead: (job: SimJob) => boolean): void {
     for (const job of this.#open) {
       const isWaiting = !job.hasEnded && !job.isDying && !ledgers[job.partition]!.find(job.offset)?.isTaken
@@ -220,7 +222,7 @@ export class SimJobs {
     }
   }
 
-  /** Partitions whose new jobs wait for a save: behind those that come again, and behind others of their key. */
+  /** Partitions whose new jobs wait for a save, either behind redeliveries or behind other jobs with the same key. */
   heldPartitions({ ledgers }: Coordinator, nowMs: number): ReadonlySet<number> {
     const unsaved = this.#open.filter(({ partition, offset, savedWith, endSavedWith }) => {
       const open = ledgers[partition]!.find(offset)
@@ -245,7 +247,7 @@ export class SimJobs {
     }
   }
 
-  /** A new coordinator knows what the log has. */
+  /** Resets the model to the state that a new coordinator loads from the log. */
   takeOver(former: Coordinator, next: Coordinator, nowMs: number): void {
     for (const job of this.#all) {
       const ledger = next.ledgers[job.partition]!
@@ -287,7 +289,7 @@ export class SimJobs {
     this.endSave()
   }
 
-  /** Those before it, which it has to wait for. */
+  /** The earlier jobs with the same key, which this job must wait for. */
   *#sameKey(job: SimJob): Generator<SimJob> {
     const { key } = job.content
     if (key === null) return

@@ -1,10 +1,11 @@
 /**
- * Transactions that end jobs of a simulated queue, with the core of their coordinator.
+ * Transactions that acknowledge jobs of a simulated queue, using the core of the real transaction coordinator.
  *
- * A worker stages jobs, and commits only when the queue has confirmed them all. Or it aborts, or is gone: then the queue asks, and the
- * coordinator aborts. Coordinators fail over; what a worker stages may come late, and so may ends, and again.
+ * A worker stages jobs, and commits only when the queue has confirmed them all. Otherwise it aborts, or it disappears,
+ * in which case the queue queries the coordinator, which aborts. Coordinators fail over. Staging requests and end
+ * markers may be delayed, and markers may be duplicated.
  *
- * A job has one outcome: while a transaction that has it may be committed, or is, the job is not delivered.
+ * A job has one outcome: it is not delivered while a transaction that staged it may still commit or has committed.
  */
 import { invariant, StratalogError } from '@stratalog/proto'
 import type { Random } from 'raft-ts/testing'
@@ -14,7 +15,7 @@ import type { Marker, Outcome, TransactionId } from '../../transactions/transact
 import { nameOf, type SimJob } from './sim-jobs.ts'
 
 interface SimTransaction extends TransactionId {
-  /** With whether the queue has confirmed each. */
+  /** Each job, and whether the queue has confirmed it. */
   readonly jobs: Map<SimJob, boolean>
   outcome: Outcome | null
   /** Whether its worker will never end it. */
@@ -22,7 +23,11 @@ interface SimTransaction extends TransactionId {
 }
 
 export interface TransactionsQueue {
-  /** Ends a transaction at the queue. @param done jobs that are done if it is committed. @param confirmed is called when all of that is saved. */
+  /**
+   * Ends a transaction at the queue.
+   * @param done the jobs that are done if it commits.
+   * @param confirmed called when the result is saved.
+   */
   endStaged(marker: Marker, done: Iterable<SimJob>, confirmed: () => void): void
 }
 
@@ -36,7 +41,7 @@ export class SimTransactions {
   #all: SimTransaction[] = []
   /** The next transactions of producers that have none open. */
   readonly #free: TransactionId[] = []
-  /** On their way to the queue. */
+  /** Markers in flight to the queue. */
   #markers: Marker[] = []
 
   constructor(random: Random, queue: TransactionsQueue) {
@@ -44,7 +49,7 @@ export class SimTransactions {
     this.#queue = queue
   }
 
-  /** One in which a worker stages a job: it may be aborted by now. */
+  /** Picks a transaction for a worker to stage a job in. It may already be aborted. */
   pick(): SimTransaction {
     const possible = this.#all.filter(({ outcome, isLeft }) => outcome !== 'commit' && !isLeft)
     if (possible.length > 0 && this.#random.below(3) > 0) return possible[this.#random.below(possible.length)]!
@@ -55,13 +60,13 @@ export class SimTransactions {
     return transaction
   }
 
-  /** The queue has taken the job. @returns what is to be called when that is saved. */
+  /** Records that the queue accepted the job. @returns a callback to call when that is saved. */
   staged({ jobs }: SimTransaction, job: SimJob): () => void {
     jobs.set(job, jobs.get(job) ?? false)
     return () => jobs.set(job, true)
   }
 
-  /** @param staged what the queue could ask about. */
+  /** @param staged the transactions that the queue could query. */
   step(staged: readonly StagedListing[], nowMs: number, isHealing: boolean): void {
     this.#coordinator.nowMs = nowMs
     const isNow = (chance: number): boolean => isHealing || this.#random.below(chance) === 0
@@ -75,7 +80,7 @@ export class SimTransactions {
     this.#markers = []
     for (const marker of markers) {
       if (isNow(4)) this.#deliver(marker)
-      // It may come again.
+      // The marker may be duplicated.
       if (!isHealing && this.#random.below(3) > 0) this.#markers.push(marker)
     }
   }

@@ -1,6 +1,7 @@
 /**
- * All that can happen to the first transactions of one producer at two partitions. Every message that was sent may arrive at any later time,
- * any number of times, or never; the coordinator and the partitions do one thing at a time. A deep run explores three transactions.
+ * Explores every interleaving of one producer's first transactions at two partitions. Every sent message may arrive at
+ * any later time, any number of times, or never; the coordinator and the partitions take one step at a time. A deep run
+ * explores three transactions.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -24,7 +25,9 @@ const PARTITIONS: readonly Participant[] = [0, 1].map((partition) => {
   return { kind: 'partition', topicId: 'a'.repeat(32), partition }
 })
 
-/** Acknowledgements and confirmations are none: they may arrive as soon as the partition has what they are for. */
+/**
+ * Acknowledgements and confirmations are not messages: they may arrive as soon as the partition has the data or marker.
+ */
 type Message =
   | { readonly type: 'data'; readonly epoch: number; readonly partition: number }
   | { readonly type: 'end'; readonly epoch: number; readonly outcome: Outcome; readonly partitions: readonly number[] }
@@ -32,11 +35,11 @@ type Message =
   | { readonly type: 'marker'; readonly epoch: number; readonly outcome: Outcome; readonly partition: number }
 
 interface Partition {
-  /** The lowest epoch of which anything is taken. */
+  /** The lowest epoch that is still accepted. */
   readonly epoch: number
   /** Epoch of the open transaction; -1 = none. */
   readonly open: number
-  /** By epoch, for transactions of which it has something. */
+  /** By epoch, for transactions that wrote to this partition. */
   readonly ended: readonly (Outcome | null)[]
 }
 
@@ -45,7 +48,7 @@ interface State {
   /** Confirmations since the record was written. */
   readonly confirmed: readonly Marker[]
   readonly partitions: readonly Partition[]
-  /** All that were ever sent, by their JSON. */
+  /** All messages ever sent, keyed by their JSON. */
   readonly messages: ReadonlyMap<string, Message>
 }
 
@@ -63,7 +66,7 @@ function start(): State {
   return { record: result.records[0]!, confirmed: [], partitions: [partition, partition], messages: new Map() }
 }
 
-/** Equal for states from which the same can happen. */
+/** A key that is equal for states with the same possible futures. */
 function keyOf(state: State): string {
   const { record, confirmed, partitions, messages } = state
   const names: string[] = []
@@ -112,7 +115,7 @@ function messageOf({ producerEpoch, outcome, participant }: Marker): Message {
   return { type: 'marker', epoch: producerEpoch - 1, outcome, partition: participant.partition }
 }
 
-/** What the client may do; several of its transactions may be at work, as messages of old ones are still in flight. */
+/** The client's possible steps. Several of its transactions may be active, because old messages are still in flight. */
 function* clientSteps(state: State): Generator<Step> {
   for (let epoch = 0; epoch < TRANSACTION_COUNT; epoch++) {
     if ((epoch > 0 && !hasAnswer(state, epoch - 1)) || hasEnd(state, epoch)) continue
@@ -125,7 +128,7 @@ function* clientSteps(state: State): Generator<Step> {
       const { open, ended } = state.partitions[partition]!
       return open === epoch || ended[epoch] !== null
     })
-    // It may name a partition that got nothing.
+    // It may list a partition that received nothing.
     if (isAcknowledged) {
       const end: Message = { type: 'end', epoch, outcome: 'commit', partitions: [0, 1] }
       yield { what: `commits ${epoch}`, state: sent(state, [end]) }
@@ -166,7 +169,7 @@ function arrive(state: State, message: Message): State {
       if (result instanceof StratalogError) {
         if (result.code === 'CONCURRENT_TRANSACTIONS') return state
         assert.equal(result.code, 'PRODUCER_FENCED')
-        // Long after the first answer the coordinator does not know any more.
+        // Long after the first response, the coordinator no longer knows the outcome.
         return hasAnswer(state, epoch) ? state : sent(state, [{ type: 'answer', epoch, outcome: 'abort' }])
       }
       const outcome = result.response.error === null ? message.outcome : 'abort'
@@ -175,7 +178,7 @@ function arrive(state: State, message: Message): State {
   }
 }
 
-/** A partition gives up an open transaction. */
+/** A partition reports an open transaction as abandoned. */
 function ask(state: State, participant: Participant, producerEpoch: number): State {
   const question = { transaction: { producerId: 0, producerEpoch }, participant, ageMs: 0, isAbandoned: true }
   const { records, response, markers } = shardOf(state).ask(question, 0)

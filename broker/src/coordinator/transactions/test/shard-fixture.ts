@@ -1,4 +1,4 @@
-/** A coordinator that a test directs: its log is committed at once, and it may be lost at any time. */
+/** A scripted coordinator for tests. Its log commits immediately, and it can fail over at any time. */
 import assert from 'node:assert/strict'
 import { type ErrorName, StratalogError } from '@stratalog/proto'
 import { decodeTransactionRecord, encodeTransactionRecord } from '../transaction-codec.ts'
@@ -46,7 +46,7 @@ export class TestCoordinator {
     this.shard.addFreshIds(Array.from({ length: count }, () => ++this.#lastProducerId))
   }
 
-  /** Another broker leads; @param lostCount records at the end of the log that it does not have. */
+  /** Fails over to another broker. @param lostCount the number of records lost from the end of the log. */
   failOver(lostCount = 0): void {
     this.log.length -= lostCount
     this.shard = new TransactionShard(this.config)
@@ -108,7 +108,7 @@ export function refused(result: Result<unknown>, code: ErrorName, text: RegExp =
   assert.match(result.message, text)
 }
 
-/** The error of an answer, whose records must be committed before it is sent. */
+/** Asserts the error in a response, whose records must be committed before it is sent. */
 export function answered(result: Result<EndAnswer>, code: ErrorName): Change<EndAnswer> {
   assert.ok(!(result instanceof StratalogError), String(result))
   assert.equal(result.response.error?.code, code)

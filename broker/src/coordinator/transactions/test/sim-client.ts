@@ -1,6 +1,7 @@
 /**
- * A client that runs one simulated transaction after the other: it writes to some participants, thinks, and ends it, sometimes naming one
- * that got nothing. It may be slower than the timeout, change its mind, or die. Whatever is not answered is sent again.
+ * A simulated client that runs transactions sequentially. It writes to some participants, waits, and ends the
+ * transaction, sometimes listing a participant that received nothing. It may exceed the timeout, change the outcome, or
+ * crash. Requests without a response are retried.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { Random, Timeline } from 'raft-ts/testing'
@@ -18,14 +19,14 @@ export interface ClientWorld {
   readonly isFaulty: boolean
   /** Whether no new transactions begin. */
   readonly isClosing: boolean
-  /** The rest may be lost, late, or come again. */
+  /** The following requests may be lost, delayed or duplicated. */
   init(request: InitRequest, answer: (response: readonly TransactionId[] | StratalogError) => void): void
   write(participant: SimParticipant, transaction: SimTransaction, answer: (response: WriteAnswer) => void): void
   end(ending: EndRequest, answer: (response: EndAnswer | StratalogError) => void): void
   began(transaction: SimTransaction): void
 }
 
-/** A client that gets no answer for that long does not know the outcome: the coordinator may have forgotten the producer. */
+/** After this long without a response the outcome is unknown, because the coordinator may have removed the producer. */
 const UNKNOWN_AFTER_MS = 10_000
 
 export class SimClient extends SimProcess {
@@ -63,7 +64,7 @@ export class SimClient extends SimProcess {
       const isSlow = isFaulty && random.chance(0.05)
       this.after(isSlow ? random.below(12_000) : random.below(20), () => end(random.chance(0.1) ? 'abort' : 'commit'))
     }
-    // The function of the application throws, perhaps while batches are on their way.
+    // The application's callback throws, possibly while batches are in flight.
     if (random.chance(0.1)) this.after(random.below(30), () => end('abort'))
     for (const participant of chosen) {
       this.repeat<WriteAnswer>(

@@ -1,9 +1,11 @@
 /**
- * The coordinator of simulated transactions: a leading shard, a log that commits late, and failovers that cut it at any record.
+ * A simulated transaction coordinator: a leader shard, a log with delayed commits, and failovers that truncate it at
+ * any record.
  *
- * The deposed leader keeps running for a while: it answers what needs no commit. Every record goes through its bytes. A
- * leader's state must be what a follower that applies the same records has (`mirror`): of the producers that an event changed after that
- * event, of all before a failover. After it, the state must be what the whole log, and its checkpoint, give.
+ * The deposed leader keeps running for a while, and responds to requests that need no commit. Every record is encoded
+ * and decoded. A leader's state must equal that of a follower that applies the same records (`mirror`). This is checked
+ * for the changed producers after each event, and for all producers before a failover. After a failover, the state must
+ * equal the result of replaying the whole log, and of replaying its checkpoint.
  */
 import assert from 'node:assert/strict'
 import { StratalogError } from '@stratalog/proto'
@@ -17,11 +19,11 @@ import type { Marker, TransactionId } from '../transaction-types.ts'
 export interface CoordinatorWorld {
   readonly timeline: Timeline
   readonly random: Random
-  /** Brings a marker to its participant; `confirm` may be called late, again, or never. */
+  /** Sends a marker to its participant. `confirm` may be called late, repeatedly or never. */
   deliver(marker: Marker, confirm: () => void): void
 }
 
-/** What is sent when all records before `end` are committed. */
+/** A response that is sent when all records before `end` are committed. */
 interface Parked {
   readonly end: number
   readonly release: () => void
@@ -29,7 +31,7 @@ interface Parked {
 
 interface Leader {
   readonly shard: TransactionShard
-  /** Its clock is ahead by so much. */
+  /** The clock skew of this broker. */
   readonly aheadMs: number
   readonly log: TransactionRecord[]
   committedEnd: number
@@ -39,7 +41,7 @@ interface Leader {
 
 const START_MS = 1_700_000_000_000
 const MARKER_RETRY_MS = 200
-/** After that many attempts the participant has to ask. */
+/** After this many attempts, the participant must query the outcome. */
 const ABORT_ATTEMPTS_MAX = 2
 const FRESH_IDS_MIN = 10
 
@@ -72,7 +74,10 @@ export class SimCoordinator {
     return this.#committed.has(`${producerId}@${producerEpoch}`)
   }
 
-  /** A request to whichever broker the sender takes for the leader; `answer` runs once all that it rests on is committed. */
+  /**
+   * Sends a request to the broker that the sender believes is the leader. `answer` runs once all records that it
+   * depends on are committed.
+   */
   handle<Response>(
     request: (shard: TransactionShard, nowMs: number) => Result<Response>,
     answer: (response: Response | StratalogError) => void,
@@ -88,7 +93,7 @@ export class SimCoordinator {
     this.#run(leader, (shard, nowMs) => shard.tick(nowMs), ignore)
   }
 
-  /** Of what was not committed, the next leader has a part that ends at any record. */
+  /** Fails over. The next leader keeps an arbitrary prefix of the uncommitted records. */
   failOver(): void {
     const former = this.#leader
     assertSame(former.shard, this.#mirror, 'what a follower applied')
@@ -135,7 +140,7 @@ export class SimCoordinator {
       return
     }
     const { records, response, markers, needsLead = false } = result
-    // It is never confirmed that it leads.
+    // A deposed leader's leadership is never confirmed.
     if (needsLead && leader.isDeposed) return
     this.#append(leader, records)
     this.#park(leader, () => {
@@ -179,13 +184,13 @@ export class SimCoordinator {
     else leader.parked.push({ end: leader.log.length, release })
   }
 
-  /** A record is committed. */
+  /** Called when a record is committed. */
   #note({ producerId, value }: TransactionRecord): void {
     const committedEpoch = value?.committedEpoch ?? null
     if (committedEpoch !== null) this.#committed.add(`${producerId}@${committedEpoch}`)
   }
 
-  /** Until it is confirmed, or another broker does that. */
+  /** Retries the marker until it is confirmed or another broker takes over. */
   #send(leader: Leader, marker: Marker): void {
     let isConfirmed = false
     const attemptsMax = marker.outcome === 'abort' ? ABORT_ATTEMPTS_MAX : Number.POSITIVE_INFINITY

@@ -1,9 +1,9 @@
 /**
- * A client from before KIP-890 with a `transactional.id`: it keeps producer id and epoch for all transactions, names each participant before
- * it writes there, and does not know what its transactions are called.
+ * A pre-KIP-890 client with a `transactional.id`. It keeps its producer id and epoch across transactions, adds each
+ * participant before writing to it, and does not know the ids of its transactions.
  *
- * An end that comes late would end the next transaction: its protocol cannot tell them apart. So the connection must end with what the client
- * has given up.
+ * A delayed end request would end the next transaction, because the protocol cannot distinguish them. So requests that
+ * the client has abandoned must be dropped with their connection.
  */
 import { invariant, isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { Joining, RegisteredEnding, Registering } from '../transaction-requests.ts'
@@ -19,7 +19,7 @@ export interface OlderWrite extends Omit<Joining, 'participants'> {
 
 export interface OlderWorld extends Omit<ClientWorld, 'init' | 'write' | 'end' | 'began'> {
   register(request: Registering, answer: (response: TransactionId | StratalogError) => void): void
-  /** As the next two: nothing arrives once it is not awaited any more. */
+  /** For this and the next two requests, nothing arrives once the client has stopped waiting. */
   joinOlder(joining: Joining, isAwaited: () => boolean, answer: (response: StratalogError | null) => void): void
   writeOlder(
     participant: SimParticipant,

@@ -1,6 +1,6 @@
 /**
- * A partition or group that takes part in simulated transactions. It has at most one open transaction of each producer: one marker ends
- * all that the producer has written since the last one.
+ * A simulated transaction participant: a partition or a group. It has at most one open transaction per producer, so a
+ * marker ends everything that the producer has written since the previous marker.
  */
 import { invariant } from '@stratalog/proto'
 import type { Question, Verdict } from '../transaction-requests.ts'
@@ -11,7 +11,7 @@ export interface ParticipantWorld {
   readonly nowMs: number
   /** Whether the log has the commit of the transaction. */
   isCommitted(transaction: TransactionId): boolean
-  /** Asks the coordinator; the answer may be lost. */
+  /** Queries the coordinator. The response may be lost. */
   ask(question: Question, answer: (verdict: Verdict) => void): void
 }
 
@@ -30,7 +30,7 @@ interface OpenTransaction {
 }
 
 interface ProducerState {
-  /** The lowest epoch of which anything is taken. */
+  /** The lowest epoch that is still accepted. */
   producerEpoch: number
   open: OpenTransaction | null
 }
@@ -68,7 +68,7 @@ export class SimParticipant {
     return 'written'
   }
 
-  /** Also if the marker came before. */
+  /** Handles a marker, which may be a duplicate. */
   end({ producerId, producerEpoch, outcome }: Marker): void {
     const state = this.#producers.get(producerId) ?? { producerEpoch: 0, open: null }
     this.#producers.set(producerId, state)
@@ -82,7 +82,7 @@ export class SimParticipant {
     state.producerEpoch = producerEpoch
   }
 
-  /** Asks what has become of transactions that have been open for long. */
+  /** Queries the outcome of long-running open transactions. */
   tick(): void {
     for (const [producerId, { open }] of this.#producers) {
       if (open === null) continue
@@ -91,7 +91,7 @@ export class SimParticipant {
     }
   }
 
-  /** @param healedMs since when nothing has been in the way. */
+  /** @param healedMs the time at which faults stopped. */
   checkOpen(healedMs: number, graceMs: number): void {
     for (const { open } of this.#producers.values()) {
       for (const { name, timeoutMs } of open?.written ?? []) {

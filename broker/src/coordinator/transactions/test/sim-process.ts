@@ -1,4 +1,7 @@
-/** What all simulated clients are: processes that run one transaction after the other, repeat their requests, and may die. */
+/**
+ * The base class of simulated clients: a process that runs transactions sequentially, retries its requests, and may
+ * crash.
+ */
 import { invariant, type StratalogError } from '@stratalog/proto'
 import type { Random, Timeline } from 'raft-ts/testing'
 import type { SimTransaction } from './sim-transaction.ts'
@@ -24,7 +27,7 @@ export abstract class SimProcess {
     if (this.transaction !== null) this.transaction.isOrphaned = true
   }
 
-  /** Sends a request until `take` has accepted an answer, or it is not wanted any more. */
+  /** Retries a request until `take` accepts a response or the request is no longer needed. */
   protected repeat<Response>(
     isWanted: () => boolean,
     send: (answer: (response: Response) => void) => void,
@@ -49,7 +52,7 @@ export abstract class SimProcess {
   }
 }
 
-/** @returns false: the request is repeated. */
+/** @returns false, so that the request is retried. */
 export function refusal({ code, retriable, message }: StratalogError): false {
   invariant(retriable, () => `a client is refused with ${code}: ${message}`)
   return false

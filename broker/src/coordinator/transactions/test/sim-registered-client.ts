@@ -1,6 +1,6 @@
 /**
- * A client with a `transactional.id`, which another one may have as well: the later one takes over, and the other one starts again.
- * Participants have the transaction join before they take anything of it.
+ * A simulated client with a `transactional.id` that another client may share. The later client fences the earlier one,
+ * which then restarts. Participants join the transaction before they accept any of its data.
  */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { EndAnswer, RegisteredEnding, Registering } from '../transaction-requests.ts'
@@ -33,7 +33,7 @@ export class SimRegisteredClient extends SimProcess {
     this.#transactionalId = transactionalId
   }
 
-  /** @param known what it has had; null = it starts. */
+  /** @param known its previous id and epoch; null = it is starting. */
   begin(known: TransactionId | null = null): void {
     const { isClosing } = this.#world
     if (this.isDead || isClosing) return
@@ -85,7 +85,7 @@ export class SimRegisteredClient extends SimProcess {
         },
       )
     }
-    // Clients do not ask for the commit of nothing.
+    // Clients do not commit empty transactions.
     if (chosen.length === 0) end('abort')
   }
 
@@ -100,7 +100,7 @@ export class SimRegisteredClient extends SimProcess {
         this.transaction = null
         if (error === null) transaction.answer(outcome)
         if (error?.code === 'TRANSACTION_ABORTED') transaction.answer('abort')
-        // With other errors it does not know: a commit's response may have been lost, and then another client has taken over.
+        // Other errors leave the outcome unknown: a commit's response may be lost before another client takes over.
         if (error === null && next !== null) this.after(this.#world.random.below(50), () => this.#run(next))
         else if (error?.code === 'TRANSACTION_ABORTED' && this.#world.random.chance(0.5)) this.begin(transaction.id)
         else this.#restart()

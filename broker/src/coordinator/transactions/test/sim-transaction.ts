@@ -1,4 +1,4 @@
-/** One transaction of a simulated client, what has become of it where, and what must always hold for it. */
+/** One transaction of a simulated client, its outcome at each participant, and its invariants. */
 import { invariant } from '@stratalog/proto'
 import type { Outcome, TransactionId } from '../transaction-types.ts'
 
@@ -21,7 +21,7 @@ export class SimTransaction {
     return `${this.id.producerId}@${this.id.producerEpoch}`
   }
 
-  /** A participant has taken something of it. */
+  /** Records that a participant accepted data of the transaction. */
   write(participant: string): void {
     invariant(!this.#ended.has(participant), () => `${participant} takes data of ${this.name} behind its marker`)
     this.#written.add(participant)
@@ -53,7 +53,7 @@ export class SimTransaction {
     this.#answer = outcome
   }
 
-  /** When nothing is open any more. */
+  /** Checks that the transaction has ended at every participant. */
   checkComplete(): void {
     for (const participant of this.#written) {
       invariant(this.#ended.has(participant), () => `${this.name} is still open at ${participant}`)

@@ -1,14 +1,16 @@
 /**
- * Transactions under faults, from one seed: clients write to partitions and groups and commit, are slow, throw, or die; messages are lost,
- * come again, or come when their sender has long gone on; the coordinator fails over, perhaps to a broker whose clock is an hour off, and
- * the former one does not know; operators abort.
+ * A seeded simulation of transactions under faults. Clients write to partitions and groups, and then commit, stall,
+ * throw or crash; messages are lost, duplicated or long delayed; the coordinator fails over without the old leader
+ * noticing, possibly to a broker whose clock is an hour off; operators abort transactions.
  *
  * After every event:
- * - No two clients have the same producer and epoch, also where they share a `transactional.id`.
- * - A transaction has one outcome at all its participants and for its client (sim-transaction.ts), and the log had it first.
- * - No participant takes anything of a transaction that has ended there.
- * - The leader's state is what its records give when applied (sim-coordinator.ts).
- * At the end faults stop: no transaction is open for longer than its timeout, and no commit is unknown to a participant, but for moments.
+ * - No two clients have the same producer id and epoch, even if they share a `transactional.id`.
+ * - A transaction has the same outcome at all its participants and for its client (sim-transaction.ts), and the log
+ *   records it first.
+ * - No participant accepts data of a transaction that has ended there.
+ * - The leader's state equals the result of replaying its records (sim-coordinator.ts).
+ * At the end faults stop. Apart from a short grace period, no transaction stays open beyond its timeout and every
+ * participant learns of each commit.
  */
 import { invariant, StratalogError } from '@stratalog/proto'
 import { Random, Timeline } from 'raft-ts/testing'
@@ -38,14 +40,14 @@ import { SimTransaction } from './sim-transaction.ts'
 
 const FAULTY_MS = 20_000
 const HEALING_MS = 20_000
-/** Of these, for what clients leave behind when they stop. */
+/** The part of `HEALING_MS` reserved for cleaning up after the clients have stopped. */
 const CLOSING_MS = 8000
-/** Messages that were sent while there were faults come until then. */
+/** Messages that were sent during the faults may arrive this late. */
 const LATE_MS = 8000
-/** Beyond its timeout, for a transaction; and for the markers of a commit. */
+/** The grace period after a transaction's timeout, and for delivering commit markers. */
 const GRACE_MS = 2000
 const TRANSACTIONAL_IDS = ['shared', 'own']
-/** How clients are made, each as often as it is there. */
+/** The client factories, one entry per client. */
 const CLIENTS: readonly ((world: TransactionSimulation) => SimProcess)[] = [
   ...Array.from({ length: 4 }, () => (world: TransactionSimulation) => {
     return new SimClient(world, `user-${world.random.below(3)}`)
@@ -61,7 +63,7 @@ const CONFIG: TransactionConfig = {
   producerExpiryMs: 15_000,
   registrationExpiryMs: 25_000,
   producerCountMax: 1000,
-  // Used up all the time.
+  // Low, so that epochs are exhausted frequently.
   producerEpochMax: 4,
 }
 const PARTICIPANTS: readonly Participant[] = [
@@ -89,7 +91,7 @@ export class TransactionSimulation implements RegisteredWorld, OlderWorld, Coord
     this.#byKey = new Map(this.participants.map((each) => [each.key, each]))
   }
 
-  /** Runs to the end. Throws at the first thing that is malformed. @returns how many transactions there were. */
+  /** Runs to the end, and throws at the first violation. @returns the number of transactions. */
   run(): number {
     for (const place of CLIENTS.keys()) this.#startClient(place)
     this.#every(250, () => {
@@ -212,7 +214,7 @@ export class TransactionSimulation implements RegisteredWorld, OlderWorld, Coord
     this.#coordinator.handle<StratalogError | null>(request, answer)
   }
 
-  /** Of an older client, which does not know its name. */
+  /** Finds the transaction of a pre-KIP-890 client, which does not know its id. */
   #transactionOf(id: TransactionId, timeoutMs: number): SimTransaction {
     const transaction = new SimTransaction(id, timeoutMs)
     const known = this.#transactions.get(transaction.name)
@@ -248,7 +250,7 @@ export class TransactionSimulation implements RegisteredWorld, OlderWorld, Coord
     this.#send(() => request((response) => this.#send(() => answer(response))))
   }
 
-  /** Over one connection, which ends with whatever is still on its way when the client gives up: nothing comes late or again. */
+  /** Uses one connection, which drops messages in flight when the client gives up, so nothing arrives late or twice. */
   #exchangeInOrder<Response>(
     isAwaited: () => boolean,
     answer: (response: Response) => void,
@@ -284,7 +286,7 @@ export class TransactionSimulation implements RegisteredWorld, OlderWorld, Coord
     if (random.chance(0.1)) this.#abortAny()
   }
 
-  /** An operator aborts what is open, whether it deserves that or not. */
+  /** An operator aborts an arbitrary open transaction. */
   #abortAny(): void {
     const transaction = this.random.pick(this.#clients).transaction
     if (transaction === null) return

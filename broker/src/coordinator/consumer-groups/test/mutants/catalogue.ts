@@ -1,4 +1,4 @@
-/** Planted bugs of groups, which the simulation must find. */
+/** Mutants of the group coordinator, which the simulation must detect. */
 import { type PlantedBug, plant } from 'raft-ts/testing'
 
 export type GroupMutant = PlantedBug<object>
@@ -95,7 +95,7 @@ export const GROUP_MUTANTS: readonly GroupMutant[] = [
   ),
 ]
 
-/** Found within half a minute. */
+/** Mutants that are detected within half a minute. */
 export const QUICK_GROUP_MUTANTS: readonly string[] = [
   'gives-a-partition-away-early',
   'never-classic-again',

@@ -1,4 +1,4 @@
-/** The planted bugs of groups: `MUTANTS=all` hunts for each of them. */
+/** Mutation tests of groups. `MUTANTS=all` runs every mutant. */
 import { testPlantedBugs } from 'raft-ts/testing'
 import { GROUP_MUTANTS, QUICK_GROUP_MUTANTS } from './catalogue.ts'
 

@@ -1,4 +1,4 @@
-/** Planted bugs of queues, which the simulation must find. */
+/** Mutants of queues, which the simulation must detect. */
 import { type PlantedBug, plant } from 'raft-ts/testing'
 
 export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
@@ -305,5 +305,5 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
   ),
 ]
 
-/** Found within moments. */
+/** Mutants that are detected quickly. */
 export const QUICK_QUEUE_MUTANTS: readonly string[] = ['forgets-jobs-under-way', 'begins-before-the-keys-are-known']

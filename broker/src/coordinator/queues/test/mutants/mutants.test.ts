@@ -1,4 +1,4 @@
-/** The planted bugs of queues: `MUTANTS=all` hunts for each of them. */
+/** Mutation tests of queues. `MUTANTS=all` runs every mutant. */
 import { testPlantedBugs } from 'raft-ts/testing'
 import { QUEUE_MUTANTS, QUICK_QUEUE_MUTANTS } from './catalogue.ts'
 

@@ -1,4 +1,4 @@
-/** Planted bugs of transactions, which the simulation must find: in the coordinator, and in what takes part or owns it. */
+/** Mutants of transactions, which the simulation must detect: in the coordinator, its owner and the participants. */
 import { type PlantedBug, plant } from 'raft-ts/testing'
 
 const SHARD = 'transactions/transaction-shard.ts'
@@ -179,7 +179,7 @@ export const TRANSACTION_MUTANTS: readonly PlantedBug<object>[] = [
   ),
 ]
 
-/** Found within moments. */
+/** Mutants that are detected quickly. */
 export const QUICK_TRANSACTION_MUTANTS: readonly string[] = [
   'answers-abort-to-whoever-has-missed-the-commit',
   'ends-the-next-transaction-with-a-late-marker',

@@ -1,4 +1,4 @@
-/** Runs in a child process with a planted bug: simulates seeds until one of them finds it. */
+/** Runs in a child process with a mutant applied, and simulates seeds until one of them detects it. */
 import { huntThrown } from 'raft-ts/testing'
 import { TransactionSimulation } from '../transaction-simulation.ts'
 

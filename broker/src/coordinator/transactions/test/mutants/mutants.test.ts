@@ -1,4 +1,4 @@
-/** The planted bugs of transactions: `MUTANTS=all` hunts for each of them. */
+/** Mutation tests of transactions. `MUTANTS=all` runs every mutant. */
 import { testPlantedBugs } from 'raft-ts/testing'
 import { QUICK_TRANSACTION_MUTANTS, TRANSACTION_MUTANTS } from './catalogue.ts'
 
