@@ -30,7 +30,7 @@ test('commands are refused with the error that names what is wrong, on the leade
     const refusals: [Promise<unknown>, string, RegExp][] = [
       [controller.createTopic(command('orders')), 'TOPIC_ALREADY_EXISTS', /orders/],
       [controller.createTopic(command('a b')), 'INVALID_TOPIC', /contains " "/],
-      [controller.createTopic(command('..')), 'INVALID_TOPIC', /folder/],
+      [controller.createTopic(command('..')), 'INVALID_TOPIC', /reserved directory name/],
       [controller.createTopic(command('x'.repeat(250))), 'INVALID_TOPIC', /250 characters/],
       [controller.createTopic(command('__stratalog_mine')), 'INVALID_TOPIC', /internal/],
       [controller.createTopic(command('t', 0)), 'INVALID_PARTITIONS', /1 to 10000/],

@@ -45,7 +45,7 @@ function joinAnew(change: ClassicChange, request: ClassicJoin, requestId: number
     replaceStatic(change, classic.members.get(former)!, request, requestId)
   } else if (instanceId === null && takesIdFirst) {
     classic.invited.set(newMemberId, pending.nowMs + sessionTimeoutMs)
-    const text = `member ${newMemberId} of group ${groupId} is to join with this id`
+    const text = `member ${newMemberId} of group ${groupId} must rejoin with this member id`
     const answer = StratalogError.answer('MEMBER_ID_REQUIRED', text, { metadata: { memberId: newMemberId } })
     pending.answers.push({ requestId, answer })
   } else addMember(change, request, requestId)

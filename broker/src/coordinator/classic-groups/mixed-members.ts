@@ -47,7 +47,7 @@ export function joinMixed(pending: PendingRecords, request: ClassicJoin, request
   if (error !== null) return error
   const memberId = request.memberId === '' ? request.newMemberId : request.memberId
   if (request.memberId === '' && instanceId === null && request.takesIdFirst) {
-    const text = `member ${memberId} of group ${groupId} is to join with this id`
+    const text = `member ${memberId} of group ${groupId} must rejoin with this member id`
     answers.push({ requestId, answer: StratalogError.answer('MEMBER_ID_REQUIRED', text, { metadata: { memberId } }) })
     return null
   }

@@ -13,7 +13,7 @@ export function ownedByAnother({ producerId }: TransactionId): StratalogError {
 }
 
 export function fenced({ producerId, producerEpoch }: TransactionId, nextEpoch: number): StratalogError {
-  const text = `the transaction of producer ${producerId}, epoch ${producerEpoch}, has ended otherwise, or long ago: the next epoch is ${nextEpoch}`
+  const text = `the transaction of producer ${producerId}, epoch ${producerEpoch}, ended with the other outcome, or too long ago: the next epoch is ${nextEpoch}`
   return StratalogError.answer('PRODUCER_FENCED', text)
 }
 

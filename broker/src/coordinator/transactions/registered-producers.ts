@@ -107,7 +107,7 @@ export class RegisteredProducers {
       const answer = this.#decisions.answerAgain(producer, { transaction, outcome, participants: [] }, nowMs)
       const isLast = transaction.producerEpoch === producerEpoch - 1
       const hasEndedOtherwise = isLast && isStratalogError(answer, 'PRODUCER_FENCED')
-      return hasEndedOtherwise ? refuse(notOpen(transaction, 'has ended otherwise')) : answer
+      return hasEndedOtherwise ? refuse(notOpen(transaction, 'ended with the other outcome')) : answer
     }
     const { joined: participants } = registration
     if (outcome === 'commit' && participants.length === 0) return refuse(notOpen(transaction, 'has not begun'))

@@ -95,7 +95,7 @@ export class TransactionV1Clients {
     if (joined.length === 0) {
       const last = producerEpoch - 1 === committedEpoch ? 'commit' : 'abort'
       if (alias !== null && outcome === last) return { records: [], response: null, markers: [], needsLead: true }
-      return this.#decisions.refuse(transaction, notOpen(transaction, 'has not begun, or has ended otherwise'))
+      return this.#decisions.refuse(transaction, notOpen(transaction, 'has not begun, or ended with the other outcome'))
     }
     const decision = this.#decisions.decide(found, { transaction, outcome, participants: joined }, nowMs)
     return isStratalogError(decision) ? decision : { ...decision, response: null }

@@ -40,7 +40,7 @@ test('what a coordinator may have done is asked for again only if it may be done
   const once = requestsTo(lost)
   await assert.rejects(
     once.requests.ask('group', REQUEST, null, { isRepeatable: false }),
-    (error) => isStratalogError(error, 'NETWORK_EXCEPTION') && /may have done/.test(error.message),
+    (error) => isStratalogError(error, 'NETWORK_EXCEPTION') && /may have taken effect/.test(error.message),
   )
   assert.deepEqual(once.asked, [1])
   const { requests, asked } = requestsTo(lost, new StratalogError('NETWORK_EXCEPTION'))
