@@ -1,11 +1,11 @@
 /**
- * Appends the batches of producers: checks each, recognises repeats, proposes it to Raft, and answers its producer.
+ * The produce path: validates each batch, detects duplicates, proposes the batch to Raft and responds to its producer.
  *
  * ```
  *  produce ─> checkClientBatch ─> ProducerState.check ─> RaftGroup.propose ─> waiters ── onWritten / onCommitted ──> done
  * ```
- * No promise per batch, and no work per record for trusted encoders. Calls with the same `acks` and kind of encoder are
- * answered in their order, errors included. Invariant: `done` of every call is called exactly once.
+ * Allocates no promise per batch, and does no per-record work for trusted encoders. Calls with the same `acks` and kind
+ * of encoder complete in order, including those that fail. Invariant: `done` of every call is called exactly once.
  */
 import { StratalogError } from '@stratalog/proto'
 import { type BatchHeader, stampAppendTime } from '@stratalog/proto/records'
@@ -37,20 +37,20 @@ export class AppendPath implements Tickable {
   readonly #parts: ReplicaParts
   #config: PartitionConfig
   #rules: BatchRules
-  /** Producers with `acks=all`, answered after the commit. */
+  /** Producers with `acks=all`, acknowledged after the commit. */
   readonly #commitWaiters: OffsetWaiters
-  /** Producers with `acks=leader`, answered after the leader's write. */
+  /** Producers with `acks=leader`, acknowledged after the leader's write. */
   readonly #writeWaiters: OffsetWaiters
   /**
-   * Keeps the order of batches whose check takes long. Batches of trusted encoders need not wait for them: they come
-   * from other clients.
+   * Preserves the order of batches that are validated asynchronously. Batches from trusted encoders have their own
+   * queue, because they come from other clients.
    */
   readonly #checked = { trusted: new InOrder(), foreign: new InOrder() }
   readonly #election: ElectionWait<WaitingBatch>
   /** End of the last batch with `acks=leader`. */
   #leaderAcksEnd = 0
 
-  /** @param changes of the replica. */
+  /** @param changes the replica's change notifications. */
   constructor(parts: ReplicaParts, changes: Listeners, config: PartitionConfig) {
     this.#parts = parts
     this.#election = new ElectionWait(parts, changes, ({ batch, checked, options, done }) => {
@@ -67,7 +67,7 @@ export class AppendPath implements Tickable {
     return this.#commitWaiters.count + this.#writeWaiters.count
   }
 
-  /** No offset at or above it was acknowledged with `acks=leader`. It may not be committed yet. */
+  /** Exclusive end of the offsets acknowledged with `acks=leader`. They may not be committed yet. */
   get leaderAcknowledgedEnd(): number {
     return Math.min(this.#leaderAcksEnd, this.#parts.log.writtenEndOffset)
   }
@@ -80,11 +80,12 @@ export class AppendPath implements Tickable {
   /**
    * Appends one whole record batch.
    *
-   * @param batch exactly one RecordBatch v2. The caller must not change it any more; offset and epoch are written into it.
-   * @param done called exactly once, immediately or later; for calls with the same `acks` and kind of encoder in their order.
-   * Durability: as the outcome says. Errors, in the outcome: those of `checkClientBatch`; NOT_LEADER_OR_FOLLOWER,
-   * LEADER_NOT_AVAILABLE, OUT_OF_ORDER_SEQUENCE_NUMBER, DUPLICATE_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH, OVERLOADED, DISK_FULL,
-   * REQUEST_TIMED_OUT, STORAGE_ERROR, PARTITION_DAMAGED, SHUTTING_DOWN.
+   * @param batch exactly one RecordBatch v2. The caller must not modify it afterwards; offset and epoch are written
+   * into it.
+   * @param done called exactly once, immediately or later, and in call order for the same `acks` and kind of encoder.
+   * The outcome reports the durability. Errors, in the outcome: those of `checkClientBatch`; NOT_LEADER_OR_FOLLOWER,
+   * LEADER_NOT_AVAILABLE, OUT_OF_ORDER_SEQUENCE_NUMBER, DUPLICATE_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH, OVERLOADED,
+   * DISK_FULL, REQUEST_TIMED_OUT, STORAGE_ERROR, PARTITION_DAMAGED, SHUTTING_DOWN.
    */
   produce(batch: Buffer, options: ProduceOptions, done: ProduceCallback): void {
     const { isEncoderTrusted = false, awaitsElection = false, timeoutMs } = options
@@ -144,7 +145,7 @@ export class AppendPath implements Tickable {
     this.#commitWaiters.reach(endOffset, this.#parts.log.flushedEndOffset)
   }
 
-  /** @param endOffset end of what is in the page cache (exclusive). */
+  /** @param endOffset exclusive end of the data in the page cache. */
   onWritten(endOffset: number): void {
     this.#writeWaiters.reach(endOffset, this.#parts.log.flushedEndOffset)
   }
@@ -217,7 +218,7 @@ export class AppendPath implements Tickable {
     return this.#propose(batch, header, producer, options, done)
   }
 
-  /** Proposes a batch that is no repeat, unless a limit forbids it. @returns the reason for a refusal, else null. */
+  /** Proposes a non-duplicate batch unless a limit prevents it. @returns the error if it is rejected, else null. */
   #propose(
     batch: Buffer,
     header: BatchHeader,
@@ -290,7 +291,7 @@ export class AppendPath implements Tickable {
     const waiters = options.acks === 'all' ? this.#commitWaiters : this.#writeWaiters
     waiters.add(endOffset, context.ticks.clock.monotonicMs(), options.timeoutMs, outcome, done)
     if (waiters.count === 1) context.ticks.add(this)
-    // The original of a repeated batch may be committed or written already.
+    // The original of a duplicate batch may already be committed or written.
     this.#reach(options)
   }
 

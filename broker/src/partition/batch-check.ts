@@ -1,13 +1,13 @@
 /**
- * Checks a producer's batch once, for every protocol; later code trusts it.
+ * Validates a producer's batch once, for every protocol; later code trusts it.
  *
  * ```
  *  header, size, CRC ──> records, if the encoder is unknown or a setting needs them ──> recompression, if the ──> header | new batch | error
  *     all batches             uncompressed: immediately; compressed: in the thread pool     topic has another codec
  * ```
- * A CRC proves that the bytes arrived as they were encoded, not that they are records. This project's own encoder is
- * tested and names itself (`RecordEncoder` in produce.proto), so its batches cost nothing per record here. Those of all
- * other encoders are read in full, as one unreadable record would stop every consumer of the partition.
+ * A CRC proves that the bytes arrived intact, not that they are valid records. Stratalog's own encoder is tested and
+ * identifies itself (`RecordEncoder` in produce.proto), so its batches need no per-record work here. Batches from all
+ * other encoders are parsed in full, because one malformed record would block every consumer of the partition.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import {
@@ -41,21 +41,26 @@ interface Candidate {
   readonly target: PartitionName
 }
 
-/** Records checked before other events are handled, about 4 ms. */
+/** Records validated before yielding to the event loop, about 4 ms of work. */
 const RECORDS_AT_ONCE_MAX = 50_000
 const NO_LIMIT = Number.POSITIVE_INFINITY
 
-/** One batch at a time in the whole process: its records may take 256 MiB, the most that a consumer accepts. */
+/**
+ * Decompresses one batch at a time per process, because a batch may expand to 256 MiB, the maximum that a consumer
+ * accepts.
+ */
 const decompression = new Semaphore(1)
 
 /**
- * The header of a batch that a client may append, the batch that replaces it, or why it may not be appended. Returns a promise only if the
- * records are compressed or many, or are recompressed.
+ * Returns the header of a valid batch, a recompressed batch that replaces it, or the error that rejects it. Returns a
+ * promise only if the records are compressed or numerous, or must be recompressed.
  *
- * @param batch not to be changed until the answer. Its header gets the greatest timestamp of the records if it lacks it.
- * @param isEncoderTrusted the records were encoded by this project's own code.
- * Errors: those of `validateClientHeader` and `recompress`; {@link InvalidRecordsError}; INVALID_REQUEST for transactions below the feature
- * level; INVALID_PRODUCER_EPOCH for one that no marker could end.
+ * @param batch must not be modified until the result is available. A missing maximum timestamp is written into its
+ * header.
+ * @param isEncoderTrusted whether Stratalog's own code encoded the records.
+ * Errors: those of `validateClientHeader` and `recompress`; {@link InvalidRecordsError}; INVALID_REQUEST for a
+ * transactional batch if the feature level is too low; INVALID_PRODUCER_EPOCH if its epoch is too high for a marker to
+ * end the transaction.
  */
 export function checkClientBatch(
   batch: Buffer,
@@ -83,7 +88,7 @@ export function checkClientBatch(
   return recompress({ batch, header, rule: compression, maxBatchBytes, target, readRecords })
 }
 
-/** Whether a header that can be trusted shows that all records are valid. */
+/** Whether a trusted header is enough to show that all records are valid. */
 function isHeaderSufficient({ codec, maxTimestamp }: BatchHeader, rules: BatchRules): boolean {
   if (rules.needsKeys || rules.timestampBeforeMaxMs !== NO_LIMIT) return false
   if (codec !== 'none' && rules.decompressedRecordBytesMax !== NO_LIMIT) return false
@@ -137,15 +142,18 @@ async function readChecked(candidate: Candidate): Promise<Buffer | StratalogErro
   }
 }
 
-/** Checks the remaining records, and lets other events be handled in between. */
+/** Validates the remaining records, yielding to the event loop between steps. */
 async function finish(check: RecordCheck): Promise<void> {
   while (!check.run(RECORDS_AT_ONCE_MAX)) await new Promise((resolve) => setImmediate(resolve))
 }
 
-/** The error for the faults of a finished check. Without faults it completes the header and returns null. */
+/**
+ * Returns the error for the invalid records that a finished check found. If there are none, fixes up the header and
+ * returns null.
+ */
 function conclude({ batch, header, limits, target }: Candidate, check: RecordCheck): StratalogError | null {
   if (check.fault !== null) return new InvalidRecordsError(check.faults, header.recordCount, limits, target)
-  // Some encoders leave it out, but search by time and retention use it. Kafka corrects it too.
+  // Some encoders omit it, but lookups by timestamp and retention need it. Kafka corrects it too.
   if (header.maxTimestamp !== check.maxTimestamp) stampMaxTimestamp(batch, 0, check.maxTimestamp)
   return null
 }

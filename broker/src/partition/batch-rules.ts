@@ -47,7 +47,10 @@ export function batchRulesOf(config: PartitionConfig, features: FeatureGate, clo
   }
 }
 
-/** The rules for one batch. Records that the broker writes were accepted before, and no client could correct and resend them. */
+/**
+ * The rules for one batch. They are relaxed for records that the broker writes: these were already accepted, and no
+ * client could correct and resend them.
+ */
 export function rulesFor(rules: BatchRules, { origin = 'client', extraBytes = 0 }: ProduceOptions): BatchRules {
   if (origin === 'client') return rules
   const { maxBatchBytes, compression } = rules

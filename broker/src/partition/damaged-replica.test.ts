@@ -20,7 +20,7 @@ function lostCodes(host: ReplicaHost): string[] {
   return host.lost.map(({ brokerId, generation, error }) => `${brokerId}/${generation} ${error.code}`)
 }
 
-/** Opens the next generation of the replica, as the cluster orders it, and waits until it is a voter. */
+/** Opens the next generation of the replica, as the cluster would request, and waits until it is a voter. */
 async function rebuild(set: ReplicaSet, brokerId: number): Promise<void> {
   const host = set.host(brokerId)
   if (host.environment !== null) await set.stop(brokerId)
@@ -48,7 +48,7 @@ const FOUND_AT_OPEN: readonly Damage[] = [
     'a flipped bit',
     async ({ fileSystem }) => {
       fileSystem.flipBit(LOG, 300)
-      // Without a checkpoint the start reads the whole log.
+      // Without a checkpoint, recovery reads the whole log.
       await fileSystem.remove(`${REPLICA_DIRECTORY}/log-checkpoint`)
     },
   ],

@@ -1,4 +1,4 @@
-/** Batches for a partition that has lost its leader while it was idle, on brokers that elect the next one only when asked. */
+/** Tests batches for a partition that lost its leader while idle, on brokers that elect a new leader only on demand. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type ClientBatchOptions, clientBatch } from '../testing/client-batches.ts'
@@ -9,7 +9,7 @@ import type { ProduceOptions } from './produce-outcome.ts'
 const WAITING: ProduceOptions = { acks: 'all', timeoutMs: 30_000, awaitsElection: true }
 const PRODUCER: ClientBatchOptions = { producerId: 7 }
 
-/** Broker 1 has led, and is gone with the others named. */
+/** Stops the leader, broker 1, and the brokers in `others`. */
 async function orphaned(...others: readonly number[]) {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], awakeGroupsMax: 0 })
   await set.elected([1])

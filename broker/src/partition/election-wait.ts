@@ -8,19 +8,20 @@
 import type { Listeners } from '../runtime/listeners.ts'
 import type { ReplicaParts } from './partition-types.ts'
 
-/** Elections wait for each other, see election-limiter.ts. */
+/** Allows for elections being queued; see election-limiter.ts. */
 export const ELECTION_WAIT_MS = 1000
 
 export class ElectionWait<Batch> {
   readonly #parts: ReplicaParts
   readonly #changes: Listeners
   readonly #proceed: (batch: Batch) => void
-  /** Null while there is no wait. */
+  /** Null while no election is awaited. */
   #waiting: Batch[] | null = null
 
   /**
-   * @param changes of the replica.
-   * @param proceed gets each batch when a leader serves or is known, the replica has stopped, or the time is over.
+   * @param changes the replica's change notifications.
+   * @param proceed called for each batch once a leader serves or is known, the replica has stopped, or the wait times
+   * out.
    */
   constructor(parts: ReplicaParts, changes: Listeners, proceed: (batch: Batch) => void) {
     this.#parts = parts
@@ -28,7 +29,7 @@ export class ElectionWait<Batch> {
     this.#proceed = proceed
   }
 
-  /** Whether a batch is to be given to {@link add}. One that may not wait still stays behind those that do. */
+  /** Whether a batch must be passed to {@link add}. Even a batch that may not wait is queued behind waiting ones. */
   holds(mayWait: boolean): boolean {
     return (this.#waiting !== null && this.#waiting.length > 0) || (mayWait && this.#isOpen())
   }
@@ -53,19 +54,19 @@ export class ElectionWait<Batch> {
     group.wanted()
   }
 
-  /** Offers the batches in their order, up to the first that is not taken. Those that are taken wait no more. */
+  /** Offers the batches to `take` in order until it declines one. Accepted batches leave the queue. */
   offer(take: (batch: Batch) => boolean): void {
     const waiting = this.#waiting ?? []
     while (waiting.length > 0 && take(waiting[0]!)) waiting.shift()
   }
 
   #release(): void {
-    // Batches that are added meanwhile are among them.
+    // The loop also covers batches that are added while it runs.
     for (const batch of this.#waiting ?? []) this.#proceed(batch)
     this.#waiting = null
   }
 
-  /** Whether this replica may yet be the one that serves. */
+  /** Whether this replica may still become the serving leader. */
   #isOpen(): boolean {
     const { group, errors, context } = this.#parts
     if (group.isServing || errors.final !== null || context.dormant?.isUsed !== true) return false

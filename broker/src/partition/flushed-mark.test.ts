@@ -1,4 +1,4 @@
-/** The stored flushed end decides whether recovery takes a bad batch for a torn write or for damage. */
+/** The stored flushed end determines whether recovery treats a bad batch as a torn write or as corruption. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'

@@ -1,9 +1,10 @@
 /**
- * Serves one client from a follower (KIP-392), up to the high watermark that the follower knows.
+ * Serves one client from a follower (KIP-392), up to the follower's high watermark.
  *
- * Invariant: a follower never responds with OFFSET_OUT_OF_RANGE, on which clients reset their position. Its log may start later and end
- * earlier than the leader's, so it sends the client back with NOT_LEADER_OR_FOLLOWER. It does the same when it cannot keep up, and
- * after an election, because only the leader that has redirected a client sends each commit to that follower immediately.
+ * Invariant: a follower never responds with OFFSET_OUT_OF_RANGE, which makes clients reset their position. Its log may
+ * start later and end earlier than the leader's, so it redirects the client to the leader with NOT_LEADER_OR_FOLLOWER.
+ * It does the same when it lags, and after an election, because only the leader that redirected a client sends each
+ * commit to that follower immediately.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { Listeners } from '../runtime/listeners.ts'
@@ -26,7 +27,7 @@ export class FollowerPath implements FetchedRecords {
   readonly #readPath: ReadPath
   readonly #leaderEpoch: number
 
-  /** @param leaderEpoch of the leader that has redirected the client. */
+  /** @param leaderEpoch the epoch of the leader that redirected the client. */
   constructor(parts: ReplicaParts, changes: Listeners, readPath: ReadPath, leaderEpoch: number) {
     this.#parts = parts
     this.#records = new KafkaReadPath(parts, changes, () => this.#refusal())
@@ -42,12 +43,17 @@ export class FollowerPath implements FetchedRecords {
     return this.#records.isBehind(offset, isolation)
   }
 
-  /** See KafkaReadPath.fault. A follower that cannot serve does not compare epochs: clients would wait for it to learn theirs. */
+  /**
+   * See KafkaReadPath.fault. A follower that cannot serve skips the epoch check, because clients would wait for it to
+   * learn their epoch.
+   */
   fault(knownEpoch = -1): StratalogError | null {
     return this.#refusal() ?? this.#records.fault(knownEpoch)
   }
 
-  /** Null if `offset` is in this log or is known to be on its way, else the error that sends the client to the leader. */
+  /**
+   * Null if `offset` is in this log or is known to arrive soon, else the error that redirects the client to the leader.
+   */
   rangeFault(offset: number): StratalogError | null {
     const { log, group } = this.#parts
     const isHere =
@@ -78,7 +84,7 @@ export class FollowerPath implements FetchedRecords {
     return this.#records.endOfEpoch(epoch)
   }
 
-  /** Retention may overtake a read. */
+  /** Retention may delete the offset during the read. */
   async #withinRange<Read>(offset: number, read: Promise<Read>): Promise<Read> {
     try {
       return await read

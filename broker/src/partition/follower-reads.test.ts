@@ -30,7 +30,7 @@ test('with flush.policy=replicated, reads from followers wait for the disk', asy
   const config = { flushPolicy: 'replicated' } as const
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], config })
   await set.elected()
-  // The first record waits for its directory.
+  // The first record waits for the partition's directory to be created.
   await set.produce(clientBatch('first'))
   await set.run(1_000)
   const releases = [1, 2, 3].map((brokerId) => set.host(brokerId).fileSystem.holdSyncs())
@@ -62,7 +62,7 @@ test('a replica that was down for longer than the retention restarts at the lead
   const { logStartOffset } = set.at(1).bounds()
   assert.ok(logStartOffset >= 12, `the leader begins at ${logStartOffset}`)
   await set.open(3)
-  // Consumer groups read on from the new start as soon as the log has it, while its files are still being replaced.
+  // Consumer groups resume from the new log start immediately, while the log's files are still being replaced.
   const earlyReads: Promise<{ readonly nextOffset: number }>[] = []
   set.host(3).fileSystem.onMutation = () => {
     const copy = set.at(3)

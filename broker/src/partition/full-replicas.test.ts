@@ -6,7 +6,7 @@ import { clientBatch } from '../testing/client-batches.ts'
 import { ReplicaSet } from '../testing/replica-set.ts'
 import type { ProduceOutcome } from './produce-outcome.ts'
 
-/** The room that a test gives each broker. */
+/** The simulated free disk space of each broker. */
 class Disks implements ReplicaDiskSpace {
   /** Brokers that have only their reserve left. */
   readonly full = new Set<number>()
@@ -59,7 +59,7 @@ test('a follower with a full disk gets no records but still votes, and catches u
       [true, false],
     ],
   )
-  // It still votes for the other. But nothing can be committed, as that needs its disk.
+  // It still votes for the other replica. But nothing can be committed, because a commit needs its disk.
   set.crash(1, { keep: 'none' })
   await set.until(() => set.at(3).describe().leaderId === 2, 'its vote')
   await set.run(3000)

@@ -1,4 +1,4 @@
-/** The error for a batch with invalid records. It names each, so that a client can send the others again. */
+/** The error for a batch with invalid records. It identifies each of them, so that a client can resend the others. */
 import { StratalogError } from '@stratalog/proto'
 import type { RecordCheckOptions, RecordFault } from '@stratalog/proto/records'
 import type { PartitionName } from './partition-errors.ts'
@@ -9,7 +9,7 @@ export interface InvalidRecord {
   readonly message: string
 }
 
-/** Invalid records that are named for one batch. */
+/** Maximum number of invalid records reported for one batch. */
 export const INVALID_RECORDS_MAX = 100_000
 /** Maximum number of invalid records listed in the error's metadata, which is sent as text. */
 const LISTED_MAX = 100
@@ -25,7 +25,7 @@ export class InvalidRecordsError extends StratalogError {
   readonly #reasonIds: Uint8Array
   readonly #messages: readonly string[]
 
-  /** @param faults at least one. */
+  /** @param faults must not be empty. */
   constructor(faults: readonly RecordFault[], recordCount: number, limits: RecordCheckOptions, target: PartitionName) {
     const first = faults[0]!
     const shown = faults.find(({ kind }) => kind === 'timestamp') ?? first
@@ -46,7 +46,7 @@ export class InvalidRecordsError extends StratalogError {
     })
     const distinct = new Map(faults.map((fault) => [fault.reason, fault]))
     const reasons = [...distinct.keys()]
-    // Clients use the indexes to look records up, and fail on one that the batch does not have.
+    // Clients look records up by these indexes, and fail on an index outside the batch.
     this.#indexes = faults.at(-1)!.recordIndex < recordCount ? indexes : indexes.subarray(0, -1)
     this.#reasonIds = Uint8Array.from(faults, ({ reason }) => reasons.indexOf(reason))
     this.#messages = [...distinct.values()].map((fault) => `the record ${explain(fault, limits, target.topic)}`)

@@ -74,7 +74,7 @@ test('property: a reader gets every batch with records once, nothing else, and a
               seen.push(baseOffsetOf(chunk, position))
             }
           }
-          // The next read gets the same memory, with this one's content.
+          // The next read reuses this memory, which still has the old content.
           memory.release()
           if (read.chunks.length === 0) break
           assert.ok(read.nextOffset > next)

@@ -1,13 +1,14 @@
 /**
- * Reads a partition as clients of the Kafka protocol see it: batches that have records, and nothing of Raft's.
+ * Reads a partition for Kafka clients, which see only batches with records and none of Raft's control batches.
  *
  * ```
  *  log    | control | data | emptied by compaction | data | control | ...
  *         ^ log start                                     ^         ^ high watermark
  *  shown            ^ start                               ^ end
  * ```
- * Markers of committed transactions are hidden as well; those of aborted ones are shown, as clients drop the records before them themselves.
- * Offsets without a batch are gaps, as after compaction. A reader may stand anywhere from the log start to the high watermark.
+ * Commit markers are hidden as well. Abort markers are returned, because clients filter out aborted records themselves.
+ * Offsets without a batch are gaps, as after compaction. A reader's position may be anywhere from the log start to the
+ * high watermark.
  * Errors of all reads: OFFSET_OUT_OF_RANGE, PARTITION_DAMAGED, and those of {@link ServingErrors}.
  */
 import { type Offset, StratalogError, toOffset } from '@stratalog/proto'
@@ -32,7 +33,7 @@ export interface RecordRange {
   readonly start: number
   /** Exclusive: after the last committed record. */
   readonly end: number
-  /** Exclusive: after the last one that belongs to no undecided transaction. */
+  /** Exclusive: after the last record that is not part of an undecided transaction. */
   readonly stableEnd: number
   readonly leaderEpoch: number
 }
@@ -42,7 +43,10 @@ export interface RecordReadOptions extends Pick<ReadOptions, 'memory' | 'admissi
   readonly isolation?: Isolation
 }
 
-/** Batches, and for readers of committed records what they must leave out of them, by first offset. */
+/**
+ * The batches of a read and, for read-committed clients, the aborted transactions to filter out, ordered by first
+ * offset.
+ */
 export class RecordRead extends PartitionRead {
   readonly aborted: readonly AbortedTransaction[]
 
@@ -63,7 +67,7 @@ export interface EpochEnd {
 
 export type RecordReads = Pick<KafkaReadPath, keyof KafkaReadPath>
 
-/** How long a leader asks its followers whether it still is one. */
+/** How long a leader waits for its followers to confirm its leadership. */
 const CONFIRMATION_MS = 1000
 const SEARCH_BYTES = 64 * 1024
 
@@ -72,14 +76,14 @@ export class KafkaReadPath {
   readonly #changes: Listeners
   readonly #refusal: (() => StratalogError | null) | null
 
-  /** @param refusal returns why clients are not served; null if only the leader serves them. */
+  /** @param refusal returns the error that prevents serving clients; null if only the leader serves them. */
   constructor(parts: ReplicaParts, changes: Listeners, refusal: (() => StratalogError | null) | null = null) {
     this.#refusal = refusal
     this.#parts = parts
     this.#changes = changes
   }
 
-  /** Neither start nor end ever goes back. O(1). */
+  /** Neither start nor end ever decreases. O(1). */
   range(): RecordRange {
     const { log, group } = this.#parts
     const { highWatermark, leaderEpoch } = group
@@ -89,7 +93,7 @@ export class KafkaReadPath {
     return { ...range, stableEnd, leaderEpoch }
   }
 
-  /** Whether a read at `offset` may bring something. */
+  /** Whether a read at `offset` may return records. */
   isBehind(offset: number, isolation: Isolation): boolean {
     return offset < this.#endFor(isolation)
   }
@@ -135,8 +139,8 @@ export class KafkaReadPath {
   }
 
   /**
-   * Committed batches with records from the one with `offset` on: at most `maxBytes`, but at least one if there is any.
-   * `nextOffset` of the result is where to read on.
+   * Reads committed, non-empty batches, starting with the one that contains `offset`: at most `maxBytes`, but at least
+   * one batch if there is any. The next read continues at the result's `nextOffset`.
    */
   async read(
     offset: number,
@@ -247,7 +251,7 @@ export async function readRecordBatches(
   }
 }
 
-/** Whether the batch has records, or ends some that are aborted. */
+/** Whether the batch has records or is an abort marker. */
 function isForClients(chunk: Buffer, at: number): boolean {
   return isControl(chunk, at) ? abortedTransactionIn(chunk, at) !== null : recordCountOf(chunk, at) > 0
 }

@@ -9,9 +9,9 @@ import { hasRoom } from './append-path.ts'
 import { publicError } from './partition-errors.ts'
 import type { PartitionDescription, PartitionSpec, ReplicaParts } from './partition-types.ts'
 
-/** A time in which one broker led the partition. */
+/** A period during which one broker led the partition. */
 export interface Leadership {
-  /** Null where the log does not say. */
+  /** Null if the log does not record it. */
   readonly leaderId: number | null
   readonly leaderEpoch: number
   /** The offset of its first batch. */
@@ -21,15 +21,15 @@ export interface Leadership {
 export interface SegmentDetails {
   readonly baseOffset: number
   readonly bytes: number
-  /** Greatest time of its records, ms since 1970; null when they have none. */
+  /** Maximum record timestamp, ms since 1970; null if the records have none. */
   readonly newestAtMs: number | null
 }
 
 export interface LogDetails {
   readonly flushedEndOffset: number
-  /** The oldest first. */
+  /** Oldest first. */
   readonly leaders: readonly Leadership[]
-  /** The oldest first, of the newest ones. */
+  /** The most recent segments, oldest first. */
   readonly segments: readonly SegmentDetails[]
   readonly segmentCount: number
 }
@@ -96,7 +96,7 @@ export class ReplicaInspection {
     return this.#parts.log.segments.length
   }
 
-  /** Errors: as of {@link publicError}. */
+  /** Errors: see {@link publicError}. */
   async logDetails(): Promise<LogDetails> {
     try {
       return await detailsOf(this.#parts)
@@ -105,7 +105,7 @@ export class ReplicaInspection {
     }
   }
 
-  /** How much more retention would delete with these settings than it does now. */
+  /** The additional bytes that retention would delete with `config`, compared with the current settings. */
   expiringBytes(config: PartitionConfig): number {
     const { log, group, context } = this.#parts
     return log.expiringBytes(logConfigOf(config), context.ticks.clock.nowMs(), group.highWatermark)
@@ -113,7 +113,7 @@ export class ReplicaInspection {
 }
 
 const SEGMENTS_MAX = 200
-/** Each may take a read from disk. */
+/** Limited because each may need a disk read. */
 const LEADERS_MAX = 50
 
 /** Errors: those of PartitionLog.read. */
@@ -133,7 +133,10 @@ async function detailsOf({ log }: Pick<ReplicaParts, 'log'>): Promise<LogDetails
   }
 }
 
-/** A leader's first batch names it, except that of the first leader of all. Retention may have removed it. */
+/**
+ * Reads the leader's id from its first batch. The partition's first leader writes no such batch, and retention may have
+ * removed it.
+ */
 async function leaderAt(log: PartitionLog, startOffset: Offset): Promise<number | null> {
   if (startOffset < log.logStartOffset || startOffset >= log.writtenEndOffset) return null
   const { chunks } = await log.read(startOffset, log.writtenEndOffset, 1)

@@ -1,8 +1,8 @@
 /**
  * Applies the topic's settings to the log of an open replica.
  *
- * Invariant: entries are acknowledged from memory (`flush.policy=replicated`) only once the stored state of the Raft
- * group says so: after a loss of power the replica must know that it may lack some of them.
+ * Invariant: entries are acknowledged from memory (`flush.policy=replicated`) only after this mode is recorded in the
+ * stored Raft state, because after a power loss the replica must know that it may have lost some of them.
  */
 import type { PartitionConfig } from '../config/partition-config.ts'
 import { logConfigOf } from '../log/log-config.ts'

@@ -244,7 +244,7 @@ test('a silent replica stays live while another one is lost and found again and 
   for (let i = 0; i < 30; i++) {
     groups.peerLost(3)
     groups.peerUp(3)
-    // Its answer comes after a tick.
+    // The response arrives after a tick.
     await set.clock.advance(100, turn)
     await set.deliver()
   }

@@ -1,10 +1,10 @@
 /**
- * Producers waiting for the log to reach an offset, in the order of arrival.
+ * A queue of producers waiting for the log to reach an offset, in arrival order.
  *
- * A ring buffer that grows by doubling, so that a waiter costs one object and nothing else. The head is answered first,
- * so a producer gets its answers in the order of its batches.
- * Invariant: every callback is called exactly once. The number of waiters is bounded by the uncommitted bytes that Raft
- * admits; a waiter that timed out keeps its place, without callback, until the offset is reached.
+ * It is a ring buffer that grows by doubling, so a waiter costs only one object. Waiters complete from the head, so a
+ * producer gets its responses in the order of its batches.
+ * Invariant: every callback is called exactly once. The number of waiters is bounded by Raft's limit on uncommitted
+ * bytes. A waiter that timed out keeps its slot, without a callback, until the offset is reached.
  */
 import type { Clock } from '../runtime/clock.ts'
 import type { Histogram } from '../runtime/histogram.ts'
@@ -16,9 +16,9 @@ export type ProduceCallback = (outcome: ProduceOutcome) => void
 interface Waiter {
   /** Exclusive. Infinite while held, see {@link OffsetWaiters.hold}. */
   endOffset: number
-  /** A time of the monotonic clock. */
+  /** Monotonic time. */
   readonly startMs: number
-  /** At most {@link NO_TIMEOUT}: a small integer, which costs no memory of its own. */
+  /** At most {@link NO_TIMEOUT}, so that it is a small integer and needs no allocation. */
   readonly timeoutMs: number
   readonly outcome: ProduceOutcome
   /** Null once it has been called. */
@@ -26,7 +26,7 @@ interface Waiter {
 }
 
 const INITIAL_CAPACITY = 16
-/** Longer timeouts, from 24 days on, are none. */
+/** About 24 days. Timeouts of this length or more never expire. */
 export const NO_TIMEOUT: number = 2 ** 31 - 1
 
 export class OffsetWaiters {
@@ -39,7 +39,7 @@ export class OffsetWaiters {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #times: Histogram
 
-  /** @param times counts how long successful answers and timeouts took. */
+  /** @param times records the latency of successful responses and timeouts. */
   constructor(clock: Pick<Clock, 'monotonicMs'>, times: Histogram) {
     this.#clock = clock
     this.#times = times
@@ -58,8 +58,8 @@ export class OffsetWaiters {
   }
 
   /**
-   * Queues a waiter without an offset: it is answered once the returned function was called and all before it are
-   * answered, and delays those after it. Call {@link reach} after releasing it.
+   * Queues a waiter without an offset, which blocks later waiters. It completes once the returned function has released
+   * it and all earlier waiters have completed. Call {@link reach} after releasing it.
    */
   hold(startMs: number, timeoutMs: number, outcome: ProduceOutcome, done: ProduceCallback): () => void {
     this.add(Number.POSITIVE_INFINITY, startMs, timeoutMs, outcome, done)
@@ -70,8 +70,8 @@ export class OffsetWaiters {
   }
 
   /**
-   * @param endOffset the waiter is answered once the log reaches it (exclusive) and all before it are answered.
-   * @param startMs now, of the monotonic clock.
+   * @param endOffset exclusive. The waiter completes once the log reaches it and all earlier waiters have completed.
+   * @param startMs the current monotonic time.
    */
   add(endOffset: number, startMs: number, timeoutMs: number, outcome: ProduceOutcome, done: ProduceCallback): void {
     if (this.#count === this.#ring.length) this.#grow()
@@ -87,9 +87,9 @@ export class OffsetWaiters {
   }
 
   /**
-   * Answers waiters from the head on until one has to wait longer.
-   * @param flushedEndOffset end of what this broker has synced: no answer beyond it claims durability, even if the
-   * flush policy changed meanwhile.
+   * Completes waiters in order, up to the first whose offset is not reached yet.
+   * @param flushedEndOffset end of the data that this broker has synced. No response beyond it claims durability, even
+   * if the flush policy has changed.
    */
   reach(endOffset: number, flushedEndOffset: number): void {
     if (this.#count === 0) return

@@ -1,4 +1,4 @@
-/** Opens a replica: recovers its log if need be, loads its stored Raft state, and rebuilds the producer state. */
+/** Opens a replica: recovers its log if necessary, loads its stored Raft state, and rebuilds the producer state. */
 import { invariant, StratalogError } from '@stratalog/proto'
 import type { NodeId } from 'raft-ts'
 import { logConfigOf } from '../log/log-config.ts'
@@ -18,11 +18,11 @@ const MAY_LACK_RECORDS =
 /** Receives the events of a log. */
 export interface LogEventHandler {
   onLogState(state: LogState): void
-  /** Data below the flushed end is missing or changed. */
+  /** Data below the flushed end is missing or corrupt. */
   onDamage(error: unknown): void
-  /** @param endOffset end of what is in the page cache (exclusive). */
+  /** @param endOffset exclusive end of the data in the page cache. */
   onWritten(endOffset: number): void
-  /** @param endOffset end of what is durable (exclusive). */
+  /** @param endOffset exclusive end of the durable data. */
   onFlushed(endOffset: number): void
 }
 
@@ -57,7 +57,8 @@ export async function openReplica<T extends LogEventHandler>(
     openFiles: context.openFiles,
     tails: context.tailCaches,
     clock: ticks.clock,
-    // An interrupted restart at another offset is completed later: until then parts of the log may be missing.
+    // An interrupted reset of the log to another offset is completed later. Until then, parts of the log may be
+    // missing.
     knownFlushedEnd:
       stored === null || stored.resetTo !== null ? 0 : Math.max(stored.flushedEnd, failed?.flushedEnd ?? 0),
     dropUnflushed: failed !== null,
@@ -171,7 +172,7 @@ export class LostReplicaReporter {
     this.#hasStale = spec.generation > 0
   }
 
-  /** @returns PARTITION_DAMAGED: the replica has lost records that it had acknowledged. */
+  /** Returns the PARTITION_DAMAGED error for a replica that has lost acknowledged records. */
   lossOf(node: NodeId, detail: string): StratalogError {
     const { topic, partition } = this.#spec
     const { brokerId, generation } = replicaOfNode(node)
@@ -185,7 +186,7 @@ export class LostReplicaReporter {
     reportLost(this.#spec, this.#context, node, error)
   }
 
-  /** Called when this replica has become a voter, after which older generations of it are useless. */
+  /** Called when this replica has become a voter, after which its older generations are no longer needed. */
   removeStale(): void {
     if (!this.#hasStale) return
     this.#hasStale = false

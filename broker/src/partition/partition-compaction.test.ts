@@ -46,7 +46,7 @@ async function stateOf(partition: Partition): Promise<{ values: Record<string, s
   return { values: Object.fromEntries(sorted), recordCount }
 }
 
-/** Where leader epochs begin in the files of a replica, and where the last one ends. */
+/** The start offsets of the leader epochs in a replica's files, and the end of the last epoch. */
 function epochsOf(set: ReplicaSet, brokerId: number): string[] {
   const headers = [...iterateBatches(set.logBytes(brokerId))].map(({ header }) => header)
   const firsts = headers.filter(({ leaderEpoch }, index) => leaderEpoch !== headers[index - 1]?.leaderEpoch)
@@ -157,7 +157,7 @@ async function learnerBehind(): Promise<ReplicaSet> {
 
 test('a learner is reported as lost if the next leader has removed tombstones that it needs', async () => {
   const set = await learnerBehind()
-  // As if a deposed leader that does not know the learner had answered.
+  // Simulates a response from a deposed leader that does not know the learner.
   await compact(set.at(2), set.at(2).bounds().logEndOffset)
   assert.equal(set.at(1).transferLeadership(2).kind, 'started')
   await set.elected([2])
@@ -189,14 +189,17 @@ test('a learner is not reported if the leader has the tombstones, or sent it the
 
 const WRITE_COUNT = 40
 
-/** Learner 4 has a part of what broker 2, the next leader, then merges, as if a deposed leader that does not know the learner had answered. */
+/**
+ * Learner 4 has part of a range that broker 2, the next leader, then merges. Simulates a response from a deposed leader
+ * that does not know the learner.
+ */
 async function learnerWithinMerged(write: (set: ReplicaSet, index: number) => Promise<void>): Promise<ReplicaSet> {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], config: CONFIG, tailBytes: 0 })
   await set.elected([1])
   for (let index = 0; index < 7; index++) await write(set, index)
   await set.add(4)
   await set.until(() => set.at(1).reconcile(replicasOn(1, 2, 3), replicasOn(4)) === 'done', 'the learner')
-  // A change of members ends a run.
+  // A membership change ends a run of batches.
   for (let index = 7; index < 14; index++) await write(set, index)
   await set.level()
   set.isolate(4)
@@ -227,7 +230,7 @@ test('a learner continues within a batch that the next leader has merged', async
 
 test('a learner is reported as lost if the next leader has merged a marker that it needs', async () => {
   const set = await learnerWithinMerged(async (all, index) => {
-    // Of one transaction the learner has the records, and not the marker.
+    // The learner has the records of one transaction, but not its marker.
     const ending = { producerId: 7, producerEpoch: index - 1, nextEpoch: index, isCommit: true, coordinatorEpoch: 1 }
     let isEnded = index === 0
     if (!isEnded)

@@ -1,18 +1,18 @@
 /**
- * Compaction of one replica: whether it is due, one round of it, and detection of tombstones that this replica missed.
+ * Compaction of one replica: decides whether it is due, runs a round, and detects tombstones that this replica missed.
  *
  * Replicas compact independently: each keeps the last record of every key. A tombstone is removed only when every
  * member of the group has it, and after the records that it deletes. So a learner that joins later and copies the whole
- * log from one leader keeps no deleted record. It may if the leader changes meanwhile:
+ * log from one leader keeps no deleted record. It may keep one if the leader changes during the copy:
  * ```
  *  offset       100        200
  *  old leader   k=v        k=null       not compacted yet: the learner copies 100 to 199
  *  new leader   removed    removed      the learner copies the rest
  *  learner      k=v        missing      k is not deleted
  * ```
- * Batches that lost tombstones are marked. A learner that gets one from the new leader is rebuilt, as it cannot know
- * which records to delete. The same holds for markers of transactions: without one, a transaction of which the learner has records would
- * stay open.
+ * Batches that lost tombstones are therefore marked. A learner that receives one from the new leader is rebuilt,
+ * because it cannot know which records to delete. The same applies to transaction markers: if the learner missed one,
+ * that transaction would stay open.
  */
 import { type Offset, toOffset } from '@stratalog/proto'
 import { lacksTombstones } from '@stratalog/proto/records'
@@ -34,7 +34,10 @@ export interface CompactionNeed {
 
 export interface PartitionRound
   extends Omit<CompactionRound, 'config' | 'committedEnd' | 'isReplicated' | 'remembered'> {
-  /** Whether empty batches are merged, see compaction-merge.ts: replicas of the first release could not continue inside of one. */
+  /**
+   * Whether to merge empty batches; see compaction-merge.ts. Replicas of the first release cannot resume inside a
+   * merged batch.
+   */
   readonly mergesEmpty: boolean
 }
 
@@ -48,7 +51,7 @@ export class PartitionCompaction {
   #firstOffset: number | null
   /** Term of the leader that sent the first batch; null if an earlier process received it. */
   #firstTerm: number | null = null
-  /** No job below it is unfinished, as of the last {@link followJobs}. */
+  /** All jobs below this offset are finished, as of the last {@link followJobs}. */
   #finishedEnd = 0
 
   constructor(
@@ -82,12 +85,15 @@ export class PartitionCompaction {
     return this.#config.maxCompactionLagMs < Number.MAX_SAFE_INTEGER && isCompacted(this.#config)
   }
 
-  /** Time by which compaction is later than `max.compaction.lag.ms` allows; 0 if it is not. */
+  /** How long compaction is overdue according to `max.compaction.lag.ms`; 0 if it is not. */
   get delayMs(): number {
     return this.hasMaxLag ? (this.need()?.plan.overdueMs ?? 0) : 0
   }
 
-  /** Rolls the active segment when its records near `max.compaction.lag.ms`, also if nothing is written. Errors: as PartitionLog.roll. */
+  /**
+   * Rolls the active segment when the age of its records approaches `max.compaction.lag.ms`, even on an idle partition.
+   * Errors: as PartitionLog.roll.
+   */
   async enforceMaxLag(): Promise<void> {
     const { log } = this.#parts
     if (this.need()?.plan.isRollDue === true && log.state.kind === 'open') await log.roll()
@@ -108,7 +114,7 @@ export class PartitionCompaction {
   #compactableEnd(): Offset {
     const { decidedEnd } = this.#reads
     if (this.#config.unfinishedJobs === 'expire') return decidedEnd
-    // A round rewrites the clean part too, so it cannot end inside of it.
+    // A round also rewrites the clean part of the log, so it cannot end inside that part.
     const { cleanedEnd } = this.#parts.log.compactionPlan(this.#config, decidedEnd)
     return toOffset(Math.min(decidedEnd, Math.max(cleanedEnd, this.#finishedEnd)))
   }
@@ -130,13 +136,13 @@ export class PartitionCompaction {
     this.#parts.log.abortCompaction()
   }
 
-  /** On the leader the offset below which every member of the Raft group has the log on disk; 0 elsewhere. */
+  /** On the leader, the offset below which every member of the Raft group has the log on disk; 0 on followers. */
   get replicatedEnd(): number {
     const { group, log } = this.#parts
     return group.isServing ? Math.min(log.flushedEndOffset, this.#matchedEnd) : 0
   }
 
-  /** End of what all members have, if this replica sends them its log; infinite on followers. */
+  /** On the leader, the lowest match offset of all members; infinite on followers. */
   get #matchedEnd(): number {
     return Math.min(...this.#parts.group.replicaStates().map(({ matchOffset }) => matchOffset))
   }

@@ -19,7 +19,7 @@ const IN_FLIGHT_MAX = 5
 /** Small segments, so that the workload rolls and writes snapshots of the producer state. */
 const VALUE_BYTES = 70_000
 
-/** At each crash point all unsynced data is lost once; then one of these is tried, in turn. */
+/** Each crash point is tested with the loss of all unsynced data, and with one of these in rotation. */
 const MILDER_LOSSES: readonly ((seed: number) => CrashLoss)[] = [
   () => ({ keep: 'all' }),
   (seed) => ({ keep: 'random', seed }),

@@ -1,4 +1,4 @@
-/** Turns failures of log and store into the errors that clients get; the cause is in the broker's log. */
+/** Converts log and store failures into errors for clients. The cause appears in the broker's log. */
 import { type BrokerId, InvariantError, invariant, messageOf, StratalogError } from '@stratalog/proto'
 import { type ProposeRefusal, RaftInvariantError } from 'raft-ts'
 import {
@@ -43,7 +43,7 @@ export function openingError(error: unknown, name: PartitionName): StratalogErro
   return new StratalogError('DISK_FULL', opened.message, { ...name, cause: error })
 }
 
-/** Whether the error or one of its causes is a shortage. */
+/** Whether the error or one of its causes is a resource shortage. */
 function isShortage(error: unknown): boolean {
   for (let cause = error; cause instanceof Error; cause = cause.cause) if (shortageOf(cause) !== null) return true
   return false
@@ -57,7 +57,7 @@ export function outOfRange(name: PartitionName, offset: number, logStartOffset: 
   return new StratalogError('OFFSET_OUT_OF_RANGE', text, { ...name, metadata })
 }
 
-/** OVERLOADED or NOT_LEADER_OR_FOLLOWER; other refusals of a checked batch break an invariant. */
+/** OVERLOADED or NOT_LEADER_OR_FOLLOWER. Any other rejection of a validated batch violates an invariant. */
 export function refusalError(
   refusal: ProposeRefusal | { readonly kind: 'forwarded' },
   { topic, partition, group }: PartitionName & { readonly group: RaftGroup },
@@ -102,7 +102,10 @@ export class ServingErrors {
     this.#group = group
   }
 
-  /** Null while clients are served. To be asked for a client that needs the partition: a dormant group elects a leader. */
+  /**
+   * Null while clients are served. Call it only for a client that needs the partition, because it makes a dormant group
+   * elect a leader.
+   */
   current(): StratalogError | null {
     if (this.#group.isServing) return this.finalForClients()
     this.#group.wanted()
@@ -116,7 +119,7 @@ export class ServingErrors {
     return final.code === 'PARTITION_DAMAGED' || final.code === 'STORAGE_ERROR' ? this.notLeader(final) : final
   }
 
-  /** The error of a replica that does not lead, or not yet. */
+  /** The error of a replica that is not the leader, or is not ready to serve yet. */
   notServing(): StratalogError {
     if (this.#log.state.kind === 'disk-full') return publicError(this.#log.state.error, this.#name)
     const { leaderId } = this.#group

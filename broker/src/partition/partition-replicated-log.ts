@@ -1,11 +1,11 @@
-/** A partition as {@link ReplicatedLog}: the log behind metadata and consumer groups. */
+/** Adapts a partition to {@link ReplicatedLog}, the log that stores metadata and consumer groups. */
 import type { StratalogError } from '@stratalog/proto'
 import { readBatchHeader } from '@stratalog/proto/records'
 import type { LogRead, PendingAppend, ReplicatedLog } from '../replication/replicated-log.ts'
 import type { Partition } from './partition.ts'
 import type { ProduceOptions } from './produce-outcome.ts'
 
-/** Effectively never: callers have deadlines of their own and must learn what became of their batch. */
+/** Effectively no timeout, because callers have their own deadlines and must learn the outcome of their batch. */
 const NEVER_MS = 1e15
 const APPEND_OPTIONS: ProduceOptions = {
   acks: 'all',

@@ -1,4 +1,4 @@
-/** Types that describe a partition and what it needs of its broker. */
+/** Types that describe a partition and its dependencies on the broker. */
 import { type BrokerId, invariant, type StratalogError } from '@stratalog/proto'
 import type { ConfState } from 'raft-ts'
 import type { FeatureGate } from '../config/feature-levels.ts'
@@ -33,11 +33,11 @@ export interface PartitionContext extends RaftGroupContext {
    * not throw.
    */
   readonly onReplicaLost: (lost: LostReplica) => void
-  /** Role, leader or readiness of a local partition changed. Must not throw. */
+  /** Called when the role, leader or readiness of a local partition changes. Must not throw. */
   readonly onLeadership: (partition: LedPartition) => void
-  /** As Partition.onAdvance, for all partitions: thousands of listeners would take memory. */
+  /** Like Partition.onAdvance, but shared by all partitions to save the memory of thousands of listeners. */
   readonly onAdvance?: (replica: CommittedReplica) => void
-  /** Replicas enter it with a batch of a transaction. */
+  /** A replica adds itself to this set when it gets a transactional batch. */
   readonly withTransactions?: { add(replica: LedPartition): unknown }
   readonly limits: PartitionLimits
   /** Traffic of all non-internal topics. */
@@ -49,13 +49,18 @@ export interface PartitionContext extends RaftGroupContext {
   readonly logger: EventLog
 }
 
-/** For partitions of internal topics: they may use the reserve of the disk, and their traffic is not that of clients. */
+/**
+ * The context for partitions of internal topics, which may use the disk reserve and whose traffic is counted
+ * separately.
+ */
 export function forInternalTopic(context: PartitionContext): PartitionContext {
   return { ...context, dormant: null, room: AMPLE_DISK_SPACE, traffic: context.internalTraffic }
 }
 
 export interface CommittedReplica extends LedPartition {
-  /** Exclusive; committed and durable here, and part of no undecided transaction. */
+  /**
+   * Exclusive end of the records that are committed, durable on this replica, and not part of an undecided transaction.
+   */
   readonly decidedEnd: number
   committedBounds(): { readonly logStartOffset: number }
 }
@@ -78,11 +83,11 @@ export interface LostReplica extends ReplicaId {
 
 /** Memory limits of a partition. */
 export interface PartitionLimits {
-  /** Uncommitted bytes; beyond it produce is refused with OVERLOADED. */
+  /** Limit on uncommitted bytes, beyond which produce requests are rejected with OVERLOADED. */
   readonly uncommittedBytesMax: number
-  /** Beyond it the producer that has been silent longest is forgotten. */
+  /** Limit on tracked producers, beyond which the least recently active one is evicted. */
   readonly producerCountMax: number
-  /** ms of silence. */
+  /** Inactivity after which a producer id expires, ms. */
   readonly producerIdExpirationMs: number
 }
 
@@ -90,7 +95,7 @@ export interface PartitionSpec {
   readonly topic: string
   /** 32 hexadecimal digits. */
   readonly topicId: string
-  /** The same, shared by the partitions of a topic. */
+  /** The topic id as bytes, shared by the partitions of a topic. */
   readonly topicIdBytes: Buffer
   readonly partition: number
   /** The generation of this broker's replica: 0 for the first, incremented each time it is lost. */
@@ -111,7 +116,7 @@ export type PartitionState =
   | { readonly kind: 'serving' }
   | { readonly kind: 'unavailable'; readonly error: StratalogError }
 
-/** Which records of transactions a reader gets: those of committed ones, once they are committed, or all. */
+/** Isolation level: a reader gets either only the records of committed transactions, or all records. */
 export type Isolation = 'committed' | 'uncommitted'
 
 /** All but logStartOffset are exclusive ends. */
@@ -120,7 +125,7 @@ export interface PartitionBounds {
   readonly highWatermark: number
   /** The end of the readable range: the high watermark, or the start of the first undecided transaction. */
   readonly readableEnd: number
-  /** End of the records below {@link readableEnd}: what lag and "latest" refer to. */
+  /** End of the data records below {@link readableEnd}. Consumer lag and "latest" refer to it. */
   readonly visibleEnd: number
   readonly logEndOffset: number
   readonly leaderEpoch: number
@@ -141,11 +146,11 @@ export interface PartitionDescription {
   readonly partition: number
   /** Broker ids of the voters. */
   readonly replicas: readonly number[]
-  /** Node ids, see raft-ids.ts. No voters while this replica does not know them yet. */
+  /** Node ids; see raft-ids.ts. The voter list is empty until this replica learns the members. */
   readonly members: ConfState
   /** The generation of this broker's replica. */
   readonly generation: number
-  /** True on a leader of which a voter lags or does not answer; false elsewhere. */
+  /** True on a leader with a lagging or unresponsive voter; false otherwise. */
   readonly underReplicated: boolean
   /** Null if unknown. */
   readonly leaderId: number | null

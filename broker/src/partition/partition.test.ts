@@ -32,7 +32,7 @@ async function startWithTopic(world: World, configs: Record<string, string> = {}
   return core
 }
 
-/** With a first record: that one waits for the partition's directory. */
+/** Also writes a first record, which waits for the partition's directory to be created. */
 async function startWritten(world: World, configs: Record<string, string> = {}): Promise<BrokerCore> {
   const core = await startWithTopic(world, configs)
   await core.produce('orders', clientBatch('first'))
@@ -206,7 +206,7 @@ test('a change of the flush policy never makes an acknowledgement claim a sync t
   const release = world.fileSystem.holdSyncs()
   const first = core.produce('orders', clientBatch('a'))
   const second = core.produce('orders', clientBatch('b'))
-  // As the metadata would say, whose log is on the same disk.
+  // Supplies the settings directly, because the metadata log is on the same disk.
   const configs = new Map([['flush.policy', 'replicated']])
   core.partition('orders').updateConfig(resolveTopicConfig(configs, new Map()))
   const third = core.produce('orders', clientBatch('c'))
@@ -420,7 +420,7 @@ test('after a read found damage the partition serves nothing, and the others are
   const world = newWorld()
   let core = await startWithTopic(world)
   await core.createTopic('other')
-  // More than a start reads after a clean stop.
+  // More data than is read at startup after a clean shutdown.
   for (let i = 0; i < 5; i++) okOf(await core.produce('orders', clientBatch(`b${i}`, { valueBytes: 300_000 })))
   await core.stop()
   const path = world.fileSystem.paths.find((name) => /orders-0\/\d+\.log$/.test(name))!

@@ -1,10 +1,10 @@
 /**
- * One replica of a partition: its log, its Raft group, and what clients may do with it.
+ * One replica of a partition: its log, its Raft group, and the operations that clients use.
  *
- * A replica serves clients while it leads and has committed an entry of its own term; else they get an error. Damaged,
- * failed, closed and deleted are final states. A corrupt replica neither votes nor acknowledges, and is reported once
- * so that it is rebuilt. Invariant: logStartOffset <= visibleEnd <= highWatermark <= logEndOffset; the high watermark
- * never decreases. Owner: ReplicaRegistry opens and closes it.
+ * A replica serves clients while it is the leader and has committed an entry of its own term; otherwise they get an
+ * error. Corrupt, failed, closed and deleted are final states. A corrupt replica neither votes nor acknowledges, and is
+ * reported once so that it is rebuilt. Invariant: logStartOffset <= visibleEnd <= highWatermark <= logEndOffset; the
+ * high watermark never decreases. Owner: ReplicaRegistry opens and closes it.
  */
 import { invariant, type Offset, StratalogError } from '@stratalog/proto'
 import type { ConfState, Entry, NodeId, TransferResult } from 'raft-ts'
@@ -64,7 +64,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   readonly topicId: Buffer
   readonly partition: number
   readonly compaction: PartitionCompaction
-  /** For clients of the Kafka protocol. */
+  /** The read path for Kafka clients. */
   readonly records: KafkaReadPath
   readonly transactions: TransactionPath
   readonly traffic: PartitionTraffic
@@ -78,7 +78,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   readonly #group: RaftGroup
   readonly #producers: ProducerStateUpdater
   #config: PartitionConfig
-  /** Null before the first producer: most partitions of a large cluster are silent. */
+  /** Null until the first produce request, because most partitions of a large cluster are idle. */
   #appendPath: AppendPath | null = null
   readonly #deletion: RecordDeletion
   readonly #errors: ServingErrors
@@ -132,8 +132,8 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   }
 
   /**
-   * Opens the replica, recovers it if need be, and starts its Raft group. A group without other brokers serves when
-   * this resolves, unless the disk prevents it.
+   * Opens the replica, recovers it if necessary, and starts its Raft group. A single-replica group is serving when this
+   * resolves, unless a disk problem prevents it.
    * @param failed the state of a replica that failed in this process, see {@link failedReplica}; else null.
    * Errors: LogError, StoreError, PARTITION_DAMAGED (also reported as a lost replica), STORAGE_ERROR; the broker
    * continues without the partition.
@@ -160,7 +160,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.#appendPath.produce(batch, options, done)
   }
 
-  /** To be awaited before the end offset is reported, see acknowledged-writes.ts. */
+  /** Must be awaited before the end offset is reported; see acknowledged-writes.ts. */
   awaitAcknowledged(): Promise<void> | null {
     return awaitAcknowledged(this.#parts, this.#listeners, this.#appendPath?.leaderAcknowledgedEnd ?? 0)
   }
@@ -180,8 +180,8 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   }
 
   /**
-   * Reads for one client that a leader has redirected here; null if this replica leads.
-   * @param leaderEpoch of that leader; default: the current one.
+   * The read path for one client that a leader has redirected here; null if this replica is the leader.
+   * @param leaderEpoch the epoch of that leader; default: the current one.
    */
   asFollower(leaderEpoch: number = this.#group.leaderEpoch): FollowerPath | null {
     if (this.#group.leaderId === this.#context.brokerId) return null
@@ -190,7 +190,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
 
   /** Brokers of the voters that are caught up and can serve a client from `offset`, in ascending order; none unless this replica leads. */
   readableFollowers(offset: number): number[] {
-    // Followers of release 0.2.0 would send every client back.
+    // Followers of release 0.2.0 would redirect every client back to the leader.
     if (!this.isServing || !this.#context.features.allows('follower-fetch')) return []
     if (offset < this.#log.readableFrom || offset > this.#group.highWatermark) return []
     return this.replicaStates()
@@ -219,7 +219,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     return this.#readPath.bounds(undefined, isolation)
   }
 
-  /** Where a reader at `offset` resumes, see PartitionLog.resumeOffset. */
+  /** The offset at which a reader at `offset` resumes; see PartitionLog.resumeOffset. */
   resumeOffset(offset: number): number {
     return this.#log.resumeOffset(offset)
   }
@@ -288,7 +288,10 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     return this.#group.reconcile(target.map(nodeOfReplica), learners.map(nodeOfReplica))
   }
 
-  /** Asks another voter to lead; a follower forwards the request to its leader. Proposals are refused meanwhile. */
+  /**
+   * Transfers leadership to another voter; a follower forwards the request to its leader. Proposals are rejected during
+   * the transfer.
+   */
   transferLeadership(to: NodeId): TransferResult {
     if (this.#errors.final !== null) return { kind: 'refused', reason: 'not-leader' }
     return this.#group.transferLeadership(to)
@@ -298,7 +301,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.#group.confirmLeadership(confirmed)
   }
 
-  /** How soon this replica stands for election: 10 is normal, lower is later, 0 only on request. */
+  /** Sets the election priority: 10 is normal, a lower one campaigns later, and 0 campaigns only on request. */
   setPriority(priority: number): void {
     this.#group.setPriority(priority)
   }
@@ -349,14 +352,18 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     if (this.#errors.final === null && (await enforceRetention(this.#parts, leaderStart, limit))) this.#notify()
   }
 
-  /** Checks one piece of the log files, see {@link scrubReplica}. A corrupt replica stops serving, as after a read. */
+  /**
+   * Verifies one chunk of the log files; see {@link scrubReplica}. A corrupt replica stops serving, as when a read
+   * finds corruption.
+   */
   async scrub(from: ScrubCursor | null, buffer: Buffer): Promise<ScrubStep> {
     return this.#errors.final === null ? scrubReplica(this.#parts, from, buffer) : SCRUB_ENDED
   }
 
   /**
-   * Deletes whole segments below `offset`, whatever retention says. @param offset at most {@link committedEnd}. Errors:
-   * disk errors such as STORAGE_ERROR, SHUTTING_DOWN.
+   * Deletes whole segments below `offset`, regardless of retention settings.
+   * @param offset at most {@link committedEnd}.
+   * Errors: disk errors such as STORAGE_ERROR; SHUTTING_DOWN.
    */
   async trimTo(offset: number): Promise<void> {
     invariant(offset <= this.committedEnd, () => `trimming to ${offset}, which is not committed`)
@@ -364,8 +371,8 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   }
 
   /**
-   * Refuses clients with `reason`, waits for running writes and stops the Raft node. The log stays open.
-   * Producers whose batches cannot be written any more get `reason`.
+   * Rejects clients with `reason`, waits for writes in flight and stops the Raft node. The log stays open. Producers
+   * whose batches can no longer be written also get `reason`.
    */
   async stop(reason: StratalogError): Promise<void> {
     this.#errors.final ??= reason
@@ -376,19 +383,19 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.#context.ticks.remove(this.#appendPath)
   }
 
-  /** Stops, if it has not, and closes the log cleanly. */
+  /** Stops the replica if it is still running, and closes the log cleanly. */
   async close(reason: StratalogError): Promise<void> {
     await this.stop(reason)
     await this.#log.close()
   }
 
-  /** Stops and deletes the directory. The deletion of the topic must be durable. */
+  /** Stops the replica and deletes its directory. The deletion of the topic must already be durable. */
   async delete(reason: StratalogError): Promise<void> {
     await this.stop(reason)
     await this.#log.delete()
   }
 
-  /** Resolves once a group without other brokers serves, or cannot. */
+  /** Resolves once a single-replica group is serving, or has failed to. */
   async #start(): Promise<void> {
     this.#producers.state.noteDurable(this.#log.flushedEndOffset)
     if (this.transactions.mayBeOpen) this.#context.withTransactions?.add(this)
@@ -434,7 +441,10 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.#appendPath?.onElected()
   }
 
-  /** Batches that wait while the leader changes may or may not be committed: their producers get an error to retry on. */
+  /**
+   * Batches that are pending during a leader change may or may not be committed, so their producers get a retriable
+   * error.
+   */
   onLeadership(): void {
     this.inspection.onLeadership()
     this.#deletion.onCommitted()
@@ -486,7 +496,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
 
   /**
    * Unflushed data is lost. A replica that acknowledged more than it flushed, as `flush.policy=replicated` allows, must
-   * be rebuilt. An only replica cannot be; it reopens with what it flushed.
+   * be rebuilt. A partition's only replica cannot be rebuilt, so it reopens with the flushed data.
    */
   #onLogFailed(error: StratalogError): void {
     const { acknowledgedEnd, isAlone } = this.#group
@@ -496,7 +506,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     else this.onDamage(new StratalogError('PARTITION_DAMAGED', text, { ...this.#name, cause: error }))
   }
 
-  /** Data below the flushed end is missing or changed: this replica no longer votes or acknowledges. */
+  /** Data below the flushed end is missing or corrupt, so this replica no longer votes or acknowledges. */
   onDamage(thrown: unknown): void {
     const error = publicError(thrown, this)
     if (this.#errors.final !== null) return
@@ -517,7 +527,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.#notify()
   }
 
-  /** Producers get an error on which they look for the leader. */
+  /** Fails pending batches with an error that makes producers look up the leader. */
   #failWaiters(): void {
     if (this.#appendPath?.waiterCount) this.#appendPath.failAll(this.#errors.notLeader())
   }

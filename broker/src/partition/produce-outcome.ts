@@ -9,20 +9,27 @@ export type Durability = 'memory' | 'replicated' | 'fsynced'
 
 export interface ProduceOptions {
   readonly acks: Acks
-  /** Time for the acknowledgement, ms > 0. */
+  /** Timeout for the acknowledgement, ms > 0. */
   readonly timeoutMs: number
-  /** The records were encoded by this project's own code and need not be read; see batch-check.ts. Default false. */
+  /**
+   * Whether Stratalog's own code encoded the records, so that they need not be parsed; see batch-check.ts. Default
+   * false.
+   */
   readonly isEncoderTrusted?: boolean
   /**
-   * Who built the batch; default `client`. The others are exempt from the limits on timestamps and decompressed size. `queue`: jobs that
-   * the broker moves. `coordinator`: records of internal topics, which are never recompressed, because their writer reads the stamped offset.
+   * The source of the batch; default `client`. Other origins are exempt from the limits on timestamps and decompressed
+   * size. `queue`: jobs that the broker moves. `coordinator`: records of internal topics, which are never recompressed,
+   * because their writer reads the stamped offset.
    */
   readonly origin?: 'client' | 'queue' | 'coordinator'
-  /** For origin `queue`: bytes by which the batch may exceed `max.message.bytes`, because the broker has added to a record that it had accepted. Default 0. */
+  /**
+   * For origin `queue`: bytes by which the batch may exceed `max.message.bytes`, because the broker has extended a
+   * record that it already accepted. Default 0.
+   */
   readonly extraBytes?: number
   /**
-   * Whether the batch may wait for a leader, see election-wait.ts. Not for one that holds only under the leadership in which it was
-   * made or checked. Default false.
+   * Whether the batch may wait for a leader election; see election-wait.ts. Must not be set for a batch that is valid
+   * only in the leader epoch in which it was built or checked. Default false.
    */
   readonly awaitsElection?: boolean
 }
@@ -37,11 +44,11 @@ export interface ProduceSuccess {
   /** First offset that can be read (inclusive). */
   readonly logStartOffset: number
   readonly durability: Durability
-  /** The batch was a repeat of one written earlier. */
+  /** Whether the batch was a duplicate of one written earlier. */
   readonly duplicate: boolean
 }
 
-/** A refused batch, or one whose outcome is unknown (REQUEST_TIMED_OUT, DISK_FULL, STORAGE_ERROR). */
+/** A rejected batch, or one whose outcome is unknown (REQUEST_TIMED_OUT, DISK_FULL, STORAGE_ERROR). */
 export interface ProduceFailure {
   readonly kind: 'error'
   readonly error: StratalogError

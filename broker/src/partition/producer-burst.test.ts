@@ -34,7 +34,7 @@ interface Producer {
 }
 
 interface World {
-  /** Number of starts: answers of a broker that has crashed are ignored. */
+  /** Number of starts, used to ignore responses from a broker that has crashed. */
   generation: number
   core: BrokerCore
   fileSystem: FakeFileSystem
@@ -52,7 +52,7 @@ async function until(condition: () => boolean): Promise<void> {
   }
 }
 
-/** Sends a batch. A repeat must get the offset of the first answer. */
+/** Sends a batch. A duplicate must get the same offset as the first response. */
 function send(world: World, producer: Producer, sent: Sent, onAnswer: () => void): void {
   const { generation } = world
   world.core.partition('orders').produce(batchOf(producer, sent), OPTIONS, (outcome: ProduceOutcome) => {

@@ -1,13 +1,13 @@
 /**
- * Encodes the producer state for `<offset>.snapshot` files, see log/state-snapshot-files.ts.
+ * Encodes the producer state for `<offset>.snapshot` files; see log/state-snapshot-files.ts.
  *
  * ```
  * version int8 = 1 or 2 | endOffset int64 | producerCount int32 | producers
  * producer: producerId int64 | producerEpoch int16 | lastSeenMs int64 | batchCount int8 | batches
  * batch:    firstSequence int32 | lastSequence int32 | baseOffset int64 | lastOffset int64 | leaderEpoch int32 | logAppendTimeMs int64
- *           | in version 2: openFrom int64, -1 = no transaction is open behind it, -2 = it is a marker
+ *           | in version 2: openFrom int64, -1 = no transaction is open after it, -2 = it is a marker
  * ```
- * All big endian. Version 2 is written only if a producer uses transactions: older releases do not read it.
+ * All big endian. Version 2 is written only if a producer uses transactions, because older releases cannot read it.
  */
 import { invariant } from '@stratalog/proto'
 import { lastOfEpoch, ProducerState, type WrittenBatch } from './producer-state.ts'

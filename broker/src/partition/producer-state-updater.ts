@@ -1,10 +1,11 @@
 /**
  * Updates the producer state when the log changes.
  *
- * The state keeps only the last batches of a producer, so after a truncation it is rebuilt from the log, as at a start.
- * That happens later than Raft reports the truncation; batches that it appends in between are buffered here.
- * Invariant: when no truncation is pending, the state equals that of the log's batches. Invariant: the buffer is
- * bounded by what a leader sends without an answer.
+ * The state keeps only the last batches of each producer, so after a truncation it is rebuilt from the log, as at
+ * startup. The rebuild happens after Raft reports the truncation, and batches that Raft appends in between are buffered
+ * here.
+ * Invariant: when no truncation is pending, the state matches the log's batches. Invariant: the buffer is bounded by
+ * the data that a leader may have in flight.
  */
 import { type BatchHeader, readBatchHeader } from '@stratalog/proto/records'
 import type { Entry } from 'raft-ts'
@@ -15,7 +16,7 @@ import { decodeProducerSnapshot, encodeProducerSnapshot } from './producer-snaps
 import { ProducerState } from './producer-state.ts'
 
 interface PendingTruncation {
-  /** The new start of a log that is emptied; else null. */
+  /** The new start offset if the log is reset; else null. */
   readonly resetTo: number | null
 }
 
@@ -32,7 +33,7 @@ export class ProducerStateUpdater implements DerivedState {
     this.#clock = clock
   }
 
-  /** Replaces the state by the snapshot; null: by an empty state. */
+  /** Replaces the state with the snapshot, or with an empty state if it is null. */
   onRecoveredSnapshot(snapshot: StateSnapshot | null): void {
     const max = this.state.producerCountMax
     this.state.become(snapshot === null ? new ProducerState(max) : decodeProducerSnapshot(snapshot.bytes, max))

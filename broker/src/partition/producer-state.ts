@@ -14,7 +14,7 @@
 import { invariant } from '@stratalog/proto'
 import { addSequence } from '@stratalog/proto/records'
 
-/** The most batches that a producer has in flight. */
+/** Maximum number of batches that a producer has in flight. */
 export const BATCH_COUNT_MAX = 5
 
 /** Sequences are int32 >= 0; 2^31-1 is followed by 0. */
@@ -41,7 +41,7 @@ export interface WrittenBatch {
   readonly leaderEpoch: number
   /** ms if the topic uses the broker's time, else -1. */
   readonly logAppendTimeMs: number
-  /** First offset of the transaction that is open behind the batch; null = none is. */
+  /** First offset of the transaction that is open after this batch; null if there is none. */
   readonly openFrom: number | null
   /** A marker has no records, and its sequence range is empty. */
   readonly isMarker: boolean
@@ -68,7 +68,7 @@ export type SequenceCheck =
   | { readonly kind: 'new' }
   /** May not be committed yet. */
   | { readonly kind: 'duplicate'; readonly batch: WrittenBatch }
-  /** The producer's last transaction is open here: its marker is on its way. */
+  /** The producer's previous transaction is still open here, because its marker has not arrived yet. */
   | { readonly kind: 'undecided' }
   | {
       readonly kind: 'refused'
@@ -80,7 +80,9 @@ export type SequenceCheck =
       readonly message: string
     }
 
-/** Shared by the silent partitions, most of a large cluster: an empty map takes 200 bytes. Always empty. */
+/**
+ * Always empty. Shared by all idle partitions, the majority in a large cluster, because an empty map takes 200 bytes.
+ */
 const NO_PRODUCERS: Map<number, ProducerEntry> = new Map()
 const NEW_BATCH: SequenceCheck = { kind: 'new' }
 const UNDECIDED: SequenceCheck = { kind: 'undecided' }
@@ -88,9 +90,9 @@ const UNDECIDED: SequenceCheck = { kind: 'undecided' }
 export class ProducerState {
   /** Set during a truncation, when batches may be missing from the state and sequences cannot be checked. */
   isBeingRebuilt = false
-  /** In the order of last use: the first one is forgotten first. */
+  /** In LRU order: the first entry is evicted first. */
   #producers: Map<number, ProducerEntry> = NO_PRODUCERS
-  /** Beyond it the producer that has been silent longest is forgotten. */
+  /** Limit on tracked producers, beyond which the least recently active one is evicted. */
   readonly producerCountMax: number
   #endOffset: number
   #durableEnd: number
@@ -110,12 +112,12 @@ export class ProducerState {
     return this.#producers.size
   }
 
-  /** Longest silent first. */
+  /** Least recently active first. */
   entries(): Iterable<ProducerEntry> {
     return this.#producers.values()
   }
 
-  /** Base offsets of the batches that are remembered. */
+  /** Base offsets of the tracked batches. */
   batchOffsets(): ReadonlySet<number> {
     const offsets = new Set<number>()
     for (const { batches } of this.#producers.values()) for (const { baseOffset } of batches) offsets.add(baseOffset)
@@ -123,10 +125,10 @@ export class ProducerState {
   }
 
   /**
-   * Whether the batch is the next of its producer. Changes nothing.
+   * Checks whether the batch is the next in its producer's sequence. Has no side effects.
    *
-   * An unknown producer may start with any sequence, as its batches may have been deleted by retention; but not inside of a transaction,
-   * as one that is open is never forgotten.
+   * An unknown producer may start with any sequence, because retention may have deleted its batches. This does not
+   * apply to transactional batches, because a producer with an open transaction is never evicted.
    */
   check(batch: ProducerBatch): SequenceCheck {
     const entry = this.#producers.get(batch.producerId)
@@ -156,7 +158,7 @@ export class ProducerState {
     return checkWritten(entry, batch, last)
   }
 
-  /** @param batch checked, or read from the log; the log now ends with it. */
+  /** @param batch a validated batch, or one read from the log. It is now the last in the log. */
   append(batch: ProducerBatch, place: BatchPlace, nowMs: number): void {
     const openFrom =
       batch.isTransactional === true ? (this.standOf(batch.producerId)?.openFrom ?? place.baseOffset) : null
@@ -173,7 +175,10 @@ export class ProducerState {
     })
   }
 
-  /** The log now ends with a marker of the producer. @param marker.producerEpoch that of the transaction, or a later one. */
+  /**
+   * Records that the log now ends with a transaction marker. `marker.producerEpoch` is the transaction's epoch or a
+   * later one.
+   */
   endTransaction(
     marker: Pick<ProducerBatch, 'producerId' | 'producerEpoch'>,
     place: Pick<BatchPlace, 'baseOffset' | 'leaderEpoch'>,
@@ -181,7 +186,7 @@ export class ProducerState {
   ): void {
     const last = this.#producers.get(marker.producerId)?.batches.at(-1)
     const producerEpoch = Math.max(marker.producerEpoch, last?.producerEpoch ?? 0)
-    // Kafka's older protocol keeps the epoch and continues the sequence.
+    // Kafka's pre-KIP-890 protocol keeps the epoch and continues the sequence.
     const lastSequence = last?.producerEpoch === producerEpoch ? last.lastSequence : -1
     this.#add(marker, nowMs, {
       producerEpoch,
@@ -196,13 +201,13 @@ export class ProducerState {
     })
   }
 
-  /** First offset of the producer's open transaction, and the epoch that it needs now; null for an unknown producer. */
+  /** The first offset of the producer's open transaction, and its current epoch; null for an unknown producer. */
   standOf(producerId: number): { readonly openFrom: number | null; readonly producerEpoch: number } | null {
     const entry = this.#producers.get(producerId)
     return entry === undefined ? null : { openFrom: openFromOf(entry), producerEpoch: entry.producerEpoch }
   }
 
-  /** The log now ends here, after a batch without producer. */
+  /** Advances the end offset past a batch that has no producer id. */
   advanceTo(endOffset: number): void {
     invariant(endOffset > this.#endOffset, () => `producer state at ${this.#endOffset} is advanced to ${endOffset}`)
     this.#endOffset = endOffset
@@ -213,7 +218,10 @@ export class ProducerState {
     this.#durableEnd = Math.max(this.#durableEnd, endOffset)
   }
 
-  /** Forgets batches at or beyond `endOffset`, where the log was truncated. Exact at the durable end or above. */
+  /**
+   * Drops batches at or beyond `endOffset`, where the log was truncated. The result is exact if that is at or above the
+   * durable end.
+   */
   truncateTo(endOffset: number): void {
     if (endOffset >= this.#endOffset) return
     this.#endOffset = endOffset
@@ -226,7 +234,7 @@ export class ProducerState {
     }
   }
 
-  /** Replaces this state by `other`, which must not be used any more. */
+  /** Replaces this state with `other`, which must not be used afterwards. */
   become(other: ProducerState): void {
     this.#producers = other.#producers
     this.#endOffset = other.#endOffset
@@ -239,11 +247,13 @@ export class ProducerState {
     this.#durableEnd = startOffset
   }
 
-  /** Forgets producers silent since before `beforeMs`, unless they have an open transaction. @returns how many. */
+  /**
+   * Evicts producers last seen before `beforeMs`, unless they have an open transaction. @returns the number evicted.
+   */
   expire(beforeMs: number): number {
     let count = 0
     for (const entry of this.#producers.values()) {
-      // Entries are in the order of use.
+      // Entries are in LRU order.
       if (entry.lastSeenMs >= beforeMs) break
       if (openFromOf(entry) !== null) continue
       this.#producers.delete(entry.producerId)
@@ -252,7 +262,7 @@ export class ProducerState {
     return count
   }
 
-  /** Adds an entry of a snapshot; in the order of {@link entries}. */
+  /** Adds an entry from a snapshot. Must be called in the order of {@link entries}. */
   restore(entry: ProducerEntry): void {
     invariant(entry.batches.length >= 1, 'a producer without batches is not remembered')
     this.#insert(entry)
@@ -277,7 +287,7 @@ export class ProducerState {
     }
   }
 
-  /** Whether no possible truncation needs the oldest batch any more. */
+  /** Whether the oldest batch can be dropped, because no possible truncation needs it. */
   #isOutlived(batches: readonly WrittenBatch[]): boolean {
     const [oldest, next] = batches
     const sixth = batches[BATCH_COUNT_MAX]
@@ -295,7 +305,7 @@ export class ProducerState {
     }
     const last = entry.batches.at(-1)!
     const isConsecutive = written.firstSequence === addSequence(last.lastSequence, 1)
-    // Compaction has merged the batches in between with others, when the producer was forgotten.
+    // The producer had been evicted, so compaction merged the batches in between with others.
     if (last.producerEpoch === producerEpoch && !isConsecutive) entry.batches.length = 0
     entry.producerEpoch = producerEpoch
     entry.batches.push(written)
@@ -323,7 +333,7 @@ function openFromOf({ batches }: ProducerEntry): number | null {
   return batches.at(-1)!.openFrom
 }
 
-/** Checks a batch that does not follow the last one of its epoch: a repeat, or one after a gap. */
+/** Checks a batch that does not directly follow the last one of its epoch: it is a duplicate or follows a gap. */
 function checkWritten(entry: ProducerEntry, batch: ProducerBatch, last: WrittenBatch): SequenceCheck {
   const lastSequence = addSequence(batch.baseSequence, batch.recordCount - 1)
   const remembered = lastOfEpoch(entry.batches)
@@ -342,13 +352,13 @@ function checkWritten(entry: ProducerEntry, batch: ProducerBatch, last: WrittenB
   return outOfOrder(batch, `the next sequence is ${addSequence(last.lastSequence, 1)}`)
 }
 
-/** The last batches of the newest epoch, at most {@link BATCH_COUNT_MAX}: those that a producer may repeat. */
+/** The batches that a producer may retry: the last {@link BATCH_COUNT_MAX} or fewer of its newest epoch. */
 export function lastOfEpoch(batches: readonly WrittenBatch[]): readonly WrittenBatch[] {
   const epoch = batches.at(-1)?.producerEpoch
   return batches.slice(-BATCH_COUNT_MAX).filter(({ producerEpoch }) => producerEpoch === epoch)
 }
 
-/** Whether `a` precedes `b` on the circle of sequences, taking the shorter way round. */
+/** Whether sequence `a` precedes `b`, allowing for wraparound. */
 function isBefore(a: number, b: number): boolean {
   const distance = (b - a + SEQUENCE_MODULUS) % SEQUENCE_MODULUS
   return distance > 0 && distance < SEQUENCE_MODULUS / 2

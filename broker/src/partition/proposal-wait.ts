@@ -1,4 +1,4 @@
-/** Waits on the leader until something that it has proposed is committed or in effect. */
+/** Waits on the leader until one of its proposals is committed or has taken effect. */
 import { StratalogError } from '@stratalog/proto'
 import type { Listeners } from '../runtime/listeners.ts'
 import type { ReplicaParts } from './partition-types.ts'
@@ -11,7 +11,11 @@ export interface ProposalWait {
   readonly timeoutError: () => StratalogError
 }
 
-/** @param changes of the replica. Errors: those of ServingErrors; LEADER_NOT_AVAILABLE, `timeoutError`, after which it may still happen. */
+/**
+ * @param changes the replica's change notifications.
+ * Errors: those of ServingErrors; LEADER_NOT_AVAILABLE and `timeoutError`, after which the proposal may still be
+ * committed.
+ */
 export function awaitProposal(
   { group, errors, context, topic, partition }: ReplicaParts,
   changes: Listeners,

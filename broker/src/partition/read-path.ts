@@ -1,9 +1,9 @@
 /**
- * Reads a partition for clients: whole committed data batches, positions by time, offsets at which to split it.
+ * Reads a partition for clients: whole committed data batches, offsets by timestamp, and split points.
  *
- * Control batches are left out, and unless the reader asks for all records, aborted ones as well: `nextOffset` lies behind them. What
- * belongs to an undecided transaction, and all behind it, waits. If records were deleted up to the middle of a batch, the reader gets a new
- * batch with the rest.
+ * Control batches are skipped, as are aborted batches unless the reader requests all records; `nextOffset` points past
+ * them. Records from the start of an undecided transaction onwards are withheld. If records were deleted up to the
+ * middle of a batch, the reader gets a new batch with the remaining records.
  */
 import { isStratalogError, type Offset, StratalogError, toOffset } from '@stratalog/proto'
 import { AbortedBatches, baseOffsetOf, filterBatch, isControl, isTransactional, sizeOf } from '@stratalog/proto/records'
@@ -33,11 +33,11 @@ export class ReadPath {
   /** Exclusive end of the records that this replica knows to be committed and has on disk; never below the log start. */
   get committedEnd(): Offset {
     const { log, group } = this.#parts
-    // A log that restarts at a new offset is briefly ahead of the known commit.
+    // After a reset to a new offset, the log start is briefly ahead of the known high watermark.
     return toOffset(Math.max(log.logStartOffset, Math.min(group.highWatermark, log.flushedEndOffset)))
   }
 
-  /** The part of {@link committedEnd} that belongs to no undecided transaction. */
+  /** Like {@link committedEnd}, but stops at the first undecided transaction. */
   get decidedEnd(): Offset {
     return this.#parts.log.transactions.lastStableOffset(this.committedEnd)
   }
@@ -46,7 +46,7 @@ export class ReadPath {
   bounds(committedEnd: Offset = this.#parts.group.highWatermark, isolation: Isolation = 'committed'): PartitionBounds {
     const { log, group } = this.#parts
     const { readableFrom: logStartOffset, logEndOffset } = log
-    // Records may be deleted on request before the end of that is known here, or on disk.
+    // A deletion request may move the log start beyond the end that this replica knows to be committed or has on disk.
     const highWatermark = toOffset(Math.max(logStartOffset, committedEnd))
     const decidedEnd = isolation === 'committed' ? log.transactions.lastStableOffset(highWatermark) : highWatermark
     const readableEnd = toOffset(Math.max(logStartOffset, decidedEnd))
@@ -55,8 +55,8 @@ export class ReadPath {
   }
 
   /**
-   * Committed data batches from the one with `offset` on, at most `maxBytes` but at least one if there is any. Only
-   * while the replica serves clients.
+   * Reads committed data batches, starting with the one that contains `offset`: at most `maxBytes`, but at least one
+   * batch if there is any. Works only while the replica serves clients.
    */
   async read(offset: number, maxBytes: number, options?: PartitionReadOptions): Promise<PartitionRead> {
     this.#assertReadable()
@@ -76,9 +76,9 @@ export class ReadPath {
   }
 
   /**
-   * Checks a reader that last saw a record of `lastEpoch` and continues at `offset`: its record may have been truncated
-   * and overwritten since (KIP-320). Null if this log holds what it read. Errors: UNKNOWN_LEADER_EPOCH for an epoch
-   * that this broker does not know yet; OFFSET_OUT_OF_RANGE if the log was truncated below the offset.
+   * Detects truncation (KIP-320) for a reader that last saw a record of `lastEpoch` and continues at `offset`. Returns
+   * null if this log still contains the records that it read. Errors: UNKNOWN_LEADER_EPOCH for an epoch that this
+   * broker does not know yet; OFFSET_OUT_OF_RANGE if the log was truncated below the offset.
    */
   checkEpoch(lastEpoch: number, offset: number): StratalogError | null {
     const { topic, partition, log, group } = this.#parts
@@ -190,8 +190,8 @@ export class PartitionRead {
 }
 
 /**
- * Data batches from the one with offset `from` on, at most `maxBytes` but at least one if there is any below
- * `endOffset`.
+ * Reads data batches below `endOffset`, starting with the one that contains `from`: at most `maxBytes`, but at least
+ * one batch if there is any.
  * Errors: those of PartitionLog.read.
  */
 export async function readData(
@@ -236,7 +236,10 @@ export function withoutDeleted(read: PartitionRead, readableFrom: Offset): Parti
   return new PartitionRead([rest, ...others], read.nextOffset)
 }
 
-/** The first batch without its deleted records; null if it has none, or cannot be decoded: it is served as it is. */
+/**
+ * The first batch without its deleted records. Null if it has no deleted records or cannot be decoded; it is then
+ * served unchanged.
+ */
 function remainderOf(chunk: Buffer, readableFrom: Offset): Buffer | null {
   try {
     return filterBatch(chunk, 0, ({ offset }) => offset >= readableFrom)

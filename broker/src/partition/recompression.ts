@@ -1,8 +1,8 @@
 /**
  * Recompresses validated batches for topics whose `compression.type` differs from the producer's codec.
  *
- * Memory: the produce budgets count a batch as it was sent, and a small one may grow a thousandfold. So the growth of all batches that are
- * not answered yet has a limit of its own, for the whole process.
+ * Memory: the produce budgets count a batch at the size it was sent, and a small batch may grow a thousandfold. So a
+ * separate, process-wide limit bounds the growth of all batches in flight.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { type BatchHeader, readBatchHeader, recompressBatch } from '@stratalog/proto/records'
@@ -12,7 +12,10 @@ import type { PartitionName } from './partition-errors.ts'
 
 const GROWTH_BYTES_MAX = 256 * 1024 * 1024
 
-/** A compressed batch may expand to 256 MiB, so one is processed at a time. Together they leave a thread of the pool to the disk. */
+/**
+ * A compressed batch may expand to 256 MiB, so only one is processed at a time. The two lanes together leave one thread
+ * of the pool free for disk I/O.
+ */
 const LANES = { compressed: new Semaphore(1), uncompressed: new Semaphore(2) }
 
 let growthBytes = 0
@@ -30,7 +33,7 @@ export class RecompressedBatch {
     growthBytes += this.#growthBytes
   }
 
-  /** Must be called once, when the producer is answered. */
+  /** Must be called once, when the producer gets its response. */
   release(): void {
     growthBytes -= this.#growthBytes
   }

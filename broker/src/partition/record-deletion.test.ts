@@ -24,7 +24,7 @@ function produce(set: ReplicaSet, label: string, valueBytes = 0) {
   return set.produce(clientBatch(label, { recordCount: RECORDS_PER_BATCH, valueBytes, timestamp }))
 }
 
-/** Deletes records at the leader and waits for the answer. */
+/** Deletes records on the leader and waits for the response. */
 async function deleteAt(set: ReplicaSet, beforeOffset: number | null, validateOnly = false): Promise<DeletionOutcome> {
   const outcome = settledOf(set.at(set.leaderId!).deleteRecords(beforeOffset, validateOnly))
   await set.until(() => outcome.value !== null || outcome.error !== null, 'an answer to a deletion')

@@ -31,7 +31,7 @@ export interface DeletionOutcome {
 }
 
 export interface DeletionListener {
-  /** Records are hidden, or their segments are removed. */
+  /** Called when records have been hidden or their segments removed. */
   onRecordsDeleted(): void
 }
 
@@ -41,8 +41,8 @@ export class RecordDeletion {
   readonly #changes: Listeners
   readonly #listener: DeletionListener
   /**
-   * Requests in Raft's log that are not known to be committed. The list of PartitionLog is no substitute: it learns of
-   * appends and truncations later than Raft reports commits.
+   * Requests in Raft's log that are not known to be committed. PartitionLog's own list cannot be used, because it
+   * learns of appends and truncations later than Raft reports commits.
    */
   #uncommitted: DeletionRequest[]
   #isCarryingOut = false
@@ -61,17 +61,18 @@ export class RecordDeletion {
     if (request !== null) this.#uncommitted.push(request)
   }
 
-  /** @param endOffset the log will be truncated here; 0 when it restarts. */
+  /** @param endOffset the offset at which the log will be truncated; 0 if the log is reset. */
   onTruncated(endOffset: number): void {
     this.#uncommitted = this.#uncommitted.filter((request) => request.endOffset <= endOffset)
   }
 
   /**
-   * Deletes records below `beforeOffset`, on the leader. Committed and in effect here when it resolves.
-   * @param beforeOffset first offset to keep, at most the visible end; null for the visible end. Offsets that are
-   * deleted already are no error. @param validateOnly changes nothing. Errors: OFFSET_OUT_OF_RANGE beyond the visible
-   * end; those of ServingErrors; OVERLOADED; DISK_FULL; REQUEST_TIMED_OUT. After a timeout or a change of leader the
-   * deletion may still happen; repeating the request is safe.
+   * Deletes records below `beforeOffset`, on the leader. Resolves when the deletion is committed and in effect here.
+   * @param beforeOffset first offset to keep, at most the visible end; null for the visible end. An offset that is
+   * already deleted is not an error.
+   * @param validateOnly whether to validate the request without deleting anything.
+   * Errors: OFFSET_OUT_OF_RANGE beyond the visible end; those of ServingErrors; OVERLOADED; DISK_FULL;
+   * REQUEST_TIMED_OUT. After a timeout or a leader change the deletion may still happen; retrying is safe.
    */
   async delete(beforeOffset: number | null, validateOnly: boolean): Promise<DeletionOutcome> {
     const { log } = this.#parts
@@ -91,7 +92,7 @@ export class RecordDeletion {
     const leaderEpoch = this.#propose(before, batchOffset)
     await awaitProposal(this.#parts, this.#changes, {
       leaderEpoch,
-      // By this deletion or a greater one: then nothing below `before` is served.
+      // A deletion up to a higher offset also satisfies this one.
       isDone: () => log.readableFrom >= before,
       timeoutMs: TIMEOUT_MS,
       timeoutError: () => this.#timeoutError(),
@@ -99,7 +100,7 @@ export class RecordDeletion {
     return outcome
   }
 
-  /** The high watermark or the flushed end moved: committed deletions take effect. */
+  /** Applies committed deletions after the high watermark or the flushed end has moved. */
   onCommitted(): void {
     const { log } = this.#parts
     if (this.#uncommitted.length > 0) this.#takeEffect()
@@ -124,7 +125,7 @@ export class RecordDeletion {
     try {
       while (log.hasDeletionsDue(this.#reads.committedEnd)) {
         const { logStartOffset, segmentCount, sizeBytes } = await log.carryOutDeletions(this.#reads.committedEnd)
-        // Work queues have their done jobs deleted every few seconds.
+        // Skip empty deletions, because work queues delete their finished jobs every few seconds.
         if (segmentCount > 0) {
           const removed = { logStartOffset, segmentCount, sizeBytes }
           logger.info({ topic, partition, ...removed }, 'segments of deleted records were removed')

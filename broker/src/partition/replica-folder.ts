@@ -5,13 +5,13 @@
  *  <topic>-<partition>               the replica in use
  *  <topic>-<partition>.stale-g<n>    an abandoned replica of generation n
  * ```
- * Topic names are reused, ids never: a directory is opened or removed only for the topic whose id is in its
- * `partition.metadata`, as in Kafka.
+ * Topic names can be reused, but ids cannot. So, as in Kafka, a directory is opened or removed only for the topic whose
+ * id is in its `partition.metadata`.
  *
- * A replica that was never written has no directory: its first write makes it.
+ * A replica has no directory until its first write.
  *
- * A replica of an older generation may have cast votes and acknowledged entries that the Raft group does not count on,
- * so it must not be opened again. Its directory is renamed and kept until the new replica is a voter.
+ * A replica of an older generation may have cast votes and acknowledged entries that the Raft group no longer relies
+ * on, so it must not be reopened. Its directory is renamed and kept until the new replica is a voter.
  */
 import { basename, dirname, join, sep } from 'node:path'
 import { StratalogError, topicPartitionKey } from '@stratalog/proto'
@@ -31,17 +31,18 @@ import type { PartitionContext, PartitionSpec } from './partition-types.ts'
 const PARTITION_FOLDER = /-\d+$/
 
 export function partitionDirectory(topicsDirectory: string, topic: string, partition: number): string {
-  // Thousands of silent partitions keep it: `join` of paths, and templates, would keep all pieces of the string too.
+  // Builds a flat string, because thousands of idle partitions retain it. `path.join` or a template would also retain
+  // its parts.
   return [topicsDirectory, topicPartitionKey(topic, partition)].join(sep)
 }
 
 /**
- * Makes sure that the directory exists and belongs to the topic.
+ * Ensures that the directory exists and belongs to the topic.
  *
- * @param isNew whether the partition was never written here; only then a missing directory is created.
- * Durability: the id, and the name of a directory that was created, are synced when it resolves.
- * Errors: PARTITION_DAMAGED when the directory of a partition that has run is missing or empty; STORAGE_ERROR when the
- * directory belongs to another topic.
+ * @param isNew whether the partition was never written here. A missing directory is created only in that case.
+ * Durability: the topic id and the entry of a new directory are synced when this resolves.
+ * Errors: PARTITION_DAMAGED if the directory of a previously written partition is missing or empty; STORAGE_ERROR if
+ * the directory belongs to another topic.
  */
 export async function claimFolder(
   fileSystem: FileSystem,
@@ -78,7 +79,7 @@ async function makeFolder(fileSystem: FileSystem, directory: string, topicId: st
   await runBounded(steps, steps.length, (step) => step())
 }
 
-/** Whether it is the name of a partition's directory whose deletion has begun. */
+/** Whether `name` is a partition directory whose deletion has begun. */
 export function isDeletedFolder(name: string): boolean {
   return (
     name.endsWith(DELETED_DIRECTORY_SUFFIX) && PARTITION_FOLDER.test(name.slice(0, -DELETED_DIRECTORY_SUFFIX.length))
@@ -113,7 +114,7 @@ export function isUnwritten(row: GroupStateRow | null): boolean {
 }
 
 /**
- * Makes sure that the directory holds the generation to open. An older one is renamed, and its stored Raft state deleted.
+ * Ensures that the directory holds the generation to open. An older one is renamed, and its stored Raft state deleted.
  *
  * Safe to repeat after a crash. Errors: those of {@link claimFolder}; STORAGE_ERROR if a newer generation has run here.
  * @returns whether there is a directory: a replica that was never written needs none.
@@ -174,7 +175,8 @@ async function setAside(
   if (found !== null && found !== topicId) return
   const aside = `${directory}.stale-g${stored ?? generation - 1}`
   if (await fileSystem.exists(aside)) {
-    // An interrupted start has renamed the old directory: this one is the new replica's, still empty.
+    // An interrupted start already renamed the old directory, so this one belongs to the new replica and is still
+    // empty.
     if (stored === null) return
     await fileSystem.removeDirectory(aside)
   }

@@ -1,4 +1,4 @@
-/** Retention, trimming, the background check of segments, and log lines about the state of one replica's log. */
+/** Maintenance of one replica's log: retention, trimming, scrubbing, and logging of state changes. */
 import { InvariantError, type Offset } from '@stratalog/proto'
 import type { LogState } from '../log/log-core.ts'
 import { LogClosedError, LogSegmentCorruptError } from '../log/log-errors.ts'
@@ -69,7 +69,10 @@ export function logState(logger: EventLog, name: PartitionName, state: LogState)
   }
 }
 
-/** Deletes whole segments below `offset`. @returns whether the log start was lower. Errors: as {@link publicError}. */
+/**
+ * Deletes whole segments below `offset`. @returns whether the log start was below `offset`. Errors: see {@link
+ * publicError}.
+ */
 export async function trimLog({ topic, partition, log }: ReplicaParts, offset: number): Promise<boolean> {
   if (offset <= log.logStartOffset) return false
   try {

@@ -194,7 +194,7 @@ test('after a failover the new leader knows the last five batches of each produc
   assert.equal(gap.kind === 'error' && gap.error.code, 'OUT_OF_ORDER_SEQUENCE_NUMBER')
   set.heal()
   await set.level()
-  // The old leader must know the same once it leads again.
+  // The old leader must have the same producer state once it leads again.
   const transfer = set.at(set.leaderId!).transferLeadership(1)
   assert.equal(transfer.kind, 'started')
   await set.elected([1])
@@ -236,7 +236,7 @@ test('after several elections without a batch all replicas store the same epochs
         await set.open(next)
       }
     }
-    // Enough for a checkpoint, which stores the epochs, at the stop.
+    // Enough data that the shutdown writes a checkpoint, which stores the epochs.
     for (let i = 0; i < 3; i++) await set.produce(clientBatch(`b${i}`, { valueBytes: 400_000 }))
     await set.level()
     set.assertIdentical()

@@ -6,7 +6,7 @@ import { ReplicaSet } from '../testing/replica-set.ts'
 import type { Partition } from './partition.ts'
 import type { StoredRange } from './restore-path.ts'
 
-/** A batch as a backup has it. */
+/** A batch as stored in a backup. */
 function storedAt(baseOffset: number, ...given: Parameters<typeof clientBatch>): Buffer {
   const batch = clientBatch(...given)
   stampBatch(batch, 0, baseOffset, 7)
@@ -22,7 +22,7 @@ async function restore(set: ReplicaSet, range: StoredRange): Promise<number> {
   return await answer
 }
 
-/** Offsets, record counts and producers of what a reader gets. */
+/** Offsets, record counts and producer ids of the batches that a reader gets. */
 async function readAll(partition: Partition): Promise<(readonly [number, number, number, number | null])[]> {
   const found: (readonly [number, number, number, number | null])[] = []
   const { logStartOffset, highWatermark } = partition.committedBounds()

@@ -1,14 +1,14 @@
 /**
- * Appends batches of a backup at the offsets that they had, on the leader.
+ * Appends the batches of a backup at their original offsets, on the leader.
  *
  * ```
  *  range     start |··························| end        start is the end of this log
  *  batches         [ . . . ]      [ . . ]                   as they were stored
- *  log             [ . . . ][empty][ . . ][ empty ]         offsets without a batch get one without records, as after compaction
+ *  log             [ . . . ][empty][ . . ][ empty ]         gaps are filled with empty batches, as after compaction
  * ```
- * Producer ids belong to the cluster that gave them, and a producer of this one may have the same: they are removed, so that none of its
- * batches is taken for a repeated one. A backup has the records of committed transactions only, so they are ordinary ones here. All other
- * fields, and the records, stay as they are.
+ * Producer ids are removed, because they were assigned by the source cluster: a producer of this cluster may have the
+ * same id, and its batches could be mistaken for duplicates. A backup contains no aborted or undecided records, so
+ * transactional batches become ordinary ones. All other fields and the records are unchanged.
  */
 import { type Offset, StratalogError } from '@stratalog/proto'
 import {
@@ -32,7 +32,7 @@ export interface StoredRange {
   readonly startOffset: number
   /** Exclusive. */
   readonly endOffset: number
-  /** Whole batches inside the range, in order, or none. Their bytes pass to the log. */
+  /** Zero or more whole batches inside the range, in order. The log takes ownership of the bytes. */
   readonly batches: Buffer
 }
 
@@ -51,11 +51,12 @@ export class RestorePath {
   }
 
   /**
-   * Resolves when the range is committed, with its end; or with an offset before it, where the next call continues, as there is a limit to
-   * what may wait for the commit.
+   * Resolves with the end of the range once it is committed. If the limit on uncommitted bytes is reached, resolves
+   * with an earlier offset, from which the next call continues.
    *
-   * Errors: OFFSET_OUT_OF_RANGE when the log ends elsewhere (metadata `logEndOffset`); CORRUPT_MESSAGE, INVALID_RECORD; those of
-   * ServingErrors; DISK_FULL, OVERLOADED. After REQUEST_TIMED_OUT and LEADER_NOT_AVAILABLE a part may be in the log.
+   * Errors: OFFSET_OUT_OF_RANGE if the log does not end at the start of the range (metadata `logEndOffset`);
+   * CORRUPT_MESSAGE, INVALID_RECORD; those of ServingErrors; DISK_FULL, OVERLOADED. After REQUEST_TIMED_OUT or
+   * LEADER_NOT_AVAILABLE, part of the range may be in the log.
    */
   async restore(range: StoredRange): Promise<number> {
     const { errors, group, log } = this.#parts
@@ -81,7 +82,7 @@ export class RestorePath {
     return endOffset
   }
 
-  /** @returns the end of what was accepted. */
+  /** @returns the end offset of the accepted batches. */
   #propose(pieces: readonly Piece[]): Offset {
     const { group, producers, context } = this.#parts
     for (const [index, { batch, offsetCount }] of pieces.entries()) {

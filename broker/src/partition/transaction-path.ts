@@ -17,14 +17,14 @@ export interface TransactionEnd {
   readonly producerId: number
   /** The transaction's epoch. */
   readonly producerEpoch: number
-  /** The producer's epoch from now on: higher, or the same in Kafka's older protocol. */
+  /** The producer's new epoch: higher, or unchanged in Kafka's pre-KIP-890 protocol. */
   readonly nextEpoch: number
   readonly isCommit: boolean
-  /** Term of the coordinator that has decided. */
+  /** Term of the coordinator that made the decision. */
   readonly coordinatorEpoch: number
 }
 
-/** Longest wait for the commit of a marker; the coordinator sends it again. */
+/** Timeout for the commit of a marker, after which the coordinator resends it. */
 const TIMEOUT_MS = 10_000
 
 export function isOfTransaction({ data }: Entry<Buffer>): boolean {
@@ -45,7 +45,7 @@ export class TransactionPath {
     return this.#parts.log.transactions.open
   }
 
-  /** Whether any is open, or may be: after a truncation, or when a batch comes to the log that waits for the disk. */
+  /** Whether a transaction is open, or may be because a truncation or an append is still waiting for the disk. */
   get mayBeOpen(): boolean {
     const { log, group } = this.#parts
     if (log.state.kind === 'closed') return false
@@ -53,8 +53,9 @@ export class TransactionPath {
   }
 
   /**
-   * Resolves when the marker is committed, or when the transaction has ended here before and that is committed.
-   * Errors: those of ServingErrors; OVERLOADED, REQUEST_TIMED_OUT. After an error it may still happen, and repeating it is safe.
+   * Resolves when the marker is committed, or when an earlier marker of this transaction is.
+   * Errors: those of ServingErrors; OVERLOADED, REQUEST_TIMED_OUT. After an error the marker may still be committed;
+   * retrying is safe.
    */
   async end(ending: TransactionEnd): Promise<void> {
     const { group, errors, producers } = this.#parts

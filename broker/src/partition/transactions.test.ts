@@ -91,7 +91,7 @@ test('a producer has one transaction at a time in a partition, and writes nothin
   assert.equal(await write(set, 'b', 7, 1), 'CONCURRENT_TRANSACTIONS')
   const plain = await set.produce(clientBatch('plain', { producerId: 7, baseSequence: 1 }))
   assert.equal(plain.kind === 'error' && plain.error.code, 'INVALID_TXN_STATE')
-  // The commit of the next transaction does not commit what this one has left behind.
+  // Committing the next transaction does not commit the records that this one left open.
   await end(set, 7, true, 1)
   assert.deepEqual(await valuesAt(set.at(1)), [])
   await set.close()
@@ -154,9 +154,9 @@ class Run {
   readonly #set: ReplicaSet
   readonly #open = new Map<number, Transaction>()
   readonly #epochs = new Map<number, number>()
-  /** Of acknowledged batches, in the order of their offsets. */
+  /** Acknowledged batches, in offset order. */
   readonly #written: { readonly offset: number; readonly value: string; readonly transaction: Transaction }[] = []
-  /** What each open replica has said of its end. */
+  /** The last end offset that each open replica reported. */
   readonly #ends = new WeakMap<Partition, number>()
   #count = 0
 
@@ -180,7 +180,7 @@ class Run {
     for (const open of [...this.#open.values()]) await this.#end(open)
   }
 
-  /** Each replica shows a beginning of the decided records, and nothing else. */
+  /** Checks that each replica returns a prefix of the decided records, and nothing else. */
   async check(): Promise<void> {
     for (const partition of this.#set.partitions) {
       if (partition.anyReplicaState().kind !== 'serving') continue
@@ -196,7 +196,7 @@ class Run {
     }
   }
 
-  /** What was readable stays so. */
+  /** Checks that readable records stay readable. */
   #checkEnds(): void {
     for (const partition of this.#set.partitions) {
       const { readableEnd } = partition.committedBounds()

@@ -5,7 +5,7 @@ import type { PartitionLog } from '../log/partition-log.ts'
 /** Resolves with the offset, at most `wantedEnd`, below which all jobs of the partition are finished; 0 if that is unknown. Never rejects. */
 export type FinishedEnd = (wantedEnd: number) => Promise<number>
 
-/** The part of the log below `wantedEnd` that has no unfinished job. */
+/** The end of the log prefix, at most `wantedEnd`, that has no unfinished job. */
 export async function removableEnd(
   log: Pick<PartitionLog, 'visibleEnd' | 'readableFrom'>,
   wantedEnd: Offset,

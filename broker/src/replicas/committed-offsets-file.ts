@@ -1,10 +1,11 @@
 /**
- * Stores the committed end of every replica of this broker in one file, for programs that read the data directory without
- * a broker. Format: proto/src/committed-offsets.ts.
+ * Stores the committed end of every replica of this broker in one file, for programs that read the data directory
+ * without a broker. Format: proto/src/committed-offsets.ts.
  *
- * The file is replaced at most once a second, when a replica has advanced, and at a clean stop. It is not synced: after
- * a power loss it is the old one, the new one, or malformed, which readers detect.
- * Invariant: a line names no more than what is committed and durable in this replica, and part of no undecided transaction. Closed replicas keep their line.
+ * The file is replaced at most once a second, when a replica has advanced, and at a clean shutdown. It is not synced:
+ * after a power loss it is the old one, the new one, or malformed, which readers detect.
+ * Invariant: a line covers only records that are committed, durable on this replica, and not part of an undecided
+ * transaction. Closed replicas keep their line.
  */
 import { join } from 'node:path'
 import {
@@ -22,14 +23,14 @@ import { type FileSystem, fileErrorCode, TEMPORARY_SUFFIX } from '../storage/fil
 
 export interface CommittedOffsetsFileOptions {
   readonly directory: string
-  /** Directory of the partitions. */
+  /** Parent directory of the partition directories. */
   readonly topicsDirectory: string
   readonly fileSystem: FileSystem
   readonly clock: Pick<Clock, 'schedule'>
   readonly logger: EventLog
 }
 
-/** Greatest lag of the file, ms. */
+/** Maximum staleness of the file, ms. */
 export const COMMITTED_OFFSETS_INTERVAL_MS = 1000
 
 export class CommittedOffsetsFile {

@@ -1,6 +1,8 @@
 /**
- * Chooses the replica to compact next: the most overdue one, else the one with the largest dirty part, else one with expired tombstones.
- * After a failure a replica waits, longer each time; one whose tombstones could not all be removed is not chosen again immediately. Pure.
+ * Chooses the replica to compact next: the most overdue one, else the one with the largest dirty part, else one with
+ * expired tombstones.
+ * A replica backs off after a failure, longer each time. One whose tombstones could not all be removed is not chosen
+ * again immediately. Pure.
  */
 import { current, type Live } from '../runtime/live.ts'
 
@@ -31,7 +33,7 @@ export class CompactionSchedule<Replica extends object> {
   readonly #backoffMs: Live<number>
   readonly #states = new WeakMap<Replica, ReplicaState>()
 
-  /** @param backoffMs after the first failure, ms > 0. */
+  /** @param backoffMs the delay after the first failure, ms > 0. */
   constructor(backoffMs: Live<number>) {
     this.#backoffMs = backoffMs
   }

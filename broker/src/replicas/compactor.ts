@@ -1,6 +1,6 @@
 /**
- * Compacts the replicas of this broker in the background, within a limit of bytes per second.
- * Invariant: one round runs at a time, so there is one map of keys. After a failure the other replicas are still
+ * Compacts the replicas of this broker in the background, within a byte-rate limit.
+ * Invariant: one round runs at a time, so there is only one key map. After a failure the other replicas are still
  * compacted.
  */
 import { InvariantError, StratalogError } from '@stratalog/proto'
@@ -27,15 +27,13 @@ export interface CompactorOptions {
   readonly clock: Clock
   /** Limits bytes read and written. */
   readonly rate: TokenBucket
-  /** Time between two searches for work, ms. */
+  /** Interval between checks for due replicas, ms. */
   readonly backoffMs: Live<number>
-  /** Limit of the map of keys. */
+  /** Size limit of the key map. */
   readonly mapBytesMax: Live<number>
   /** Whether the disk has space for another file. */
   readonly hasRoom: () => boolean
-  /**
-   * Offset below which all replicas of the partition have the log on disk, from its leader; 0 if it does not answer.
-   */
+  /** Queries the leader for the offset below which all replicas have the log on disk; 0 if it does not respond. */
   readonly replicatedEnd: (partition: CompactedPartition) => Promise<number>
   /** See FinishedEnd. */
   readonly finishedEnd: (partition: CompactedPartition, wantedEnd: number) => Promise<number>

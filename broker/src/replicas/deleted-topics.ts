@@ -1,5 +1,5 @@
 /**
- * Deleted topics whose directories may still exist: one row each, `local/deleted/<topic id>`.
+ * Tracks deleted topics whose directories may still exist, with one row each: `local/deleted/<topic id>`.
  *
  * The row is written in the batch that deletes the topic, and removed after the last directory. So after a crash at any
  * moment every directory belongs to a topic or to such a row.
@@ -52,7 +52,7 @@ export async function loadDeletedTopics(store: KeyValueStore): Promise<DeletedTo
   return deleted
 }
 
-/** Deletes the topic's directories, its Raft state, and last the row. Safe to repeat. */
+/** Deletes the topic's directories, then its Raft state, and finally the row. Idempotent. */
 export async function cleanUpTopic(deleted: DeletedTopic, cleanUp: CleanUp): Promise<void> {
   const { topic, topicId, partitionCount } = deleted
   const { store, groupStates, fileSystem, topicsDirectory } = cleanUp
@@ -60,14 +60,14 @@ export async function cleanUpTopic(deleted: DeletedTopic, cleanUp: CleanUp): Pro
   await runBounded(written, REMOVED_AT_ONCE, ([partition, folders]) =>
     removeFolders({ topic, topicId, partition }, folders, cleanUp),
   )
-  // Also for directories that were removed before this call.
+  // Also syncs the removal of directories before this call.
   await fileSystem.syncDirectory(topicsDirectory)
   const keys = Array.from({ length: partitionCount }, (_, partition) => raftGroupKey(topicId, partition))
   await Promise.all(keys.map((key) => groupStates.put(key, null)))
   await store.batch([{ kind: 'delete', key: PREFIX + topicId }], { sync: true })
 }
 
-/** @param names in the directory of all partitions. */
+/** @param names the entries of the topics directory. */
 function foldersByPartition(topic: string, names: readonly string[]): ReadonlyMap<number, readonly string[]> {
   const folders = new Map<number, string[]>()
   for (const name of names) {
@@ -81,7 +81,7 @@ function foldersByPartition(topic: string, names: readonly string[]): ReadonlyMa
   return folders
 }
 
-/** Deletes the directories, and last the Raft state, of a replica that is no longer assigned here. Safe to repeat. */
+/** Deletes the directories and then the Raft state of a replica that is no longer assigned here. Idempotent. */
 export async function cleanUpReplica(replica: ReplicaName, cleanUp: Omit<CleanUp, 'store'>): Promise<void> {
   const { topic, topicId, partition } = replica
   const names = await namesIn(cleanUp.fileSystem, cleanUp.topicsDirectory)
@@ -90,7 +90,7 @@ export async function cleanUpReplica(replica: ReplicaName, cleanUp: Omit<CleanUp
   await cleanUp.groupStates.put(raftGroupKey(topicId, partition), null)
 }
 
-/** @param folders the names of this and former replicas' directories. */
+/** @param folders the directory names of the current and earlier generations of the replica. */
 async function removeFolders(
   { topic, topicId, partition }: ReplicaName,
   folders: readonly string[],

@@ -12,10 +12,10 @@ export function replicaOn(
 }
 
 /**
- * The first voters of the partition's Raft group if `own` is one of them; null for a replica that joins.
+ * The initial voters of the partition's Raft group if `own` is one of them; null for a replica that joins later.
  *
- * Invariant: every replica gets the same voters, however late it opens, so that any two majorities overlap. So a first
- * replica that was lost since is one of them; the leader replaces it.
+ * Invariant: every replica gets the same voters, however late it opens, so that any two majorities overlap. They
+ * therefore include an initial replica that has since been lost; the leader replaces it.
  */
 export function initialVotersFor(own: ReplicaId, replicas: readonly ReplicaId[]): readonly ReplicaId[] | null {
   const isFirst = replicas.every(({ generation }) => generation === 0)

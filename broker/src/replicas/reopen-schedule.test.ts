@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ReopenSchedule } from './reopen-schedule.ts'
 
-/** Times of the attempts for a replica that never opens, when asked every 100 ms. */
+/** Times of the attempts for a replica that never opens, polled every 100 ms. */
 function attempts(schedule: ReopenSchedule, fromMs: number, untilMs: number): number[] {
   const times: number[] = []
   for (let nowMs = fromMs; nowMs < untilMs; nowMs += 100) if (schedule.isDue('a', nowMs)) times.push(nowMs - fromMs)

@@ -1,7 +1,7 @@
 /**
- * When to reopen a failed replica: after 1 s, then after twice as long each time, up to a minute. Delays are shortened
- * at random, by up to half, so that the replicas of one disk do not all reopen at once. Ten minutes after the last
- * attempt the delay is 1 s again. Pure.
+ * Schedules the reopening of failed replicas with exponential backoff, doubling from 1 s up to a minute. Jitter
+ * shortens each delay by up to half, so that the replicas of one disk do not all reopen together. The delay is reset to
+ * 1 s ten minutes after the last attempt. Pure.
  */
 
 const FIRST_DELAY_MS = 1000
@@ -28,7 +28,7 @@ export class ReopenSchedule {
   /** Whether to reopen the failed replica now; a `true` counts as an attempt. */
   isDue(replica: string, nowMs: number): boolean {
     const next = this.#attempts.get(replica)
-    // After the clock was set back an attempt may be due later than after any delay.
+    // If the clock was set back, an attempt may be due further ahead than the maximum delay.
     const isValid = next !== undefined && nowMs - next.dueMs < RESET_AFTER_MS && next.dueMs - nowMs <= DELAY_MS_MAX
     if (!isValid) {
       this.#set(replica, 0, nowMs)

@@ -42,7 +42,7 @@ function codeAt(registry: ReplicaRegistry, partition: number): string {
   return found instanceof StratalogError ? found.code : found.state().kind
 }
 
-/** The first record gives a replica its directory. */
+/** Writes a first record, which creates the replica's directory. */
 async function write(registry: ReplicaRegistry, ...partitions: readonly number[]): Promise<void> {
   for (const partition of partitions) {
     const found = registry.get('orders', partition)

@@ -21,7 +21,10 @@ function afterPowerLoss({ fileSystem, store }: World): World {
   return { fileSystem: fileSystem.crash({ keep: 'none' }), store: store.crash(), clock: new ManualClock() }
 }
 
-/** Advances the clock until the command succeeds or fails: without a disk the controller does not answer at once. */
+/**
+ * Advances the clock until the command succeeds or fails, because without a disk the controller does not respond
+ * immediately.
+ */
 async function ended({ clock }: World, command: Promise<unknown>): Promise<void> {
   let isEnded = false
   const end = (): void => {

@@ -39,13 +39,16 @@ const OPENING_COUNT_MAX = 16
  */
 const OPENING_COUNT_OF_CHANGE_MAX = 12
 
-/** The same for partitions that were never written, which need no disk. */
+/** Limit on concurrent opens of partitions that were never written, which need no disk I/O. */
 const OPENING_NEW_COUNT_MAX = 50
 
-/** A start leaves out these when they are more: a second's work, during which those in use can be served. */
+/**
+ * If more partitions than this were never written, startup defers them: about a second's work, during which active
+ * partitions can be served.
+ */
 const NEW_AT_START_MAX = 1000
 
-/** The number of new replicas from which all directories are listed in one call. */
+/** From this number of new replicas on, one directory listing replaces individual checks. */
 const LISTED_COUNT_MIN = 50
 
 const NOT_REMOVED = 'directories of a deleted topic could not be removed yet'
@@ -71,9 +74,9 @@ interface TopicEntry {
   readonly topicId: Buffer
   /** By partition id; absent without a replica on this broker. */
   readonly places: Map<number, Partition | ClosedReplica>
-  /** By partition id: of replicas that are open or could not be opened. */
+  /** The generations of replicas that are open or failed to open, by partition id. */
   readonly generations: Map<number, number>
-  /** Replicas that failed after they were opened and are not open again. */
+  /** Replicas that failed after opening and have not been reopened. */
   readonly failed: Map<number, FailedReplica>
 }
 
@@ -98,7 +101,7 @@ export class ReplicaRegistry {
   readonly #options: ReplicaRegistryOptions
   readonly #topics = new Map<string, TopicEntry>()
   readonly #listeners = new Listeners()
-  /** Opens and closes replicas, of each topic one change at a time, so that none is opened twice. */
+  /** Serializes the opening and closing of replicas per topic, so that none is opened twice. */
   readonly #changes = new KeyedQueue()
   readonly #opening = new Semaphore(OPENING_COUNT_MAX)
   readonly #reopenings: ReopenSchedule
@@ -157,9 +160,11 @@ export class ReplicaRegistry {
   }
 
   /**
-   * Finishes interrupted deletions, opens the replicas, and reports directories of unknown topics. Later changes wait for it.
+   * Finishes interrupted deletions, opens the replicas, and reports directories of unknown topics. Later changes wait
+   * for it.
    * Errors: those of the store.
-   * @returns ids of topics of which it has left out replicas, as very many were never written: {@link converge} opens them.
+   * @returns the ids of topics whose unwritten replicas were deferred because there are too many; {@link converge}
+   * opens them.
    */
   start(assignments: readonly TopicAssignment[]): Promise<ReadonlySet<string>> {
     return this.#changes.runAlone(() => this.#start(assignments))
@@ -170,7 +175,7 @@ export class ReplicaRegistry {
     await context.fileSystem.makeDirectory(topicsDirectory)
     const assigned = new Set(assignments.map(({ topicId }) => topicId))
     for (const deleted of await loadDeletedTopics(store)) {
-      // One that is deleted during the start is opened first: `remove` comes later.
+      // A topic that is deleted during startup is opened first; `remove` is called for it later.
       if (!assigned.has(deleted.topicId)) await cleanUpTopic(deleted, this.#cleanUp)
     }
     await this.#removeLeftovers()
@@ -190,8 +195,8 @@ export class ReplicaRegistry {
   }
 
   /**
-   * Closes the replicas of a deleted topic and removes their directories. The deletion must be durable. What fails is
-   * repeated at the next start.
+   * Closes the replicas of a deleted topic and removes their directories. The deletion must already be durable. Failed
+   * steps are retried at the next startup.
    */
   remove(deleted: DeletedTopic): Promise<void> {
     return this.#changes.run(deleted.topic, () => this.#remove(deleted))
@@ -304,8 +309,8 @@ export class ReplicaRegistry {
   }
 
   /**
-   * Tries to reopen replicas that failed because of the disk, while being opened or later. What a log had not flushed
-   * is lost. Call it every few seconds.
+   * Tries to reopen replicas that failed with a disk error, during or after opening. Unflushed data is lost. Call it
+   * every few seconds.
    */
   async repair(): Promise<void> {
     const affected = [...this.#topics].filter(([, { places }]) => [...places.values()].some(canBeReopened))
@@ -344,7 +349,10 @@ export class ReplicaRegistry {
     this.#options.committedOffsets?.closed(place)
   }
 
-  /** @param newCountMax with more that were never written, it opens none of them. @returns the ids of their topics then. */
+  /**
+   * Opens missing replicas. If more than `newCountMax` were never written, skips all of those and returns the ids of
+   * their topics.
+   */
   async #openAll(
     assignments: readonly TopicAssignment[],
     newCountMax: number = Number.POSITIVE_INFINITY,
@@ -360,7 +368,7 @@ export class ReplicaRegistry {
     const leftOut = new Set(fresh.size > newCountMax ? [...fresh].map(({ assignment }) => assignment.topicId) : [])
     if (leftOut.size > 0) fresh.clear()
     const { topicsDirectory, context } = this.#options
-    // One look at all of them costs as much as a few dozen at one.
+    // One directory listing costs as much as a few dozen individual checks.
     const folders = fresh.size < LISTED_COUNT_MIN ? null : new Set(await namesIn(context.fileSystem, topicsDirectory))
     const unopened = [...fresh]
     while (unopened.length > 0) {
@@ -374,7 +382,7 @@ export class ReplicaRegistry {
     return leftOut
   }
 
-  /** Whether it can be opened without the disk. */
+  /** Whether the replica can be opened without disk I/O. */
   #isUnwritten({ assignment, placed }: DueReplica): boolean {
     const { features, groupStates } = this.#options.context
     return (
@@ -465,7 +473,9 @@ export class ReplicaRegistry {
     }
   }
 
-  /** Removes directories whose deletion was interrupted. No directory of a partition in use can have their suffix. */
+  /**
+   * Removes directories whose deletion was interrupted. Their suffix cannot occur in the name of an active partition.
+   */
   async #removeLeftovers(): Promise<void> {
     const { topicsDirectory, context } = this.#options
     const { fileSystem } = context
@@ -475,7 +485,7 @@ export class ReplicaRegistry {
     }
   }
 
-  /** Runs a step that is repeated at the next start if it fails. */
+  /** Runs a step that is retried at the next startup if it fails. */
   async #attempt(about: { readonly topic: string }, failure: string, step: () => Promise<void>): Promise<void> {
     try {
       await step()

@@ -11,8 +11,9 @@ export class RetentionLoop {
   #stopped = false
 
   /**
-   * @param intervalMs between the starts of two runs; a longer run delays the next.
-   * @param leaderStart see Partition.enforceRetention. @param finishedEnd likewise.
+   * @param intervalMs the time between the starts of two runs; a longer run delays the next.
+   * @param leaderStart see Partition.enforceRetention.
+   * @param finishedEnd see Partition.enforceRetention.
    */
   constructor(
     partitions: () => Iterable<Partition>,

@@ -1,11 +1,11 @@
 /**
- * Chooses the replica to check next: the one whose last check ended longest ago, once its interval has passed. Replicas
- * that this process has not checked come first, unless it found them empty: that counts as a check. Pure.
+ * Chooses the replica to scrub next: the least recently checked one, once its interval has passed. Replicas that this
+ * process has not checked come first; opening an empty replica counts as a check. Pure.
  */
 
 import { current, type Live } from '../runtime/live.ts'
 
-/** Also replicas that are closed by now. */
+/** Limits the plan, which also keeps references to replicas that have since been closed. */
 const PLANNED_MAX = 1000
 
 export interface ScheduledReplica {
@@ -19,15 +19,15 @@ export class ScrubSchedule<Replica extends ScheduledReplica> {
   readonly #intervalMs: Live<number>
   /** End of the last check. */
   readonly #endedMs = new WeakMap<Replica, number>()
-  /** The next ones, the first one last. */
+  /** The next replicas to check, in reverse order. */
   #planned: Replica[] = []
 
-  /** @param intervalMs from the end of a check to the start of the next one, ms > 0. */
+  /** @param intervalMs the time from the end of a check to the start of the next one, ms > 0. */
   constructor(intervalMs: Live<number>) {
     this.#intervalMs = intervalMs
   }
 
-  /** Null if none is due. @param replicas all; they are looked through once for many calls. */
+  /** Null if none is due. @param replicas all replicas; one scan of them serves many calls. */
   next(replicas: Iterable<Replica>, nowMs: number): Replica | null {
     for (let next = this.#planned.pop(); next !== undefined; next = this.#planned.pop()) {
       if (this.#isDue(next, nowMs)) return next

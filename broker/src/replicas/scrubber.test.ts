@@ -7,7 +7,7 @@ import { ManualClock, turn } from '../testing/manual-clock.ts'
 import { REPLICA_DIRECTORY, ReplicaSet } from '../testing/replica-set.ts'
 import { Scrubber } from './scrubber.ts'
 
-/** A replica whose log takes this many pieces to check, each as large as the buffer. */
+/** A fake replica whose log takes a given number of buffer-sized chunks to check. */
 class PiecedReplica {
   readonly inspection = { foundEmptyMs: null }
   stepCount = 0
@@ -32,7 +32,7 @@ test('replicas are checked one after another, each once per interval, within the
   const scrubber = new Scrubber({ replicas: () => replicas, clock, rate, intervalMs: 60_000 })
   const counts = (): number[] => replicas.map(({ stepCount }) => stepCount)
   await clock.advance(10_000, turn)
-  // Pieces of a quarter of the rate: four a second, and a little more at the beginning.
+  // Each chunk is a quarter of the rate: four per second, plus a small initial burst.
   assert.ok(counts()[0]! >= 18 && counts()[0]! <= 22, counts().join())
   assert.equal(counts()[1], 0)
   await clock.advance(20_000, turn)

@@ -1,7 +1,7 @@
 /**
- * Checks the segments of all replicas in the background, piece by piece, within a limit of bytes per second, so that
+ * Verifies the segments of all replicas in the background, chunk by chunk and within a byte-rate limit, so that
  * corruption is found while other replicas are intact.
- * Invariant: one piece at a time is read, into one buffer. A corrupt replica stops serving; the others are still
+ * Invariant: one chunk is read at a time, into one buffer. A corrupt replica stops serving; the others are still
  * checked.
  */
 import type { ScrubCursor, ScrubStep } from '../log/log-scrub.ts'
@@ -20,17 +20,17 @@ export interface ScrubberOptions {
   readonly replicas: () => Iterable<ScrubbedReplica>
   readonly clock: Clock
   readonly rate: TokenBucket
-  /** Whether anything is to be checked; default: it is. */
+  /** Whether scrubbing is enabled. Default true. */
   readonly isOn?: Live<boolean>
   /** From the end of a check to the start of the next one, ms. */
   readonly intervalMs: Live<number>
 }
 
-/** Its CRC takes a fraction of a millisecond. */
+/** Small enough that the CRC takes a fraction of a millisecond. */
 const PIECE_BYTES = 256 * 1024
-/** Time between two searches for a due check, ms: each goes through all replicas. */
+/** Interval between searches for a due check, ms. Each search scans all replicas. */
 const IDLE_MS_MAX = 5000
-/** Smallest cost charged for a piece: opening and seeking take longer than reading few bytes. */
+/** Minimum cost charged for a chunk, because opening and seeking take longer than reading a few bytes. */
 const PIECE_COST_BYTES_MIN = 16 * 1024
 
 export class Scrubber {
@@ -48,7 +48,7 @@ export class Scrubber {
     this.#scheduleRun(this.#idleMs)
   }
 
-  /** Waits for the running piece. */
+  /** Waits for the chunk in progress. */
   async stop(): Promise<void> {
     this.#stopped = true
     this.#cancel?.()
@@ -66,7 +66,7 @@ export class Scrubber {
     })
   }
 
-  /** Checks pieces until the rate is used up or nothing is due. @returns ms to wait. */
+  /** Checks chunks until the rate limit is reached or nothing is due. @returns ms to wait. */
   async #run(): Promise<number> {
     const { replicas, clock, rate, isOn = true } = this.#options
     while (!this.#stopped && current(isOn)) {

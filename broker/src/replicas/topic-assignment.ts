@@ -1,4 +1,4 @@
-/** The replicas that the metadata gives to a broker. */
+/** The replicas that the cluster metadata assigns to a broker. */
 import type { PartitionConfig } from '../config/partition-config.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 
@@ -8,7 +8,7 @@ export interface TopicAssignment {
   /** 32 hexadecimal digits. */
   readonly topicId: string
   readonly config: PartitionConfig
-  /** Whether it takes records when the disk is nearly full, see disk-space.ts. Default false. */
+  /** Whether the topic accepts records when the disk is nearly full; see disk-space.ts. Default false. */
   readonly usesReserve?: boolean
   /** The partition count of the whole topic. */
   readonly partitionCount: number
@@ -20,7 +20,7 @@ export interface PartitionAssignment {
   readonly partition: number
   /** The preferred leader first. */
   readonly replicas: readonly ReplicaId[]
-  /** The replicas that it will have; null unless it is being moved or rebuilt. */
+  /** The target replicas; null unless the partition is being moved or rebuilt. */
   readonly target: readonly ReplicaId[] | null
   /** Whether the replicas are still on the brokers on which the partition was created. */
   readonly isOnInitialBrokers: boolean

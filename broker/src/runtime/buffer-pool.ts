@@ -6,7 +6,10 @@
  */
 import type { Clock } from './clock.ts'
 
-/** The smallest buffer. Sizes double from here, each a sixteenth above a power of two: a log reads ahead to find a batch boundary. */
+/**
+ * The smallest buffer size. Sizes double from here. Each is a sixteenth above a power of two, because a log reads ahead
+ * to find a batch boundary.
+ */
 const UNIT_BYTES = 4096 + 256
 const UNUSED_MS = 10_000
 
@@ -34,7 +37,7 @@ export class BufferPool {
     return this.#keptBytes
   }
 
-  /** At least `bytes` long, with any content. */
+  /** Returns an uninitialized buffer of at least `bytes`. */
   take(bytes: number): Buffer {
     this.#wasUsed = true
     const size = sizeClassOf(bytes)
@@ -95,7 +98,7 @@ export class PooledMemory {
     return capacityOf(bytes)
   }
 
-  /** Exactly `bytes` long; ends the use of what was taken before. */
+  /** Returns a buffer of exactly `bytes`. The previously taken buffer must no longer be used. */
   take(bytes: number): Buffer {
     if (this.#buffer === null || this.#buffer.length < bytes) {
       this.release()
@@ -104,7 +107,7 @@ export class PooledMemory {
     return this.#buffer.subarray(0, bytes)
   }
 
-  /** Nothing that was read into it is used any more. */
+  /** Returns the memory to the pool. Data that was read into it must no longer be used. */
   release(): void {
     if (this.#buffer !== null) this.#pool.give(this.#buffer)
     this.#buffer = null

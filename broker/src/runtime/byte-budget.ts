@@ -28,7 +28,7 @@ export class ByteBudget {
     return this.#usedBytes
   }
 
-  /** Whether no more should be taken now, from this budget or its parent. */
+  /** Whether this budget or its parent is over its limit. */
   get isOver(): boolean {
     return this.#isFull || (this.#parent?.isOver ?? false)
   }
@@ -49,7 +49,10 @@ export class ByteBudget {
     this.#parent?.give(bytes)
   }
 
-  /** Calls `wake` once, when the budget that is over, this one or its parent, is down to half of its limit. Only while one is. */
+  /**
+   * Calls `wake` once, when the exceeded budget (this one or its parent) falls to half of its limit. Call it only while
+   * {@link isOver}.
+   */
   whenHalf(wake: () => void): void {
     if (this.#isFull || this.#parent === null) {
       invariant(this.#isFull, 'waiting for a budget that has room')

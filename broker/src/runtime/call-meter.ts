@@ -1,7 +1,7 @@
 /** Measures client requests by protocol and operation: latency and errors. */
 import { Histogram } from './histogram.ts'
 
-/** Seconds. Fewer than elsewhere, as each operation has its own. */
+/** Bucket bounds in seconds. Fewer than elsewhere, because each operation has its own histogram. */
 const CALL_SECONDS: readonly number[] = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
 
 export class CallMeter {
@@ -22,7 +22,7 @@ export class CallMeter {
     return this.#times
   }
 
-  /** By code. A call may have several. */
+  /** Error counts by code. One call may have several errors. */
   get errors(): ReadonlyMap<string, number> {
     return this.#errors ?? NO_ERRORS
   }
@@ -44,7 +44,7 @@ const NO_ERRORS: ReadonlyMap<string, number> = new Map()
 export class CallMeters {
   readonly #meters = new Map<string, CallMeter>()
 
-  /** To be called once for each operation, not for each call. */
+  /** Returns the meter of an operation. Call it once per operation, not per request. */
   of(protocol: string, operation: string): CallMeter {
     const key = `${protocol} ${operation}`
     const known = this.#meters.get(key)

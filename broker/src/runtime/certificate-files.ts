@@ -14,11 +14,11 @@ import { Listeners } from './listeners.ts'
 import { StartupError } from './startup-error.ts'
 import { type CheckedCertificate, checkCertificate, type NamedFile, type TlsFileContents } from './tls-certificate.ts'
 
-/** Settings and the paths that they have: the names are for errors. */
+/** The file paths, with the names of their settings for error messages. */
 export interface CertificatePaths {
   readonly cert: FileSetting
   readonly key: FileSetting
-  /** Null: no authorities of its own. */
+  /** Null if the endpoint has no CA file. */
   readonly ca: FileSetting | null
 }
 
@@ -37,7 +37,7 @@ export interface CertificateFilesOptions {
   readonly logger: EventLog
 }
 
-/** When a certificate ends, with the setting that names its file. */
+/** The expiry of a certificate, and the setting that names its file. */
 export interface CertificateExpiry {
   readonly setting: string
   /** ms since 1970. */
@@ -46,7 +46,7 @@ export interface CertificateExpiry {
 
 const POLL_MS = 10_000
 const DAY_MS = 86_400_000
-/** How long before its end a certificate becomes a problem. */
+/** How long before its expiry a certificate is reported as a problem. */
 const WARNING_DAYS = 30
 
 export class CertificateFiles {
@@ -69,7 +69,10 @@ export class CertificateFiles {
     })
   }
 
-  /** An expired certificate is a problem, but not an error. Errors: StartupError CERTIFICATE_UNUSABLE. */
+  /**
+   * An expired certificate is reported in {@link problems} and does not fail the call. Errors: StartupError
+   * CERTIFICATE_UNUSABLE.
+   */
   static async open(options: CertificateFilesOptions): Promise<CertificateFiles> {
     const { paths, logger } = options
     const contents = await readFiles(paths)
@@ -93,18 +96,18 @@ export class CertificateFiles {
     return { setting: this.#options.paths.cert.setting, expiresAtMs: this.#current.expiresAtMs }
   }
 
-  /** @returns removes the listener. */
+  /** @returns a function that removes the listener. */
   onChange(listener: () => void): () => void {
     return this.#changes.add(listener)
   }
 
-  /** Uses the files as they are now, unless they are bad. Resolves when that is decided; never rejects. */
+  /** Reloads the files and uses them if they are valid. Resolves once they are accepted or rejected; never rejects. */
   reload(): Promise<void> {
     this.#lastLoad = this.#lastLoad.then(() => this.#load())
     return this.#lastLoad
   }
 
-  /** Each a sentence. */
+  /** The current problems, one sentence each. */
   problems(): readonly string[] {
     const { paths, hosts = [], clock } = this.#options
     const { setting, path } = paths.cert

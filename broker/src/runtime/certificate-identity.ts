@@ -2,7 +2,9 @@
 import { createHash, type X509Certificate } from 'node:crypto'
 import { issuerIdOf } from './certificate-issuer.ts'
 
-/** Has no fingerprint of the whole certificate: its holder can change that by re-encoding an ECDSA signature. */
+/**
+ * Omits the fingerprint of the whole certificate, because its holder can change that by re-encoding an ECDSA signature.
+ */
 export interface CertificateIdentity {
   /** See {@link normalizeSerial}. */
   readonly serial: string

@@ -2,13 +2,14 @@
 import { InvariantError, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { EventLog } from './event-log.ts'
 
-/** @param during what failed: a method's path, or words. */
+/** @param during the failed operation: a method path or a description. */
 export type NameError = (error: unknown, during: string) => StratalogError
 
 /**
- * An error that is not ours is logged.
+ * Creates the converter, which logs unexpected errors.
  *
- * @param onInvariantBroken must end the process, which can no longer vouch for its data, or, in tests, take note.
+ * @param onInvariantBroken must exit the process, because its state can no longer be trusted. Tests may record the
+ * error instead.
  */
 export function errorNamer(
   logger: Pick<EventLog, 'error'>,

@@ -1,4 +1,4 @@
-/** Time for the broker; passed in, so that simulations control it. */
+/** The broker's source of time; injected, so that simulations can control it. */
 export interface Clock {
   /** Milliseconds since 1970. */
   nowMs(): number

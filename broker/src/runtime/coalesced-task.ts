@@ -2,7 +2,7 @@
 export class CoalescedTask {
   readonly #work: () => Promise<void>
   readonly #underWayMax: number
-  /** In the order of their beginnings. */
+  /** Runs in flight, in start order. */
   readonly #underWay = new Set<Promise<void>>()
   #next: Promise<void> | null = null
 
@@ -15,7 +15,7 @@ export class CoalescedTask {
     return this.#underWay.size > 0
   }
 
-  /** Resolves when a run that began after the call has ended, or rejects as it does. */
+  /** Settles with the result of a run that starts after this call. */
   run(): Promise<void> {
     if (this.#underWay.size < this.#underWayMax) return this.#begin()
     const begin = (): Promise<void> => this.#begin()

@@ -4,7 +4,9 @@ import { Semaphore } from './semaphore.ts'
 
 const DECOMPRESSED = new Semaphore(2)
 
-/** @param use decodes the batch, and must be done with its records when it resolves. It must not wait for I/O or clients. */
+/**
+ * @param use decodes the batch, and must not retain its records after it resolves. It must not wait for I/O or clients.
+ */
 export function withDecompressionLimit<Result>(
   { codec }: Pick<BatchHeader, 'codec'>,
   use: () => Promise<Result>,

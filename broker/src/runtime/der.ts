@@ -1,4 +1,4 @@
-/** DER, the encoding of X.509 certificates (ITU-T X.690): as much as issuing and identifying them needs. */
+/** The subset of DER (ITU-T X.690) that is needed to issue and identify X.509 certificates. */
 
 export const TAG = {
   boolean: 0x01,
@@ -40,7 +40,7 @@ export function implicit(number: number, content: Uint8Array): Buffer {
   return element(0x80 | number, content)
 }
 
-/** @param magnitude a number of 0 or more, its most significant byte first. */
+/** @param magnitude a non-negative big-endian integer. */
 export function unsignedInteger(magnitude: Uint8Array): Buffer {
   const start = magnitude.findIndex((byte) => byte !== 0)
   const digits = start < 0 ? Buffer.of(0) : magnitude.subarray(start)
@@ -54,12 +54,12 @@ export function objectId(id: string): Buffer {
   return element(TAG.objectId, Buffer.from([first * 40 + second, ...rest.flatMap(base128)]))
 }
 
-/** @param unusedBits of the last byte, 0 to 7. */
+/** @param unusedBits the number of unused bits in the last byte, 0 to 7. */
 export function bitString(bytes: Uint8Array, unusedBits = 0): Buffer {
   return element(TAG.bitString, Buffer.of(unusedBits), bytes)
 }
 
-/** To the second. */
+/** Encodes a date with a precision of one second. */
 export function time(date: Date): Buffer {
   const digits = `${date.toISOString().slice(0, 19).replaceAll(/[-:T]/g, '')}Z`
   return date.getUTCFullYear() < GENERALIZED_TIME_YEAR
@@ -74,7 +74,7 @@ export interface DerElement {
   readonly bytes: Buffer
 }
 
-/** The elements that follow each other in `bytes`. Errors: RangeError if one of them is cut off or malformed. */
+/** Parses the consecutive elements in `bytes`. Errors: RangeError if one is truncated or malformed. */
 export function readElements(bytes: Buffer): DerElement[] {
   const elements: DerElement[] = []
   for (let position = 0; position < bytes.length; ) {
@@ -90,7 +90,7 @@ export function readElements(bytes: Buffer): DerElement[] {
   return elements
 }
 
-/** Seven bits a byte; the first bit is set in all but the last. */
+/** Seven bits per byte; the high bit is set in all bytes but the last. */
 function base128(value: number): number[] {
   const bytes = [value % 128]
   for (let rest = Math.floor(value / 128); rest > 0; rest = Math.floor(rest / 128)) bytes.unshift(0x80 | (rest % 128))

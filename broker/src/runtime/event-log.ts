@@ -1,4 +1,4 @@
-/** Log lines, without a logging library: pino's loggers fit. */
+/** A logging interface that depends on no library. pino's loggers satisfy it. */
 export interface EventLog {
   info(fields: object, message: string): void
   warn(fields: object, message: string): void

@@ -9,7 +9,7 @@ import type { Logger } from './logger.ts'
 /** Exit status after a broken invariant or an uncaught error (sysexits EX_SOFTWARE). */
 export const FAIL_STOP_EXIT_STATUS = 70
 
-/** The log is written synchronously, so the line is there. */
+/** Logs the error and exits. The log is written synchronously, so the line is not lost. */
 export function failStop(logger: Logger, error: unknown): never {
   logger.fatal({ error }, 'this process is exiting because its state can no longer be trusted')
   process.exit(FAIL_STOP_EXIT_STATUS)

@@ -1,28 +1,30 @@
 /**
- * Frees the memory of a large frame as soon as its batches are done with, instead of leaving that to the garbage collector.
+ * Frees the memory of a large frame by reference counting as soon as its batches are no longer used, instead of waiting
+ * for the garbage collector.
  *
- * The next frame then gets memory that is still in the processor's caches, and bulk data starts no full collections.
+ * The next frame then gets memory that is still in the CPU caches, and bulk data triggers no full collections.
  *
  * ```
  *  held by      from                     until
  *  Raft         the frame's arrival      the entry is persisted
  *  tail cache   the append               its eviction; indefinitely, if it was read from there
- *  a socket     the message's sending    it is written
+ *  a socket     the start of the send    the message is written
  * ```
- * Invariant: memory is freed only when every hold was released. So whatever is refused, repeated or dropped on the way is collected as
- * usual, and only a release too many can do harm. Views of freed memory are empty.
+ * Invariant: memory is freed only when every hold has been released. So rejected, duplicate or dropped batches are
+ * garbage collected as usual, and only an extra release can do harm. Views of freed memory are empty.
  */
 import { freeMemory } from '@stratalog/proto'
 
-/** Smaller frames may share their memory, and are not worth it. */
+/** Smaller frames may share their memory with others, and freeing them early gains little. */
 export const ADOPTED_BYTES_MIN: number = 64 * 1024
 
-/** For memory that may be freed: the sum of the lengths of its batches, each as often as it is held. */
+/** The reference count of each adopted buffer: the sum of its batch lengths, each multiplied by its number of holds. */
 const heldBytes = new WeakMap<ArrayBufferLike, number>()
 
 /**
- * Each batch of the frame is held once, for Raft.
- * @param frame in memory that nothing else uses. @param batchBytes of its batches; its other bytes are not used after those.
+ * Starts reference counting for a frame, with one hold on each batch for Raft.
+ * @param frame must not share its memory with anything else.
+ * @param batchBytes the total size of its batches. The frame's other bytes must not be used after these are released.
  */
 export function adoptMemory(frame: Uint8Array, batchBytes: number): void {
   heldBytes.set(frame.buffer, batchBytes)
@@ -32,7 +34,7 @@ export function isAdopted(batch: Buffer): boolean {
   return heldBytes.has(batch.buffer)
 }
 
-/** Holds a batch once more, which must be held already. */
+/** Adds a hold on a batch that is already held. */
 export function holdMemory({ buffer, length }: Buffer): void {
   const bytes = heldBytes.get(buffer)
   if (bytes !== undefined) heldBytes.set(buffer, bytes + length)
@@ -43,7 +45,7 @@ export function keepMemory(batch: Buffer): void {
   heldBytes.delete(batch.buffer)
 }
 
-/** Ends one hold. */
+/** Releases one hold. */
 export function releaseMemory({ buffer, length }: Buffer): void {
   const bytes = heldBytes.get(buffer)
   if (bytes === undefined) return

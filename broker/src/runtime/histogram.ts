@@ -1,20 +1,20 @@
 /**
- * Counts durations in fixed buckets, as Prometheus does: to observe one allocates nothing, and quantiles are estimates.
+ * Counts durations in fixed buckets, as Prometheus does. Observations do not allocate, and quantiles are estimates.
  *
- * Invariant: `bounds` ascend; `counts` has one more element, for what is above the last bound.
+ * Invariant: `bounds` ascend; `counts` has one more element, for values above the last bound.
  */
 import { invariant } from '@stratalog/proto'
 
-/** Seconds, from a write to a fast disk to a request that has timed out. */
+/** Bucket bounds in seconds, ranging from a fast disk write to a request timeout. */
 export const REQUEST_SECONDS: readonly number[] = [
   0.00025, 0.0005, 0.001, 0.0015, 0.002, 0.003, 0.005, 0.0075, 0.01, 0.015, 0.02, 0.03, 0.05, 0.075, 0.1, 0.15, 0.2,
   0.3, 0.5, 0.75, 1, 1.5, 2, 3, 5, 10, 30,
 ]
 
 export class Histogram {
-  /** Upper ends of the buckets, inclusive; seconds. */
+  /** Inclusive upper bounds of the buckets, in seconds. */
   readonly bounds: readonly number[]
-  /** By bucket, not added up. */
+  /** Counts per bucket, not cumulative. */
   readonly counts: Float64Array
   /** The sum of all observations, in seconds. */
   sum = 0
@@ -36,7 +36,7 @@ export class Histogram {
     this.sum += seconds
   }
 
-  /** Adds what another one with the same bounds has counted. */
+  /** Adds the observations of another histogram with the same bounds. */
   merge(other: Pick<Histogram, 'counts' | 'sum'>): void {
     invariant(other.counts.length === this.counts.length, 'histograms with different bounds')
     for (const [bucket, count] of other.counts.entries()) this.counts[bucket]! += count
@@ -58,8 +58,8 @@ export class Histogram {
   }
 
   /**
-   * The duration that a share of the observations did not exceed, in seconds: between the bounds of its bucket in proportion, and the
-   * last bound for what is above it. Null if nothing was observed.
+   * Estimates the `share` quantile in seconds, by linear interpolation within its bucket. Values above the last bound
+   * count as that bound. Null if nothing was observed.
    */
   quantile(share: number): number | null {
     const { bounds, counts, count } = this

@@ -1,7 +1,7 @@
 /**
- * Delivers results in the order of the requests although some take time.
+ * Delivers results in request order, even if some are asynchronous.
  *
- * An exception in `take` after a wait becomes an unhandled rejection and ends the process: it is a broken invariant.
+ * An exception in a deferred `take` is a broken invariant: it becomes an unhandled rejection and exits the process.
  */
 export class InOrder {
   /** Settles when all results so far are delivered; null if they are. */
@@ -12,7 +12,7 @@ export class InOrder {
     return this.#last === null
   }
 
-  /** Calls `take` synchronously if the result is there and none before it is pending. */
+  /** Calls `take` synchronously if the result is available and no earlier one is pending. */
   pass<Result>(result: Result | Promise<Result>, take: (result: Result) => void): void {
     if (this.#last === null && !(result instanceof Promise)) {
       take(result)

@@ -1,6 +1,6 @@
-/** How stored state identifies a client in the broker's own process, which cannot outlive the broker. */
+/** The identity in stored state of a client that runs in the broker's process, and so cannot outlive the broker. */
 
-/** Takes the place of `host:port`. */
+/** Used instead of `host:port`. */
 export const IN_PROCESS_ADDRESS = 'this process'
 
 /** Name of its principal. */

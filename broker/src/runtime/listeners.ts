@@ -1,6 +1,6 @@
 /** Synchronous listeners for one kind of event. */
 
-/** Shared by all without listeners, as an empty set takes 150 bytes. Always empty. */
+/** Always empty. Shared by all instances without listeners, because an empty set takes 150 bytes. */
 const NONE: Set<() => void> = new Set()
 
 export class Listeners {

@@ -18,7 +18,7 @@ interface Line {
   readonly level: string
 }
 
-/** A pipe that refuses what has no room, as standard error does. */
+/** A non-blocking pipe that rejects writes when it is full, like standard error. */
 function openPipe(t: TestContext): number {
   const folder = mkdtempSync(join(tmpdir(), 'stratalog-pipe-'))
   const path = join(folder, 'pipe')

@@ -14,7 +14,7 @@ import { isatty } from 'node:tty'
 
 /** After a loss, ms between attempts to report it if nothing else is logged. */
 const RETRY_MS = 1000
-/** How long the last line of a process waits for its reader, ms. */
+/** How long an exiting process waits to write its last line, ms. */
 const LAST_LINE_WAIT_MS = 1000
 const LAST_LINE_PAUSE_MS = 10
 
@@ -48,7 +48,7 @@ export class LogDestination {
     this.#retry ??= setInterval(() => this.#tellLoss(), RETRY_MS).unref()
   }
 
-  /** pino calls this after a `fatal` line, the only one that is worth waiting for as the process ends. */
+  /** Called by pino after a `fatal` line. Only that line is worth waiting for, because the process is about to exit. */
   flushSync(): void {
     const pause = new Int32Array(new SharedArrayBuffer(4))
     const endMs = performance.now() + LAST_LINE_WAIT_MS

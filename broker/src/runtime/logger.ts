@@ -1,6 +1,6 @@
 /**
- * The broker's log: JSON lines by pino, written synchronously so that the last line before a crash is there. Nothing is
- * logged per batch or request at `info`. See {@link LogDestination} for logs that cannot be written.
+ * The broker's log: JSON lines from pino, written synchronously so that the last line before a crash is not lost.
+ * Nothing is logged per batch or request at `info`. See {@link LogDestination} for logs that cannot be written.
  */
 import { escapeControls } from '@stratalog/proto/terminal-text'
 import pino from 'pino'
@@ -15,7 +15,7 @@ export interface LoggerOptions {
   readonly destination?: number | string
 }
 
-/** Components derive theirs with `child({ topic, partition })`. */
+/** Creates the root logger. Components derive their own with `child({ topic, partition })`. */
 export function createLogger(options: LoggerOptions): Logger {
   const { level, brokerId, destination = 2 } = options
   const lossNotice = (lostCount: number, reason: string): string => {

@@ -17,7 +17,7 @@ export class RareWarnings {
     this.#clock = clock
   }
 
-  /** @param message one of few: what varies belongs into `fields`. */
+  /** @param message one of a small fixed set; put variable data in `fields`. */
   warn(fields: object, message: string): void {
     const nowMs = this.#clock.monotonicMs()
     const last = this.#last.get(message)

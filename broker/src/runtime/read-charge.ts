@@ -2,7 +2,10 @@
 import type { Reservation } from './fetch-memory.ts'
 
 export interface ReadAdmission {
-  /** Called with the size of each buffer that the read needs; a later buffer replaces the earlier one. @returns whether it may have it. */
+  /**
+   * Called with the size of each buffer that the read needs; a later buffer replaces the earlier one. @returns whether
+   * it may be allocated.
+   */
   admit(bytes: number): boolean
   /** Whether the read ended without batches because a buffer was not admitted. */
   readonly isRefused: boolean

@@ -4,7 +4,7 @@ import type { Histogram } from './histogram.ts'
 
 export interface TaskTimes {
   readonly clock: Pick<Clock, 'monotonicMs'>
-  /** Gets the time of each task, without that before its start. */
+  /** Records the duration of each task, excluding its time in the queue. */
   readonly times: Histogram
 }
 
@@ -35,7 +35,7 @@ export class Semaphore {
       return await step()
     } finally {
       this.#timed?.times.observe((this.#timed.clock.monotonicMs() - startMs) / 1000)
-      // The place passes straight to the next in line, so that a newcomer cannot overtake it.
+      // The permit passes directly to the next waiter, so that a new task cannot overtake it.
       const next = this.#waiting.shift()
       if (next === undefined) this.#free++
       else next()

@@ -1,4 +1,4 @@
-/** Measures how far a socket has got with its writes. */
+/** Measures the progress of a socket's writes. */
 import type { Socket } from 'node:net'
 
 interface SocketHandle {

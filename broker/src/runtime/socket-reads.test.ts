@@ -24,7 +24,8 @@ test('an accepted socket is read into the given buffer, from the first byte to t
   connect((server.address() as AddressInfo).port, '127.0.0.1').end(bytes)
   await once(server, 'close')
   assert.deepEqual(received, bytes)
-  // Fails with a Node that keeps the fields elsewhere: data still comes, but copied and in much more memory.
+  // Fails on a Node version with different internal fields. Data then still arrives, but is copied and uses much more
+  // memory.
   assert.equal(eventCount, 0)
 })
 

@@ -1,18 +1,20 @@
 /**
- * Reads a socket into given memory instead of 64 KiB of new memory for every read.
+ * Reads a socket into caller-provided memory instead of allocating 64 KiB for every read.
  *
- * Node offers that as `onread`, but only for sockets that a program opens itself, and bulk data comes on accepted ones. This sets
- * the same three fields and makes the same call as `onread` does. With a Node that keeps them elsewhere, or a socket of another
- * kind, data come by events: slower, but the same.
+ * Node offers this as `onread`, but only for outgoing sockets, whereas bulk data arrives on accepted ones. This module
+ * sets the same three fields and makes the same call as `onread`. If Node's internals differ, or the socket is of
+ * another kind, it falls back to `data` events, which are slower but equivalent.
  */
 import type { Socket } from 'node:net'
 
 export interface SocketReader {
-  /** Where the next bytes are read to; not empty. Called after every read; the memory is in use until the next call. */
+  /**
+   * Returns the non-empty buffer for the next read. Called after every read; the memory is in use until the next call.
+   */
   place(): Buffer
-  /** `count` bytes are in the last `place()`. */
+  /** Called when `count` bytes were read into the buffer from the last `place()`. */
   onRead(count: number): void
-  /** Bytes that came by an event. */
+  /** Called with bytes that arrived in a `data` event. */
   onData(chunk: Buffer): void
 }
 

@@ -1,4 +1,4 @@
-/** Steps that undo a start, run in reverse order; a failed one is logged and the others still run. */
+/** Cleanup steps that undo startup, run in reverse order. A failed step is logged and the others still run. */
 import type { EventLog } from './event-log.ts'
 
 export class Teardown {

@@ -1,4 +1,4 @@
-/** Node's pool of threads, which writes, flushes and the metadata store share; see docs/config.md. */
+/** Node's thread pool, which is shared by writes, flushes and the metadata store; see docs/config.md. */
 
 const NODE_DEFAULT = 4
 

@@ -15,7 +15,7 @@ export class TickLoop {
   readonly clock: Clock
   readonly #members = new Set<Tickable>()
   #cancel: (() => void) | null = null
-  /** By the clock's `monotonicMs`. */
+  /** Time of the next tick, in `Clock.monotonicMs`. */
   #nextMs = 0
 
   /** @param intervalMs > 0. */
@@ -34,7 +34,7 @@ export class TickLoop {
     if (this.#cancel === null) this.#start()
   }
 
-  /** Has the next tick come within `ms`; those after it follow at the usual interval. */
+  /** Schedules the next tick within `ms`. Later ticks follow at the usual interval. */
   tickWithin(ms: number): void {
     if (this.#cancel === null || this.#nextMs <= this.clock.monotonicMs() + ms) return
     this.#cancel()

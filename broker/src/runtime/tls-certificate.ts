@@ -1,21 +1,21 @@
-/** The PEM files of a TLS endpoint, checked before they are used: OpenSSL names neither the file nor what to do. */
+/** Validates the PEM files of a TLS endpoint before use, because OpenSSL's errors name neither the file nor the fix. */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { createSecureContext } from 'node:tls'
 import { decodeText, messageOf } from '@stratalog/proto'
 import { StartupError } from './startup-error.ts'
 
-/** As the options of `node:tls` have them. */
+/** Has the same shape as the options of `node:tls`. */
 export interface TlsCertificate {
-  /** The endpoint's own certificate, then those of intermediate authorities. */
+  /** The endpoint's own certificate, followed by those of intermediate CAs. */
   readonly cert: string
   readonly key: string
-  /** The authorities that are trusted; undefined: those that Node trusts. */
+  /** The trusted CAs; undefined for Node's default trust store. */
   readonly ca: string | undefined
 }
 
 export interface CheckedCertificate extends TlsCertificate {
   readonly own: X509Certificate
-  /** ms since 1970; of the certificates that the endpoint shows, the first to expire. */
+  /** The earliest expiry in the endpoint's certificate chain, ms since 1970. */
   readonly expiresAtMs: number
   readonly validFromMs: number
 }
@@ -35,7 +35,7 @@ export interface TlsFileContents {
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 const PRIVATE_KEY = /-----BEGIN ([A-Z]+ )*PRIVATE KEY-----[\s\S]+?-----END ([A-Z]+ )*PRIVATE KEY-----/
 
-/** Does not look at the time. Errors: StartupError CERTIFICATE_UNUSABLE, which names the file. */
+/** Does not check the validity period. Errors: StartupError CERTIFICATE_UNUSABLE, which names the file. */
 export function checkCertificate({ cert, key, ca }: TlsFileContents): CheckedCertificate {
   const chain = readCertificates(cert)
   const [own, ...authorities] = chain as [X509Certificate, ...X509Certificate[]]
@@ -62,7 +62,7 @@ export function checkCertificate({ cert, key, ca }: TlsFileContents): CheckedCer
   return checked
 }
 
-/** The certificates of a PEM text, each in PEM. */
+/** Splits a PEM text into its certificates. */
 export function certificateBlocks(pem: string): string[] {
   return pem.match(CERTIFICATE) ?? []
 }

@@ -1,13 +1,13 @@
 /**
- * A limit in bytes per second with several users: a token bucket that may be overdrawn.
+ * A shared byte-rate limit: a token bucket that may be overdrawn.
  *
- * Users first wait {@link delayMs}, then spend what they really took, as the size of a read is known only afterwards.
- * The overdraft delays the next user, so the average holds.
+ * Callers first wait for {@link delayMs} and then spend the bytes actually used, because the size of a read is known
+ * only afterwards. The overdraft delays the next caller, so the average rate is maintained.
  */
 import type { Clock } from './clock.ts'
 import { current, type Live } from './live.ts'
 
-/** Burst after a pause, in ms of the rate. */
+/** Burst size after an idle period, in ms of the rate. */
 const BURST_MS = 100
 
 export class TokenBucket {
@@ -32,7 +32,7 @@ export class TokenBucket {
     return this.#tokens > 0 ? 0 : Math.max(1, Math.ceil(-this.#tokens / bytesPerMs))
   }
 
-  /** May exceed what is left. */
+  /** `bytes` may exceed the remaining tokens. */
   spend(bytes: number): void {
     const bytesPerMs = this.#bytesPerMs
     if (bytesPerMs === Number.POSITIVE_INFINITY) return

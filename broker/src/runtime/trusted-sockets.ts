@@ -4,7 +4,7 @@ import type { Socket } from 'node:net'
 import { certificateBlocks } from './tls-certificate.ts'
 
 export class TrustedSockets {
-  /** With the certificate that the other side presented. */
+  /** Open sockets and their peer certificates. */
   readonly #open = new Map<Socket, X509Certificate>()
   #authorities: readonly X509Certificate[]
 
