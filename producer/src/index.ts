@@ -27,10 +27,11 @@ export {
   StratalogError,
 } from '@stratalog/client'
 export type { AcksName, Partitioner, ProducerConfig, ProducerOptions } from './config.ts'
-export { Producer, type SendOptions } from './producer.ts'
+export { Producer } from './producer.ts'
 export type { ProducerStats } from './producer-stats.ts'
 export { headerList, type ProducerRecord, type RecordHeaders } from './record.ts'
 export { type DeliveryFailure, type RecordAck, SendBatchError } from './record-ack.ts'
+export type { SendOptions } from './send-options.ts'
 export { isSendTraced, type SendTrace, TracedRecord } from './send-tracing.ts'
 export type { Outputs } from './transactions/input-outputs.ts'
 export type { JobSource, OffsetSource, TransactionOffsets } from './transactions/offset-source.ts'

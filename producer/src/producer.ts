@@ -16,7 +16,8 @@ import {
   throwIfAborted,
   withAbort,
 } from '@stratalog/client'
-import { checkOptions, messageOf, type OptionNames, ProduceService, StratalogError } from '@stratalog/proto'
+import { messageOf, ProduceService, StratalogError } from '@stratalog/proto'
+import { BatchCompleter } from './batch-completer.ts'
 import { BufferMemory } from './buffer-memory.ts'
 import { BuilderPool } from './builder-pool.ts'
 import { type ProducerConfig, type ProducerOptions, resolveProducerConfig } from './config.ts'
@@ -27,27 +28,19 @@ import { Idempotence } from './idempotence.ts'
 import { LostRecordReporter } from './lost-record-reporter.ts'
 import type { ProducerBatch } from './producer-batch.ts'
 import { ProducerPort } from './producer-port.ts'
-import { ProducerCounters, type ProducerStats } from './producer-stats.ts'
+import type { ProducerStats } from './producer-stats.ts'
 import type { ProducerRecord } from './record.ts'
 import { RecordAccumulator } from './record-accumulator.ts'
-import type { BatchAck, DeliveryFailure, RecordAck } from './record-ack.ts'
+import type { DeliveryFailure, RecordAck } from './record-ack.ts'
 import { checkUnchanged, RecordPreparer } from './record-preparer.ts'
 import { RecordWritable } from './record-writable.ts'
+import { NO_OPTIONS, type SendOptions, signalOf } from './send-options.ts'
 import { isSendTraced, TracedBulkSend, TracedRecord, traceSend } from './send-tracing.ts'
 import { Sender } from './sender.ts'
 import type { PreparedRecord, TopicBuffer } from './topic-buffer.ts'
 import { TopicDirectory } from './topic-directory.ts'
 import type { Transaction } from './transactions/transaction.ts'
 import { openTransactions, type TransactionOptions, type Transactions } from './transactions/transactions.ts'
-import type { LostRecords } from './unconfirmed-batches.ts'
-
-export interface SendOptions {
-  /** Aborts the wait with CANCELLED. A record that is already buffered may still be written. */
-  readonly signal?: AbortSignal | undefined
-}
-
-const SEND_OPTIONS: OptionNames<SendOptions> = { signal: true }
-const NO_OPTIONS: SendOptions = {}
 
 export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   readonly client: Client
@@ -66,7 +59,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   readonly #topics: TopicDirectory
   /** `null` until the first transaction. */
   #transactions: Transactions<K, V> | null = null
-  readonly #counters = new ProducerCounters()
+  readonly #completer: BatchCompleter
   readonly #enqueued = new EnqueuedRecords()
   #resolveAck: ResolveAck = () => {}
   #rejectAck: RejectAck = () => {}
@@ -98,13 +91,20 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     this.#preparer = new RecordPreparer(options, config, (nowMs) => port.dateOf(nowMs))
     this.#drainRate = new DrainRate(config.deliveryTimeoutMs)
     this.#memory = new BufferMemory(config.bufferMemoryBytes, this.#drainRate.heldBytesMax)
+    const completer = new BatchCompleter({
+      memory: this.#memory,
+      drainRate: this.#drainRate,
+      enqueued: this.#enqueued,
+      onError: this.#onError,
+    })
+    this.#completer = completer
     const pool = new BuilderPool(config.compression, config.compressionLevel)
     this.#pool = pool
     const queueOptions = { ...config, compresses: pool.compresses, random: this.#port.random }
     this.#accumulator = new RecordAccumulator(pool, queueOptions, {
       sealed: (batch, queue) => this.#sender.compress(batch, queue),
-      acknowledged: (batch, ack) => this.#onAcknowledged(batch, ack),
-      failed: (batch, error) => this.#onFailed(batch, error),
+      acknowledged: (batch, ack) => completer.onAcknowledged(batch, ack),
+      failed: (batch, error) => completer.onFailed(batch, error),
     })
     this.#idempotence = config.idempotent ? this.#makeIdempotence() : null
     this.#sender = new Sender({
@@ -119,7 +119,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
         return this.#memory.waiterCount > 0 ? 'for-room' : null
       },
       logger: this.#logger,
-      undelivered: (lost) => this.#onUndelivered(lost),
+      undelivered: (lost) => completer.onUndelivered(lost),
     })
     this.#topics = new TopicDirectory({
       metadata: client.metadata,
@@ -321,7 +321,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   stats(): ProducerStats {
     const oldestOutstanding = Math.min(this.#accumulator.oldestUnawaited, this.#sender.oldestUnconfirmed)
     return {
-      ...this.#counters,
+      ...this.#completer.counters,
       retryCount: this.#sender.retryCount,
       bufferedBytes: this.#memory.usedBytes + this.#memory.heldBytes,
       outstandingBatchCount: this.#accumulator.outstandingCount,
@@ -403,29 +403,6 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     }
   }
 
-  #onAcknowledged(batch: ProducerBatch, ack: BatchAck): void {
-    this.#counters.acknowledged(batch, ack)
-    batch.acknowledge(ack)
-    this.#memory.boundBytes = this.#drainRate.heldBytesMax
-    this.#memory.release(batch.reservedBytes)
-  }
-
-  #onFailed(batch: ProducerBatch, error: StratalogError): void {
-    this.#counters.failed(batch)
-    const { topic, partition, unawaitedCount } = batch
-    if (unawaitedCount > 0) this.#enqueued.lost(batch.firstUnawaited)
-    this.#drainRate.failed(batch)
-    batch.fail(error)
-    this.#memory.release(batch.reservedBytes)
-    if (unawaitedCount > 0) this.#onError({ topic, partition, recordCount: unawaitedCount, error })
-  }
-
-  #onUndelivered({ firstUnawaited, ...failure }: LostRecords): void {
-    this.#counters.recordsUnconfirmed += failure.recordCount
-    this.#enqueued.lost(firstUnawaited)
-    this.#onError(failure)
-  }
-
   #makeIdempotence(): Idempotence {
     return new Idempotence({
       init: async (previous) => {
@@ -487,14 +464,6 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     this.#releaseClient()
     if (this.#ownsClient) await this.client.close()
   }
-}
-
-/** Called for every `send`. Errors: INVALID_CONFIG naming an unknown option. */
-function signalOf(taker: string, options: SendOptions): AbortSignal | undefined {
-  if (options === NO_OPTIONS) return undefined
-  // `records.map(producer.send, producer)` passes the record's index as `options`.
-  if (typeof options === 'object') checkOptions(taker, options, SEND_OPTIONS)
-  return options.signal
 }
 
 /** Errors of the application's listener become uncaught exceptions and do not interrupt the producer's work. */

@@ -1,0 +1,59 @@
+/**
+ * Completes batches once their result is known: settles the promises of their records, releases their buffer memory,
+ * updates the statistics, and reports failed records that have no promise to `onError`.
+ */
+import type { StratalogError } from '@stratalog/proto'
+import type { BufferMemory } from './buffer-memory.ts'
+import type { DrainRate } from './drain-rate.ts'
+import type { EnqueuedRecords } from './enqueued-records.ts'
+import type { ProducerBatch } from './producer-batch.ts'
+import { ProducerCounters } from './producer-stats.ts'
+import type { BatchAck, DeliveryFailure } from './record-ack.ts'
+import type { LostRecords } from './unconfirmed-batches.ts'
+
+export interface BatchCompleterOptions {
+  readonly memory: BufferMemory
+  readonly drainRate: DrainRate
+  readonly enqueued: EnqueuedRecords
+  /** Must not throw. */
+  readonly onError: (failure: DeliveryFailure) => void
+}
+
+export class BatchCompleter {
+  readonly counters = new ProducerCounters()
+  readonly #memory: BufferMemory
+  readonly #drainRate: DrainRate
+  readonly #enqueued: EnqueuedRecords
+  readonly #onError: (failure: DeliveryFailure) => void
+
+  constructor(options: BatchCompleterOptions) {
+    this.#memory = options.memory
+    this.#drainRate = options.drainRate
+    this.#enqueued = options.enqueued
+    this.#onError = options.onError
+  }
+
+  onAcknowledged(batch: ProducerBatch, ack: BatchAck): void {
+    this.counters.acknowledged(batch, ack)
+    batch.acknowledge(ack)
+    this.#memory.boundBytes = this.#drainRate.heldBytesMax
+    this.#memory.release(batch.reservedBytes)
+  }
+
+  onFailed(batch: ProducerBatch, error: StratalogError): void {
+    this.counters.failed(batch)
+    const { topic, partition, unawaitedCount } = batch
+    if (unawaitedCount > 0) this.#enqueued.lost(batch.firstUnawaited)
+    this.#drainRate.failed(batch)
+    batch.fail(error)
+    this.#memory.release(batch.reservedBytes)
+    if (unawaitedCount > 0) this.#onError({ topic, partition, recordCount: unawaitedCount, error })
+  }
+
+  /** With `acks: 'none'`: the broker rejected, or never confirmed, records that already count as acknowledged. */
+  onUndelivered({ firstUnawaited, ...failure }: LostRecords): void {
+    this.counters.recordsUnconfirmed += failure.recordCount
+    this.#enqueued.lost(firstUnawaited)
+    this.#onError(failure)
+  }
+}
