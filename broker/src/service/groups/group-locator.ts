@@ -13,13 +13,13 @@ import { type GroupCoordinator, partitionOfGroup } from '../../coordinator/group
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { isUnknownRequest, type PeerRequestType } from '../../peer/peer-requests.ts'
-import { DESCRIBE_GROUP, GROUP_OFFSETS, LIST_GROUPS } from '../peer-requests.ts'
 import { type QueueGroups, queueGroupDetails, queueGroupProgress, queueGroupSummary } from '../queues/queue-groups.ts'
 import { CoordinatorSurvey, type Term } from './coordinator-survey.ts'
 import { describeGroup, type GroupDetails, type GroupList } from './group-descriptions.ts'
 import { type GroupProgress, GroupProgressReader } from './group-progress.ts'
 import { GROUP_PROGRESS } from './group-progress-request.ts'
 import { type OffsetResult, offsetResult } from './group-topics.ts'
+import { DESCRIBE_GROUP, GROUP_OFFSETS, LIST_GROUPS } from './peer-requests.ts'
 
 type Context = Pick<BrokerContext, 'brokerId' | 'clock' | 'image' | 'requests'>
 

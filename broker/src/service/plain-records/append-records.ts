@@ -19,8 +19,8 @@ import type { ByteBudget } from '../../runtime/byte-budget.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { IsServing } from '../leader-error-delay.ts'
 import { LEADERSHIP, type LeaderErrors } from '../leader-errors.ts'
-import { PRODUCE_RECORDS } from '../peer-requests.ts'
 import { timeoutOf } from '../produce/batch-appender.ts'
+import { PRODUCE_RECORDS } from './peer-requests.ts'
 import type { PlainRecord, PlainRecords, RecordResult } from './record-types.ts'
 
 export interface PlainAppenderOptions {

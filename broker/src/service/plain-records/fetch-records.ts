@@ -14,10 +14,11 @@ import type { ByteBudget } from '../../runtime/byte-budget.ts'
 import type { Reservation } from '../../runtime/fetch-memory.ts'
 import type { Interruption } from '../../security/call-authorization.ts'
 import { LEADERLESS, type LeaderErrors } from '../leader-errors.ts'
-import { decodeRecords, FETCH_RECORDS } from '../peer-requests.ts'
 import type { RequestContext } from '../request-context.ts'
 import { FORWARDED_BYTES_MAX, LeaderRecords, type ServingOptions, serveLeaderRecords } from './leader-records.ts'
 import { LocalRecords, type LocalRecordsOptions } from './local-records.ts'
+import { FETCH_RECORDS } from './peer-requests.ts'
+import { decodeRecords } from './record-messages.ts'
 import type { PartitionRecords, RecordQuery, RecordRequest } from './record-types.ts'
 import {
   hasRecords,

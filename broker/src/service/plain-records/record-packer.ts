@@ -14,7 +14,7 @@ import {
   type RecordView,
   UnsupportedCompressionError,
 } from '@stratalog/proto/records'
-import { encodeRecords, logRecord, type PlainRecord } from '../peer-requests.ts'
+import { encodeRecords, logRecord, type PlainRecord } from './record-messages.ts'
 import type { RecordLimits } from './record-types.ts'
 import { withRecords } from './with-records.ts'
 

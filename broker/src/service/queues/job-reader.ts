@@ -4,7 +4,7 @@ import type { LogRecord } from '@stratalog/proto/records'
 import type { JobContent } from '../../coordinator/queues/queue-types.ts'
 import type { Isolation } from '../../partition/partition-types.ts'
 import { type Clock, pauseOn } from '../../runtime/clock.ts'
-import { decodeRecords } from '../peer-requests.ts'
+import { decodeRecords } from '../plain-records/record-messages.ts'
 import type { PartitionRecords, RecordQuery, RecordRequest } from '../plain-records/record-types.ts'
 
 export interface QueueTopic {

@@ -22,7 +22,7 @@ import type { DoneJobs } from './done-jobs.ts'
 import type { JobAnswers } from './job-answers.ts'
 import type { QueueTopic } from './job-reader.ts'
 import type { OpenQueues } from './open-queues.ts'
-import { Queue, type QueueOptions } from './queue.ts'
+import { Queue } from './queue.ts'
 import { QueueExpiry, type QueueExpiryOptions } from './queue-expiry.ts'
 import {
   COUNT_DELAYED_JOBS,
@@ -35,6 +35,7 @@ import {
   type TakeRequest,
   type WorkerPermissions,
 } from './queue-messages.ts'
+import type { QueueOptions } from './queue-options.ts'
 import { PendingTakes } from './take-cancellation.ts'
 
 export interface QueueHostOptions

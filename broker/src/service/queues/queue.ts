@@ -13,14 +13,12 @@
  * redelivered.
  */
 import { setMaxListeners } from 'node:events'
-import { InvariantError, isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
+import { StratalogError, withResolvers } from '@stratalog/proto'
 import type { GroupStart } from '../../config/group-settings.ts'
 import { partitionPosition } from '../../coordinator/consumer-groups/queue-positions.ts'
-import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
 import { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
-import { JobLedger } from '../../coordinator/queues/job-ledger.ts'
+import type { JobLedger } from '../../coordinator/queues/job-ledger.ts'
 import type {
-  DeadJob,
   Delivery,
   GroupControls,
   JobPage,
@@ -32,42 +30,23 @@ import type {
   WorkerOptions,
 } from '../../coordinator/queues/queue-types.ts'
 import { Worker } from '../../coordinator/queues/waiting-workers.ts'
-import type { Clock } from '../../runtime/clock.ts'
-import { DeadLetterWriter, type DeadLetterWriterOptions } from './dead-letter-writer.ts'
+import { abortablePause } from './abortable-pause.ts'
+import { DeadLetterWriter } from './dead-letter-writer.ts'
 import { isDeadLetterQueue } from './dead-letters.ts'
 import { JobFeed } from './job-feed.ts'
 import { JobListing } from './job-listing.ts'
-import { JobReader, type JobReaderOptions, type QueueTopic, type ReadRecords } from './job-reader.ts'
+import { JobReader } from './job-reader.ts'
 import { type WaitingQueue, waitForJobs } from './job-waits.ts'
 import { LeadershipLease } from './leadership-lease.ts'
+import { QueueGrowth } from './queue-growth.ts'
+import type { QueueOptions } from './queue-options.ts'
 import { QueueSaves } from './queue-saves.ts'
 import type { JobsWanted, PartitionProgress, QueueSnapshot, QueueStats } from './queue-stats.ts'
+import { loadLedgers, type StoredQueue, writeChanges } from './queue-store.ts'
 import { QueueTimer } from './queue-timer.ts'
 import { QueueView } from './queue-view.ts'
 
 export type { PartitionProgress, QueueStats } from './queue-stats.ts'
-
-export interface QueueOptions
-  extends Pick<DeadLetterWriterOptions, 'writeDeadLetter'>,
-    Pick<JobReaderOptions, 'isolation'> {
-  readonly topic: QueueTopic
-  readonly groupId: string
-  readonly active: ActiveCoordinator
-  readonly rules: QueueRules
-  /** Default: none. */
-  readonly controls?: GroupControls
-  readonly read: ReadRecords
-  /** Whether the topic is configured as a queue, so that jobs may expire without a worker's authorization. Default: false. */
-  readonly isQueue?: () => boolean
-  /** See the broker setting `queue.deliveries.durable`. Default: false. */
-  readonly savesDeliveries?: boolean
-  /** A failed job was finished without a dead letter. */
-  readonly onDiscarded?: (job: DeadJob) => void
-  readonly clock: Clock
-  readonly random: () => number
-  /** Reports unexpected conditions, such as a partition that ends before jobs that were already delivered. */
-  readonly warn: (error: unknown, text: string) => void
-}
 
 const DEAD_LETTER_WAIT_MS = 1000
 
@@ -79,7 +58,7 @@ export class Queue {
   readonly #feed: JobFeed
   readonly #workers = new Set<Worker>()
   readonly #saves = new QueueSaves(
-    () => this.#writeChanges(),
+    () => writeChanges(this.#stored),
     () => this.#onSaved(),
   )
   readonly #closing = new AbortController()
@@ -87,6 +66,8 @@ export class Queue {
   readonly #view: QueueView
   readonly #listing: JobListing
   readonly #lead: LeadershipLease
+  readonly #growth: QueueGrowth
+  readonly #stored: StoredQueue
   readonly #waits: WaitingQueue
   #isGathering = false
   /** False until {@link begin}, so that inspecting a queue writes nothing. */
@@ -94,22 +75,20 @@ export class Queue {
   /** Whether delivery is waiting for a majority to confirm this coordinator. */
   #awaitsLead = false
   #beginning: Promise<void> | null = null
-  /** The topic's partition count. No job is delivered until each partition has a ledger. */
-  #partitionCount: number
-  #growing: Promise<void> = Promise.resolve()
   /** Monotonic. */
   #lastUsedMs: number
 
   private constructor(options: QueueOptions, ledgers: readonly JobLedger[]) {
     const { active, groupId, topic, rules, random, clock, warn, isQueue = () => false } = options
     const { epoch } = active
+    const { signal } = this.#closing
     const run = (): void => this.#run()
     const nowMs = (): number => this.#timer.nowMs()
     const isClosed = (): boolean => this.isClosed
-    const pause = (ms: number): Promise<void> => this.#pause(ms)
+    const pause = (ms: number): Promise<void> => abortablePause(clock, ms, signal)
     // Every read and pause in flight adds a listener.
-    setMaxListeners(0, this.#closing.signal)
-    const reader = new JobReader(options, this.#closing.signal)
+    setMaxListeners(0, signal)
+    const reader = new JobReader(options, signal)
     const dispatch = new JobDispatch({
       groupId,
       ledgers,
@@ -125,13 +104,15 @@ export class Queue {
     })
     if (options.controls !== undefined) dispatch.setControls(options.controls)
     this.#options = options
-    this.#partitionCount = ledgers.length
     this.#lastUsedMs = clock.monotonicMs()
     this.#reader = reader
     this.#dispatch = dispatch
     this.#timer = new QueueTimer(clock, dispatch, run)
-    const onTopicDeleted = (error: StratalogError): void => this.close(error)
-    this.#feed = new JobFeed({ dispatch, reader, onRead: run, onTopicDeleted, pause, isClosed, warn })
+    const close = (error: StratalogError): void => this.close(error)
+    this.#feed = new JobFeed({ dispatch, reader, onRead: run, onTopicDeleted: close, pause, isClosed, warn })
+    const load = (partitionCount: number): Promise<JobLedger[]> => loadLedgers(options, partitionCount)
+    this.#growth = new QueueGrowth({ dispatch, feed: this.#feed, reader, load, onGrown: run, close })
+    this.#stored = { options, dispatch, nowMs, signal, close }
     const onLogStart = (partition: number, offset: number): void => this.#onLogStart(partition, offset)
     this.#view = new QueueView({ dispatch, reader, nowMs, onLogStart })
     this.#listing = new JobListing({ dispatch, reader, epoch, nowMs })
@@ -147,7 +128,7 @@ export class Queue {
       pause,
       isOver: isClosed,
     })
-    active.onEnd((error) => this.close(error))
+    active.onEnd(close)
   }
 
   /** Errors: INCONSISTENT_GROUP_PROTOCOL for a consumer group; those of the coordinator. */
@@ -332,18 +313,18 @@ export class Queue {
 
   /** By partition. */
   async progress(): Promise<readonly PartitionProgress[]> {
-    await this.#growing
+    await this.#growth.done
     return await this.#view.progress()
   }
 
   async describe(): Promise<QueueStats> {
-    await this.#growing
+    await this.#growth.done
     return await this.#view.describe()
   }
 
   /** The first unfinished jobs of each partition in turn. */
   async peek(count: number): Promise<readonly Delivery[]> {
-    await this.#growing
+    await this.#growth.done
     return await this.#listing.peek(count)
   }
 
@@ -354,13 +335,13 @@ export class Queue {
 
   /** Changes nothing. Errors: those of partitions that cannot be read. */
   async listJobs(query: JobQuery): Promise<JobPage> {
-    await this.#growing
+    await this.#growth.done
     return await this.#listing.list(query)
   }
 
   /** Null for a job that is finished or unknown. Changes nothing. Errors: see {@link JobListing.find}. */
   async findJob(id: string): Promise<JobStatus | null> {
-    await this.#growing
+    await this.#growth.done
     return await this.#listing.find(id)
   }
 
@@ -389,7 +370,7 @@ export class Queue {
 
   /** Drops all current jobs. */
   async purge(): Promise<void> {
-    await this.#growing
+    await this.#growth.done
     const ends = await this.#reader.ends()
     for (const [partition, end] of ends.entries()) this.#feed.skipTo(partition, end)
     await this.#saves.run()
@@ -404,31 +385,9 @@ export class Queue {
       return
     }
     this.#dispatch.setRules(rules)
-    if (partitionCount > this.#partitionCount) {
-      this.#partitionCount = partitionCount
-      this.#growing = this.#growing.then(() => this.#grow(partitionCount))
-    }
+    this.#growth.growTo(partitionCount)
     if (rules.ttlMs === former.ttlMs) return
     this.#view.invalidate()
-    this.#run()
-  }
-
-  /** Never rejects. */
-  async #grow(partitionCount: number): Promise<void> {
-    const added = await loadLedgers(this.#options, partitionCount).then(
-      (ledgers) => ledgers.slice(this.#dispatch.ledgers.length),
-      () => null,
-    )
-    // Open jobs can only be restored by a new queue.
-    if (added === null || added.some(({ openCount }) => openCount > 0)) {
-      this.close(new StratalogError('NOT_COORDINATOR', 'partitions were added to the queue: retry the request'))
-      return
-    }
-    for (const ledger of added) {
-      this.#dispatch.addPartition(ledger)
-      this.#feed.addPartition(ledger.nextOffset)
-    }
-    this.#reader.partitionCount = partitionCount
     this.#run()
   }
 
@@ -442,7 +401,7 @@ export class Queue {
   }
 
   #run(): void {
-    if (this.isClosed || !this.#hasBegun || this.#isGathering || this.#isGrowing()) return
+    if (this.isClosed || !this.#hasBegun || this.#isGathering || this.#growth.isPending) return
     this.#awaitsLead = !this.#lead.isCertain()
     if (this.#awaitsLead) return
     const { dead, discarded, missing, confirmation } = this.#dispatch.run(this.#timer.nowMs())
@@ -458,12 +417,8 @@ export class Queue {
     this.#timer.arm()
   }
 
-  #isGrowing(): boolean {
-    return this.#dispatch.ledgers.length < this.#partitionCount
-  }
-
   #hasLooked(): boolean {
-    return !(this.#awaitsLead || this.#isGrowing() || this.#feed.isCatchingUp || this.#dispatch.awaitsRead)
+    return !(this.#awaitsLead || this.#growth.isPending || this.#feed.isCatchingUp || this.#dispatch.awaitsRead)
   }
 
   #onLogStart(partition: number, offset: number): void {
@@ -472,43 +427,7 @@ export class Queue {
     if (this.#dispatch.hasChanges) this.#run()
   }
 
-  async #writeChanges(): Promise<void> {
-    const { active, groupId, topic } = this.#options
-    if (this.isClosed) throw this.#closing.signal.reason
-    const records = this.#dispatch.takeChanges()
-    const staged = this.#dispatch.staged.takeUnsaved(topic.topicId, this.#timer.nowMs())
-    const hasNews = records.length + staged.length > 0
-    try {
-      if (hasNews) await active.run(groupId, (shard, nowMs) => shard.queues.save(groupId, records, nowMs, staged))
-    } catch (error) {
-      if (error instanceof InvariantError) throw error
-      const named = isStratalogError(error) ? error : new StratalogError('STORAGE_ERROR', undefined, { cause: error })
-      // The in-memory state is now ahead of the log by an unknown amount.
-      this.close(named)
-      throw named
-    }
-  }
-
   #onSaved(): void {
     if (this.#dispatch.saved()) this.#run()
   }
-
-  /** Ends early when the queue closes. */
-  async #pause(pauseMs: number): Promise<void> {
-    const { signal } = this.#closing
-    if (signal.aborted) return
-    const { promise, resolve } = withResolvers<void>()
-    const cancel = this.#options.clock.schedule(pauseMs, resolve)
-    const end = (): void => resolve()
-    signal.addEventListener('abort', end, { once: true })
-    await promise
-    cancel()
-    signal.removeEventListener('abort', end)
-  }
-}
-
-async function loadLedgers({ active, groupId, topic }: QueueOptions, partitionCount: number): Promise<JobLedger[]> {
-  const { topicId } = topic
-  const progress = await active.run(groupId, (shard) => shard.queues.progress(groupId, topicId, partitionCount))
-  return progress.map((each, partition) => new JobLedger({ groupId, topicId, partition }, each, 0))
 }

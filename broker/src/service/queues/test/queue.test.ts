@@ -7,8 +7,9 @@ import type { Worker } from '../../../coordinator/queues/waiting-workers.ts'
 import { ManualClock, settled, turn } from '../../../testing/manual-clock.ts'
 import { MemoryLogCluster } from '../../../testing/memory-replicated-log.ts'
 import { active, openReplica, type Replica, TOPIC_ID } from '../../../testing/offsets-partition.ts'
-import { encodeRecords } from '../../peer-requests.ts'
-import { Queue, type QueueOptions } from '../queue.ts'
+import { encodeRecords } from '../../plain-records/record-messages.ts'
+import { Queue } from '../queue.ts'
+import type { QueueOptions } from '../queue-options.ts'
 
 const RULES = {
   ...{ attemptsMax: 5, backoffMs: 1000, backoffMaxMs: 60_000, ttlMs: Number.POSITIVE_INFINITY },

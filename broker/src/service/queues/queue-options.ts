@@ -1,0 +1,28 @@
+/** The dependencies and settings of a queue. */
+import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
+import type { DeadJob, GroupControls, QueueRules } from '../../coordinator/queues/queue-types.ts'
+import type { Clock } from '../../runtime/clock.ts'
+import type { DeadLetterWriterOptions } from './dead-letter-writer.ts'
+import type { JobReaderOptions, QueueTopic, ReadRecords } from './job-reader.ts'
+
+export interface QueueOptions
+  extends Pick<DeadLetterWriterOptions, 'writeDeadLetter'>,
+    Pick<JobReaderOptions, 'isolation'> {
+  readonly topic: QueueTopic
+  readonly groupId: string
+  readonly active: ActiveCoordinator
+  readonly rules: QueueRules
+  /** Default: none. */
+  readonly controls?: GroupControls
+  readonly read: ReadRecords
+  /** Whether the topic is configured as a queue. Its jobs may then expire without a worker's ACLs. Default: false. */
+  readonly isQueue?: () => boolean
+  /** See the broker setting `queue.deliveries.durable`. Default: false. */
+  readonly savesDeliveries?: boolean
+  /** Called when a failed job is finished without a dead letter. */
+  readonly onDiscarded?: (job: DeadJob) => void
+  readonly clock: Clock
+  readonly random: () => number
+  /** Reports unexpected conditions, such as a partition that ends before jobs that were already delivered. */
+  readonly warn: (error: unknown, text: string) => void
+}
