@@ -7,8 +7,8 @@
  *                                                  └─ failed, or out of attempts ─► dead
  * ```
  * This class receives the events and coordinates the components: Backlog (new and expired jobs), JobHandout (matching
- * jobs to workers), JobTransitions (outcomes), KeyedJobs (per-key ordering), CrashIsolation, StagedJobs (transactions)
- * and RestoredJobs (failover).
+ * jobs to workers), JobLocks (lock renewal and expiry), JobOutcomes (results), JobTransitions (state changes),
+ * KeyedJobs (per-key ordering), CrashIsolation, StagedJobs (transactions) and RestoredJobs (failover).
  *
  * Owner: Queue, which reads the log, writes the changes and runs the timers. It calls {@link JobDispatch.run} after
  * every event.
@@ -23,6 +23,8 @@ import { CrashIsolation } from './crash-isolation.ts'
 import { isLatest, lockLost, unknownPartition } from './delivery-errors.ts'
 import { JobHandout } from './job-handout.ts'
 import type { JobLedger } from './job-ledger.ts'
+import { JobLocks } from './job-locks.ts'
+import { JobOutcomes } from './job-outcomes.ts'
 import { JobPolicy } from './job-policy.ts'
 import { JobTransitions } from './job-transitions.ts'
 import { KeyedJobs } from './keyed-jobs.ts'
@@ -30,14 +32,12 @@ import { KeyedSelection } from './keyed-selection.ts'
 import { OpenJobs } from './open-jobs.ts'
 import type {
   DeadJob,
-  DeliveryId,
   DispatchEffects,
   GroupControls,
   JobContent,
   JobPlace,
   JobResult,
   LoadedJob,
-  Outcome,
   OutcomeCounts,
   QueueRules,
   WorkerOptions,
@@ -45,40 +45,37 @@ import type {
 import { Redeliveries } from './redeliveries.ts'
 import { RestoredJobs } from './restored-jobs.ts'
 import { StagedJobs } from './staged-jobs.ts'
-import { countedAttempts, isCondemned } from './stored-job.ts'
+import { isCondemned } from './stored-job.ts'
 import { UnsentDeliveries } from './unsent-deliveries.ts'
 import type { Claim, KnownJob, Worker } from './waiting-workers.ts'
 
 export interface JobDispatchOptions {
   readonly groupId: string
-  /** By partition. */
+  /** Indexed by partition. */
   readonly ledgers: readonly JobLedger[]
   /** The coordinator's leader epoch. */
   readonly epoch: number
   readonly rules: QueueRules
-  /** From 0 to 1, exclusive. */
+  /** Returns a number in [0, 1), for backoff jitter. */
   readonly random: () => number
   /** Whether the partition is known to have records that were not passed to {@link JobDispatch.addFresh} yet. */
   readonly isBehind: (partition: number) => boolean
   /** See BacklogOptions. */
   readonly mayExpire: () => boolean
-  /** The stored part of {@link JobDispatch.staged}; default: none. */
+  /** The staged jobs to restore from the log. Default: none. */
   readonly staged?: readonly JobStaging[]
   /** Whether this is a dead-letter queue, in which options in job headers are ignored. Default: false. */
   readonly holdsDeadLetters?: boolean
-  /** Identifies jobs that were redriven in another queue. */
+  /** The queue's topic, used to recognize jobs that were redriven in another queue and then copied here. */
   readonly topicName?: string
   /** Whether a delivery is saved before its worker receives it. Default: false. */
   readonly savesDeliveries?: boolean
 }
 
-const DISCONNECTED = 'the worker disconnected while it held the job'
-
 export class JobDispatch {
   /** Jobs whose acknowledgement takes effect when a transaction commits. */
   readonly staged: StagedJobs
   readonly policy: JobPolicy
-  readonly #random: () => number
   readonly #afterSave = new AfterSave()
   readonly #open: OpenJobs
   readonly #redeliveries: Redeliveries
@@ -89,8 +86,8 @@ export class JobDispatch {
   readonly #selection: KeyedSelection | null
   readonly #unsent: UnsentDeliveries | null
   readonly #handout: JobHandout
-  #completedCount = 0
-  #deadLetteredCount = 0
+  readonly #locks: JobLocks
+  readonly #outcomes: JobOutcomes
 
   constructor(options: JobDispatchOptions) {
     const { rules, isBehind, mayExpire } = options
@@ -109,7 +106,6 @@ export class JobDispatch {
     const unsent = options.savesDeliveries ? new UnsentDeliveries(open, afterSave) : null
     this.staged = staged
     this.policy = policy
-    this.#random = options.random
     this.#open = open
     this.#redeliveries = redeliveries
     this.#isolation = isolation
@@ -122,24 +118,22 @@ export class JobDispatch {
     const restored = new RestoredJobs({ ...parts, transitions, backlog })
     this.#restored = restored
     this.#handout = new JobHandout({ ...parts, transitions, backlog, restored, selection, unsent })
+    this.#locks = new JobLocks(open, transitions, this.#handout.line)
+    this.#outcomes = new JobOutcomes({ ...parts, transitions, backlog, random: options.random })
   }
 
-  /** By partition. */
+  /** Indexed by partition. */
   get ledgers(): readonly JobLedger[] {
     return this.#open.ledgers
   }
 
-  /** Workers that wait for jobs. */
+  /** The number of workers that are waiting for jobs. */
   get waitingCount(): number {
     return this.#handout.line.count
   }
 
   get outcomes(): OutcomeCounts {
-    return {
-      completed: this.#completedCount,
-      retried: this.#transitions.retriedCount,
-      deadLettered: this.#deadLetteredCount,
-    }
+    return this.#outcomes.counts
   }
 
   get takenCount(): number {
@@ -158,7 +152,7 @@ export class JobDispatch {
     return atMs === Number.POSITIVE_INFINITY ? null : atMs
   }
 
-  /** Whether the rate limit still counts past deliveries, which a new dispatch would not know. */
+  /** Whether the rate limiter's window still contains deliveries. Recreating the dispatcher would lose them. */
   isLimiting(nowMs: number): boolean {
     return this.#handout.isLimiting(nowMs)
   }
@@ -208,7 +202,7 @@ export class JobDispatch {
     this.#backlog.add(partition, jobs)
   }
 
-  /** Supplies the content of a missing job; null if the log no longer has it. */
+  /** Supplies content requested through {@link DispatchEffects.missing}; null if the log no longer has the job. */
   addMissing(place: JobPlace, content: JobContent | null): void {
     const known = this.#open.get(place)
     if (known === undefined) return
@@ -227,8 +221,9 @@ export class JobDispatch {
   }
 
   /**
-   * Grants credit to a worker. @param count additional jobs that it can accept. @param aheadCount additional jobs to
-   * prefetch.
+   * Grants credit to a worker.
+   * @param count additional jobs that it can accept.
+   * @param aheadCount additional jobs to prefetch.
    */
   want(worker: Worker, count: number, aheadCount = 0): void {
     this.#handout.want(worker, count, aheadCount)
@@ -257,27 +252,17 @@ export class JobDispatch {
 
   remove(worker: Worker): void {
     this.#handout.removeWorker(worker)
-    markNeighbours(worker)
-    for (const taken of worker.taken) {
-      taken.worker = null
-      if (worker.options.isBound) this.#transitions.interrupt(taken, DISCONNECTED)
-    }
-    worker.taken.clear()
+    this.#locks.removeWorker(worker)
   }
 
   /** Renews the locks of all jobs of a worker. */
   extendAll(worker: Worker, nowMs: number): void {
-    for (const taken of worker.taken) this.#open.ledgerOf(taken).extend(taken.job, nowMs + worker.options.lockMs)
+    this.#locks.extendAll(worker, nowMs)
   }
 
   /** Extends every lock by `byMs`, but not beyond `untilMs`. */
   postponeLocks(byMs: number, untilMs: number): void {
-    for (const ledger of this.ledgers) {
-      if (ledger.takenCount === 0) continue
-      for (const job of ledger.openJobs()) {
-        if (job.isTaken && job.deadlineMs < untilMs) ledger.extend(job, Math.min(job.deadlineMs + byMs, untilMs))
-      }
-    }
+    this.#locks.postpone(byMs, untilMs)
   }
 
   /**
@@ -311,73 +296,36 @@ export class JobDispatch {
     const mayEndJob = outcome.kind === 'fail' || outcome.kind === 'retry' || outcome.kind === 'lost'
     if (mayEndJob) known.mayDeadLetter = mayDeadLetter
     if (outcome.kind === 'stage') return this.staged.add(known, outcome.transaction)
-    this.#apply(known, outcome, nowMs)
+    this.#outcomes.apply(known, outcome, nowMs)
     return null
-  }
-
-  #apply(taken: KnownJob, outcome: Exclude<Outcome, { kind: 'stage' }>, nowMs: number): void {
-    if (outcome.kind === 'done') this.#completedCount++
-    if (outcome.kind === 'done') this.#transitions.finish(taken)
-    else if (outcome.kind === 'fail') this.#transitions.condemn(taken, outcome.reason, outcome.error)
-    else if (outcome.kind === 'give-back') this.#transitions.giveBack(taken)
-    else if (outcome.kind === 'lost') this.#transitions.interrupt(taken, DISCONNECTED)
-    else if (outcome.kind === 'retry') {
-      const delayMs =
-        outcome.delayMs ?? this.policy.backoffMs(taken.options, countedAttempts(taken.job), this.#random())
-      this.#transitions.retry(taken, nowMs + delayMs, outcome.error)
-    } else {
-      if (outcome.kind === 'progress') taken.progress = outcome.progress
-      this.#open.ledgerOf(taken).extend(taken.job, nowMs + taken.lockMs)
-    }
   }
 
   /** Ends the transaction of the epoch before `raisedEpoch`, and aborts earlier ones. */
   endStaged(producerId: number, raisedEpoch: number, outcome: Marker['outcome']): void {
-    for (const { known, isDone, postponed } of this.staged.end(producerId, raisedEpoch, outcome)) {
-      if (isDone) this.#completedCount++
-      if (isDone) this.#transitions.finish(known)
-      else if (postponed !== null) postponed()
-      else if (!known.job.isTaken) this.#open.ledgerOf(known).wait(known.job, 0)
-    }
+    this.#outcomes.endStaged(producerId, raisedEpoch, outcome)
   }
 
   /** Called when the job's dead letter has been written. */
   deadLettered({ delivery }: DeadJob): void {
-    this.#deadLetteredCount++
-    const known = this.#open.get(delivery)
-    if (known === undefined) this.#backlog.deadLettered(delivery)
-    else this.#transitions.finish(known)
+    this.#outcomes.deadLettered(delivery)
   }
 
   /**
    * Finishes a job without a dead letter; its worker loses the lock. There must be a record at that offset.
-   * @returns false if it is finished or condemned. Errors: see {@link JobLedger.remove}.
+   * @returns false if it is already finished or being dead-lettered. Errors: see {@link JobLedger.remove}.
    */
   removeJob(place: JobPlace): boolean {
-    const known = this.#open.get(place)
-    if (known === undefined) return this.#open.ledgerOf(place).remove(place.offset)
-    if (isCondemned(known.job)) return false
-    if (!known.isUnsent) known.worker?.options.lost([this.#open.idOf(known)])
-    this.#transitions.finish(known)
-    return true
+    return this.#outcomes.remove(place)
   }
 
   /** Drops all jobs below `offset`. */
   skipTo(partition: number, offset: number): void {
-    this.#drop(partition, offset, () => true)
+    this.#outcomes.dropBelow(partition, offset, () => true)
   }
 
-  /** The records below `offset` were deleted. Jobs that a worker or a transaction holds can still be settled. */
+  /** Drops the jobs of deleted records, below `offset`. Jobs that a worker or a transaction holds can still be settled. */
   dropDeleted(partition: number, offset: number): void {
-    this.#drop(partition, offset, (known) => !known.job.isTaken && !this.staged.has(known))
-  }
-
-  #drop(partition: number, offset: number, mayDrop: (known: KnownJob) => boolean): void {
-    for (const known of this.#open.known[partition]!.values()) {
-      if (known.job.offset < offset && mayDrop(known)) this.#transitions.finish(known)
-    }
-    this.ledgers[partition]!.pass(offset - 1)
-    this.#backlog.fresh.skipTo(partition, offset)
+    this.#outcomes.dropBelow(partition, offset, (known) => !known.job.isTaken && !this.staged.has(known))
   }
 
   get hasChanges(): boolean {
@@ -398,7 +346,7 @@ export class JobDispatch {
   /** Handles expired deadlines and delivers all deliverable jobs. */
   run(nowMs: number): DispatchEffects {
     this.#restored.advance()
-    this.#handleDue(nowMs)
+    this.#locks.handleDue(nowMs)
     if (this.#backlog.sweep(nowMs)) {
       this.#redeliveries.prune()
       this.#isolation.suspects.prune()
@@ -412,41 +360,4 @@ export class JobDispatch {
   checkInvariants(): void {
     this.#open.checkInvariants()
   }
-
-  #handleDue(nowMs: number): void {
-    const lost = new Map<Worker, DeliveryId[]>()
-    for (const [partition, ledger] of this.ledgers.entries()) {
-      const jobs = this.#open.known[partition]!
-      for (;;) {
-        // A job whose lock expires now is ready in the next round.
-        const { lapsed, ready } = ledger.takeDue(nowMs)
-        if (lapsed.length + ready.length === 0) break
-        for (const { offset } of lapsed) this.#expireLock(jobs.get(offset)!, nowMs, lost)
-        for (const { offset } of ready) this.#transitions.repeat(jobs.get(offset)!)
-      }
-    }
-    for (const [worker, deliveries] of lost) {
-      this.#handout.line.passOver(worker)
-      worker.options.lost(deliveries)
-    }
-  }
-
-  #expireLock(taken: KnownJob, nowMs: number, lost: Map<Worker, DeliveryId[]>): void {
-    const { worker } = taken
-    if (taken.isUnsent) {
-      this.#open.ledgerOf(taken).extend(taken.job, nowMs + taken.lockMs)
-      return
-    }
-    if (worker !== null) {
-      if (!taken.hadNeighbours) markNeighbours(worker)
-      if (!lost.has(worker)) lost.set(worker, [])
-      lost.get(worker)!.push(this.#open.idOf(taken))
-    }
-    this.#transitions.interrupt(taken, 'the lock expired before the worker acknowledged the job')
-  }
-}
-
-/** Any of the worker's jobs may have caused it to stop. */
-function markNeighbours({ taken }: Worker): void {
-  if (taken.size > 1) for (const known of taken) known.hadNeighbours = true
 }

@@ -33,7 +33,7 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
   plant(
     'keeps-a-lapsed-job-until-the-next-event',
     'rabbitmq-server#17317',
-    'queues/job-dispatch.ts',
+    'queues/job-locks.ts',
     '        if (lapsed.length + ready.length === 0) break\n',
     '        if (lapsed.length + ready.length === 0 || lapsed.length > 0) break\n',
   ),
@@ -75,8 +75,8 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
   plant(
     'waits-for-the-only-worker-though-it-is-silent',
     'rabbitmq-server#17317',
-    'queues/job-dispatch.ts',
-    '      this.#handout.line.passOver(worker)\n',
+    'queues/job-locks.ts',
+    '      this.#waiting.passOver(worker)\n',
     '',
   ),
   plant(
@@ -117,7 +117,7 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
   plant(
     'leaves-jobs-with-a-worker-that-has-gone',
     'redis#9745',
-    'queues/job-dispatch.ts',
+    'queues/job-locks.ts',
     'isBound) this.#transitions.interrupt(taken, DISCONNECTED)',
     'isBound) this.#open.ledgerOf(taken).extend(taken.job, Number.POSITIVE_INFINITY)',
   ),
@@ -180,7 +180,7 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
   plant(
     'keeps-a-job-that-was-given-back-during-its-transaction',
     'redpanda#6423',
-    'queues/job-dispatch.ts',
+    'queues/job-outcomes.ts',
     '      else if (postponed !== null) postponed()\n',
     '',
   ),

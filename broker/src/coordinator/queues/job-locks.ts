@@ -1,0 +1,83 @@
+/** Renews and expires the locks of delivered jobs, and releases the jobs of a worker that has disconnected. */
+import type { JobTransitions } from './job-transitions.ts'
+import type { OpenJobs } from './open-jobs.ts'
+import type { DeliveryId } from './queue-types.ts'
+import type { KnownJob, WaitingWorkers, Worker } from './waiting-workers.ts'
+
+/** The error recorded for a job whose worker disconnected. */
+export const DISCONNECTED = 'the worker disconnected while it held the job'
+
+export class JobLocks {
+  readonly #open: OpenJobs
+  readonly #transitions: JobTransitions
+  readonly #waiting: WaitingWorkers
+
+  constructor(open: OpenJobs, transitions: JobTransitions, waiting: WaitingWorkers) {
+    this.#open = open
+    this.#transitions = transitions
+    this.#waiting = waiting
+  }
+
+  /** Renews the locks of all jobs of a worker. */
+  extendAll(worker: Worker, nowMs: number): void {
+    for (const taken of worker.taken) this.#open.ledgerOf(taken).extend(taken.job, nowMs + worker.options.lockMs)
+  }
+
+  /** Extends every lock by `byMs`, but not beyond `untilMs`. */
+  postpone(byMs: number, untilMs: number): void {
+    for (const ledger of this.#open.ledgers) {
+      if (ledger.takenCount === 0) continue
+      for (const job of ledger.openJobs()) {
+        if (job.isTaken && job.deadlineMs < untilMs) ledger.extend(job, Math.min(job.deadlineMs + byMs, untilMs))
+      }
+    }
+  }
+
+  /** Detaches a disconnected worker from its jobs. They stay locked unless {@link WorkerOptions.isBound} is set. */
+  removeWorker(worker: Worker): void {
+    markNeighbours(worker)
+    for (const taken of worker.taken) {
+      taken.worker = null
+      if (worker.options.isBound) this.#transitions.interrupt(taken, DISCONNECTED)
+    }
+    worker.taken.clear()
+  }
+
+  /** Expires overdue locks and notifies their workers, and queues the jobs that are due for redelivery. */
+  handleDue(nowMs: number): void {
+    const lost = new Map<Worker, DeliveryId[]>()
+    for (const [partition, ledger] of this.#open.ledgers.entries()) {
+      const jobs = this.#open.known[partition]!
+      for (;;) {
+        // A job whose lock expires in this iteration becomes ready in the next.
+        const { lapsed, ready } = ledger.takeDue(nowMs)
+        if (lapsed.length + ready.length === 0) break
+        for (const { offset } of lapsed) this.#expire(jobs.get(offset)!, nowMs, lost)
+        for (const { offset } of ready) this.#transitions.repeat(jobs.get(offset)!)
+      }
+    }
+    for (const [worker, deliveries] of lost) {
+      this.#waiting.passOver(worker)
+      worker.options.lost(deliveries)
+    }
+  }
+
+  #expire(taken: KnownJob, nowMs: number, lost: Map<Worker, DeliveryId[]>): void {
+    const { worker } = taken
+    if (taken.isUnsent) {
+      this.#open.ledgerOf(taken).extend(taken.job, nowMs + taken.lockMs)
+      return
+    }
+    if (worker !== null) {
+      if (!taken.hadNeighbours) markNeighbours(worker)
+      if (!lost.has(worker)) lost.set(worker, [])
+      lost.get(worker)!.push(this.#open.idOf(taken))
+    }
+    this.#transitions.interrupt(taken, 'the lock expired before the worker acknowledged the job')
+  }
+}
+
+/** Records that a failed worker held several jobs, any of which may have caused the failure. */
+function markNeighbours({ taken }: Worker): void {
+  if (taken.size > 1) for (const known of taken) known.hadNeighbours = true
+}

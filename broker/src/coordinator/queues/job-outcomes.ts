@@ -1,0 +1,104 @@
+/** Applies and counts the outcomes of jobs: worker results, transaction results, written dead letters and removals. */
+import type { Marker } from '../transactions/transaction-types.ts'
+import type { Backlog } from './backlog.ts'
+import { DISCONNECTED } from './job-locks.ts'
+import type { JobPolicy } from './job-policy.ts'
+import type { JobTransitions } from './job-transitions.ts'
+import type { OpenJobs } from './open-jobs.ts'
+import type { DeliveryId, JobPlace, Outcome, OutcomeCounts } from './queue-types.ts'
+import type { StagedJobs } from './staged-jobs.ts'
+import { countedAttempts, isCondemned } from './stored-job.ts'
+import type { KnownJob } from './waiting-workers.ts'
+
+export interface JobOutcomesOptions {
+  readonly open: OpenJobs
+  readonly policy: JobPolicy
+  readonly staged: StagedJobs
+  readonly transitions: JobTransitions
+  readonly backlog: Backlog
+  /** Returns a number in [0, 1), for backoff jitter. */
+  readonly random: () => number
+}
+
+export class JobOutcomes {
+  readonly #open: OpenJobs
+  readonly #policy: JobPolicy
+  readonly #staged: StagedJobs
+  readonly #transitions: JobTransitions
+  readonly #backlog: Backlog
+  readonly #random: () => number
+  #completedCount = 0
+  #deadLetteredCount = 0
+
+  constructor(options: JobOutcomesOptions) {
+    this.#open = options.open
+    this.#policy = options.policy
+    this.#staged = options.staged
+    this.#transitions = options.transitions
+    this.#backlog = options.backlog
+    this.#random = options.random
+  }
+
+  get counts(): OutcomeCounts {
+    return {
+      completed: this.#completedCount,
+      retried: this.#transitions.retriedCount,
+      deadLettered: this.#deadLetteredCount,
+    }
+  }
+
+  /** Applies a worker's result. The caller has checked that the worker holds the job's lock. */
+  apply(taken: KnownJob, outcome: Exclude<Outcome, { kind: 'stage' }>, nowMs: number): void {
+    if (outcome.kind === 'done') {
+      this.#completedCount++
+      this.#transitions.finish(taken)
+    } else if (outcome.kind === 'fail') this.#transitions.condemn(taken, outcome.reason, outcome.error)
+    else if (outcome.kind === 'give-back') this.#transitions.giveBack(taken)
+    else if (outcome.kind === 'lost') this.#transitions.interrupt(taken, DISCONNECTED)
+    else if (outcome.kind === 'retry') {
+      const delayMs =
+        outcome.delayMs ?? this.#policy.backoffMs(taken.options, countedAttempts(taken.job), this.#random())
+      this.#transitions.retry(taken, nowMs + delayMs, outcome.error)
+    } else {
+      if (outcome.kind === 'progress') taken.progress = outcome.progress
+      this.#open.ledgerOf(taken).extend(taken.job, nowMs + taken.lockMs)
+    }
+  }
+
+  /** Completes the jobs of a committed transaction, and unstages those of an aborted one. See {@link StagedJobs.end}. */
+  endStaged(producerId: number, raisedEpoch: number, outcome: Marker['outcome']): void {
+    for (const { known, isDone, postponed } of this.#staged.end(producerId, raisedEpoch, outcome)) {
+      if (isDone) this.#completedCount++
+      if (isDone) this.#transitions.finish(known)
+      else if (postponed !== null) postponed()
+      else if (!known.job.isTaken) this.#open.ledgerOf(known).wait(known.job, 0)
+    }
+  }
+
+  /** Finishes a job whose dead letter has been written. */
+  deadLettered(delivery: DeliveryId): void {
+    this.#deadLetteredCount++
+    const known = this.#open.get(delivery)
+    if (known === undefined) this.#backlog.deadLettered(delivery)
+    else this.#transitions.finish(known)
+  }
+
+  /** See {@link JobDispatch.removeJob}. */
+  remove(position: JobPlace): boolean {
+    const known = this.#open.get(position)
+    if (known === undefined) return this.#open.ledgerOf(position).remove(position.offset)
+    if (isCondemned(known.job)) return false
+    if (!known.isUnsent) known.worker?.options.lost([this.#open.idOf(known)])
+    this.#transitions.finish(known)
+    return true
+  }
+
+  /** Drops the new jobs below `offset`, and the open jobs below it that `mayDrop` selects. */
+  dropBelow(partition: number, offset: number, mayDrop: (known: KnownJob) => boolean): void {
+    for (const known of this.#open.known[partition]!.values()) {
+      if (known.job.offset < offset && mayDrop(known)) this.#transitions.finish(known)
+    }
+    this.#open.ledgers[partition]!.pass(offset - 1)
+    this.#backlog.fresh.skipTo(partition, offset)
+  }
+}
