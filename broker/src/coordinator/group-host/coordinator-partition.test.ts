@@ -123,7 +123,7 @@ test('a batch that is refused takes the groups back to what is committed, and th
   assert.equal(await refused, 'DISK_FULL')
   assert.equal(await underWay, 'DISK_FULL')
   assert.equal(await codeOf(fetched(partition)), 'COORDINATOR_LOAD_IN_PROGRESS', 'it still leads')
-  assert.deepEqual(warnings, ['records of groups were not committed: the groups are built again'])
+  assert.deepEqual(warnings, ['group records were not committed; reloading the state'])
   log.refusal = null
   await clock.advance(200)
   assert.equal(await codeOf(fetched(partition)), 'COORDINATOR_LOAD_IN_PROGRESS')
@@ -298,7 +298,7 @@ test('a log that holds what is no record of groups ends the partition, and says 
   cluster.append(builder.buildSync())
   await settled()
   assert.equal(await codeOf(fetched(partition)), 'STORAGE_ERROR')
-  assert.match(partition.problem!, /the groups of __consumer_offsets-0 cannot be kept/)
+  assert.match(partition.problem!, /the group coordinator of __consumer_offsets-0 has failed/)
   assert.deepEqual(warnings, ['the group coordinator of a partition has failed permanently'])
 })
 
@@ -314,7 +314,7 @@ test('a disk that does not give the log for a while costs the partition no group
   cluster.elect(2)
   await clock.advance(5000)
   assert.equal(await codeOf(fetched(second.partition)), 'COORDINATOR_LOAD_IN_PROGRESS')
-  assert.deepEqual(second.warnings, ['the groups of a partition cannot be read now'])
+  assert.deepEqual(second.warnings, ['cannot read the group log; retrying'])
   second.log.readFault = null
   await clock.advance(1000)
   assert.deepEqual(await fetched(second.partition), [5])

@@ -15,6 +15,7 @@ import type { GroupPosition } from '../consumer-groups/group-progress.ts'
 import type { GroupShard } from '../consumer-groups/group-shard.ts'
 import type { GroupConfig, GroupSummary, HeartbeatRequest, HeartbeatResponse } from '../consumer-groups/group-types.ts'
 import { NO_TOPICS, type TopicCatalog, topicsDelta } from '../consumer-groups/topic-catalog.ts'
+import { HostedPartitions } from '../hosted-partitions.ts'
 import type { ActiveCoordinator, HeartbeatWait, ShardCommand } from './active-coordinator.ts'
 import { CoordinatorPartition } from './coordinator-partition.ts'
 import { GroupRecordStore } from './group-record-store.ts'
@@ -25,12 +26,12 @@ export interface GroupCoordinatorOptions {
   /** See CheckpointWriter. */
   readonly checkpointBytesMin: number
   readonly clock: Clock
-  /** Decides which records older releases can read. */
+  /** Determines which record types may be written, so that older releases can still read the log. */
   readonly features: FeatureGate
   /** See ActiveCoordinator. */
   readonly catchUpMetadata: () => Promise<void>
   readonly logger: EventLog
-  /** The stored state cannot be read, or an invariant is broken: the broker must stop. */
+  /** Called when the stored state cannot be read or an invariant is violated. The broker must then stop. */
   readonly onFatal: (error: unknown) => void
 }
 
@@ -47,18 +48,13 @@ export interface Hosting {
   readonly assigned: ReadonlySet<number>
 }
 
-interface Hosted {
-  readonly source: Partition
-  readonly coordinator: CoordinatorPartition
-}
-
 export function partitionOfGroup(groupId: string, partitionCount: number): number {
   return partitionForKey(Buffer.from(groupId), partitionCount)
 }
 
 export class GroupCoordinator {
   readonly #options: GroupCoordinatorOptions
-  readonly #hosted = new Map<number, Hosted>()
+  readonly #hosted = new HostedPartitions<ActiveCoordinator>()
   readonly #changes = new SerialQueue()
   /** Partitions that this broker does not hold, whose rows were removed. */
   readonly #cleared = new Set<number>()
@@ -134,7 +130,7 @@ export class GroupCoordinator {
     return await this.activeOf(request.groupId).sync(request)
   }
 
-  /** The broker is about to stop: see ActiveCoordinator.endParking. */
+  /** Called when the broker is about to stop. See ActiveCoordinator.endParking. */
   endParking(): void {
     for (const active of this.actives()) active.endParking(new StratalogError('SHUTTING_DOWN'))
   }
@@ -168,34 +164,32 @@ export class GroupCoordinator {
 
   /** Partitions whose groups this broker coordinates now. */
   activePartitions(): number[] {
-    return [...this.#hosted]
-      .filter(([, { coordinator }]) => coordinator.activeOrNull !== null)
-      .map(([partition]) => partition)
+    return this.#hosted.partitions(({ activeOrNull }) => activeOrNull !== null)
   }
 
   /** Partitions that this broker leads and whose groups it is still loading. */
   loadingPartitions(): number[] {
-    return [...this.#hosted].filter(([, { coordinator }]) => coordinator.isLoading).map(([partition]) => partition)
+    return this.#hosted.partitions(({ isLoading }) => isLoading)
   }
 
   /** Problem descriptions for operators. */
   problems(): string[] {
-    return [...this.#hosted.values()].flatMap(({ coordinator }) => coordinator.problem ?? [])
+    return this.#hosted.problems()
   }
 
   /** Waiting requests fail with SHUTTING_DOWN. */
   async close(): Promise<void> {
     this.#closed = true
-    await this.#changes.run(() => this.#closeAll([...this.#hosted.keys()]))
+    await this.#changes.run(() => this.#closeAll(this.#hosted.partitions()))
   }
 
   async #converge(): Promise<void> {
     const hosting = this.#hosting
     if (hosting === null || this.#closed) return
     const { open, assigned, partitionCount, topicId } = hosting
-    await this.#closeAll([...this.#hosted].filter(([id, { source }]) => open.get(id) !== source).map(([id]) => id))
+    await this.#closeAll(this.#hosted.stalePartitions(open))
     for (const [partition, source] of open) {
-      if (!this.#hosted.has(partition)) await this.#open(hosting, partition, source)
+      if (this.#hosted.get(partition) === undefined) await this.#open(hosting, partition, source)
     }
     for (let partition = 0; partition < partitionCount; partition++) {
       if (assigned.has(partition)) this.#cleared.delete(partition)
@@ -223,22 +217,16 @@ export class GroupCoordinator {
       onRebalance: () => this.rebalanceCount++,
       logger,
     })
-    this.#hosted.set(partition, { source, coordinator })
+    this.#hosted.add(partition, source, coordinator)
   }
 
   async #closeAll(partitions: readonly number[]): Promise<void> {
-    for (const partition of partitions) {
-      const hosted = this.#hosted.get(partition)
-      this.#hosted.delete(partition)
-      await hosted?.coordinator.close()
-    }
+    for (const partition of partitions) await this.#hosted.close(partition)
   }
 
   /** The coordinators of the partitions that this broker leads. */
-  *actives(): Generator<ActiveCoordinator> {
-    for (const { coordinator } of this.#hosted.values()) {
-      if (coordinator.activeOrNull !== null) yield coordinator.activeOrNull
-    }
+  actives(): Generator<ActiveCoordinator> {
+    return this.#hosted.actives()
   }
 
   /** Errors: those of CoordinatorPartition.active. */
@@ -250,7 +238,7 @@ export class GroupCoordinator {
 
   /** The coordinator of one partition of the offsets topic. Errors: those of {@link activeOf}. */
   activeAt(partition: number): ActiveCoordinator {
-    const active = this.#hosted.get(partition)?.coordinator.active ?? this.#notHere(partition)
+    const active = this.#hosted.get(partition)?.active ?? this.#notHere(partition)
     if (active instanceof StratalogError) throw active
     return active
   }

@@ -10,6 +10,7 @@ import { PartitionReplicatedLog } from '../../partition/partition-replicated-log
 import type { Clock } from '../../runtime/clock.ts'
 import type { EventLog } from '../../runtime/event-log.ts'
 import type { Hosting } from '../group-host/group-coordinator.ts'
+import { HostedPartitions } from '../hosted-partitions.ts'
 import type { TransactionConfig } from '../transactions/transaction-requests.ts'
 import type { ActiveTransactions, ActiveTransactionsOptions } from './active-transactions.ts'
 import { TransactionPartition } from './transaction-partition.ts'
@@ -21,11 +22,6 @@ export interface TransactionCoordinatorOptions extends Pick<ActiveTransactionsOp
   readonly newProducerId: () => Promise<{ readonly producerId: number }>
   readonly logger: EventLog
   readonly onFatal: (error: unknown) => void
-}
-
-interface Hosted {
-  readonly source: Partition
-  readonly coordinator: TransactionPartition
 }
 
 /** Limit on spare ids kept for partitions that do not need them yet. */
@@ -41,7 +37,7 @@ export function partitionOfTransactionalId(transactionalId: string, partitionCou
 
 export class TransactionCoordinator {
   readonly #options: TransactionCoordinatorOptions
-  readonly #hosted = new Map<number, Hosted>()
+  readonly #hosted = new HostedPartitions<ActiveTransactions>()
   /** Producer ids that were not used, by partition. */
   readonly #spareIds = new Map<number, number[]>()
   /** Sends markers to their participants. */
@@ -62,13 +58,9 @@ export class TransactionCoordinator {
   host({ topic, partitionCount, open }: Pick<Hosting, 'topic' | 'partitionCount' | 'open'>): void {
     if (this.#isClosed) return
     this.#partitionCount = partitionCount
-    for (const [partition, { source, coordinator }] of this.#hosted) {
-      if (open.get(partition) === source) continue
-      this.#hosted.delete(partition)
-      coordinator.close()
-    }
+    for (const partition of this.#hosted.stalePartitions(open)) void this.#hosted.close(partition)
     for (const [partition, source] of open) {
-      if (!this.#hosted.has(partition)) this.#open(topic, partition, source)
+      if (this.#hosted.get(partition) === undefined) this.#open(topic, partition, source)
     }
   }
 
@@ -84,7 +76,7 @@ export class TransactionCoordinator {
   }
 
   #activeIn(partition: number | null): ActiveTransactions {
-    const active = this.#hosted.get(partition ?? -1)?.coordinator.active
+    const active = this.#hosted.get(partition ?? -1)?.active
     if (active === undefined) {
       const place = partition === null ? {} : { topic: TRANSACTIONS_TOPIC, partition }
       throw new StratalogError('NOT_COORDINATOR', undefined, place)
@@ -94,23 +86,19 @@ export class TransactionCoordinator {
   }
 
   /** The coordinators of the partitions that this broker leads. */
-  *actives(): Generator<ActiveTransactions> {
-    for (const { coordinator } of this.#hosted.values()) {
-      const { activeOrNull } = coordinator
-      if (activeOrNull !== null) yield activeOrNull
-    }
+  actives(): Generator<ActiveTransactions> {
+    return this.#hosted.actives()
   }
 
   /** Problem descriptions for operators. */
   problems(): string[] {
-    return [...this.#hosted.values()].flatMap(({ coordinator }) => coordinator.problem ?? [])
+    return this.#hosted.problems()
   }
 
   /** Waiting requests fail with SHUTTING_DOWN. */
   close(): void {
     this.#isClosed = true
-    for (const { coordinator } of this.#hosted.values()) coordinator.close()
-    this.#hosted.clear()
+    for (const partition of this.#hosted.partitions()) void this.#hosted.close(partition)
   }
 
   #open(topic: string, partition: number, source: Partition): void {
@@ -130,7 +118,7 @@ export class TransactionCoordinator {
       newProducerIds: (count) => this.#newProducerIds(partition, count),
       send: (markers, from) => this.#send(markers, from),
     })
-    this.#hosted.set(partition, { source, coordinator })
+    this.#hosted.add(partition, source, coordinator)
   }
 
   async #newProducerIds(partition: number, count: number): Promise<readonly number[]> {

@@ -27,7 +27,7 @@ function activeOf({ activeOrNull }: TransactionPartition): ActiveTransactions {
   return activeOrNull
 }
 
-test('a disk that does not give the log for a while costs no transactions', async () => {
+test('a temporary disk read error during loading loses no transactions', async () => {
   const cluster = new MemoryLogCluster()
   const clock = new ManualClock()
   const warnings: string[] = []
@@ -42,7 +42,7 @@ test('a disk that does not give the log for a while costs no transactions', asyn
   cluster.elect(2)
   await clock.advance(5000)
   assert.ok(isStratalogError(second.active, 'COORDINATOR_LOAD_IN_PROGRESS'))
-  assert.deepEqual(warnings, ['the transactions of a partition cannot be read now'])
+  assert.deepEqual(warnings, ['cannot read the transaction log; retrying'])
   secondLog.readFault = null
   await clock.advance(1000)
   await activeOf(second).run((shard) => {
