@@ -8,7 +8,7 @@
  * simulation. Owner: broker.ts, or a simulation.
  */
 import { dirname } from 'node:path'
-import { StratalogError, toBrokerId } from '@stratalog/proto'
+import { StratalogError } from '@stratalog/proto'
 import type { BrokerContext } from './cluster/broker-context.ts'
 import { BrokerDirectory } from './cluster/broker-directory.ts'
 import type { TopicIdPartition } from './cluster/cluster-types.ts'
@@ -20,7 +20,8 @@ import { HostResources } from './cluster/host-resources.ts'
 import { LeaderAnnouncements } from './cluster/leader-announcements.ts'
 import { isLeaving, LeaderBalancer } from './cluster/leader-balancer.ts'
 import { LeaderSurvey } from './cluster/leader-survey.ts'
-import { type LeaderEntry, LeaderTable } from './cluster/leader-table.ts'
+import { LeaderTable } from './cluster/leader-table.ts'
+import { LocalLeaderships } from './cluster/local-leaderships.ts'
 import { LostFolderWatch, RebuildNotice } from './cluster/lost-folders.ts'
 import { MetadataFreshness } from './cluster/metadata-freshness.ts'
 import { OwnRemoval } from './cluster/own-removal.ts'
@@ -31,17 +32,12 @@ import { ReplicaProblems } from './cluster/replica-problems.ts'
 import { ReplicaReconciler } from './cluster/replica-reconciler.ts'
 import { ReplicaReplacer } from './cluster/replica-replacer.ts'
 import { catchUpAtStart } from './cluster/start-catch-up.ts'
-import { featureGate } from './config/feature-levels.ts'
 import type { ControllerClient } from './controller/controller-client.ts'
 import { Coordinators } from './coordinator/coordinators.ts'
-import { OpenFileCache } from './log/open-file-cache.ts'
-import { TailCacheBudget } from './log/tail-cache.ts'
 import type { MetadataImage } from './metadata/metadata-image.ts'
 import type { MetadataLog } from './metadata/metadata-log.ts'
 import type { Partition } from './partition/partition.ts'
-import type { LedPartition, PartitionContext } from './partition/partition-types.ts'
-import { CONCURRENT_LOOKUPS_MAX } from './partition/read-path.ts'
-import { BrokerTraffic } from './partition/traffic.ts'
+import type { PartitionContext } from './partition/partition-types.ts'
 import type { ForeignPeer } from './peer/peer-port.ts'
 import { PeerRequests } from './peer/peer-requests.ts'
 import { PeerRouter } from './peer/peer-router.ts'
@@ -49,25 +45,16 @@ import { CommittedOffsetsFile } from './replicas/committed-offsets-file.ts'
 import type { CompactedPartition } from './replicas/compactor.ts'
 import { ReplicaRegistry } from './replicas/replica-registry.ts'
 import { RetentionLoop } from './replicas/retention-loop.ts'
-import { DormantGroups } from './replication/dormant-groups.ts'
-import { ElectionLimiter } from './replication/election-limiter.ts'
-import { FlushedEndRecorder } from './replication/flushed-end-recorder.ts'
 import { RaftGroupStateStore } from './replication/raft-group-state-store.ts'
-import { RaftGroupTable } from './replication/raft-group-table.ts'
-import { RaftMeters } from './replication/raft-meters.ts'
-import { Histogram } from './runtime/histogram.ts'
-import { Semaphore } from './runtime/semaphore.ts'
 import { Teardown } from './runtime/teardown.ts'
-import { TickLoop } from './runtime/tick-loop.ts'
-import { TokenBucket } from './runtime/token-bucket.ts'
 import { aclNotices } from './security/acl-notices.ts'
 import { ClientServices } from './service/client-services.ts'
 import type { GroupApi } from './service/groups/group-api.ts'
 import type { BrokerCoreOptions } from './startup/broker-core-options.ts'
 import { startLogMaintenance } from './startup/log-maintenance.ts'
+import { createPartitionContext } from './startup/partition-context.ts'
 import { coreStore, isOfStore, type RecoveringStore, storeProblems } from './storage/recovering-store.ts'
 
-const RAFT_TICK_MS = 100
 /** Interval at which failed replicas are checked and, if recoverable, reopened. */
 const REPAIR_MS = 2000
 /** Timeout for a broker's report on all partitions that it leads, which can be megabytes over a slow link. */
@@ -83,11 +70,12 @@ export class BrokerCore {
   readonly #options: CoreOptions
   readonly #teardown: Teardown
   readonly #leaders = new LeaderTable()
+  readonly #leaderships: LocalLeaderships
   readonly #announcements: LeaderAnnouncements
   readonly #directory: BrokerDirectory
   readonly #founding: Founding
   readonly #foreign: ForeignBrokers
-  /** Foreign brokers have replaced the controllers, and the broker is stopping. */
+  /** Whether brokers of another cluster have replaced the controllers, in which case this broker is stopping. */
   #isReplaced = false
   readonly #removal: OwnRemoval
   readonly #router: PeerRouter
@@ -121,10 +109,11 @@ export class BrokerCore {
     this.registry = this.#newRegistry()
     const image = () => this.image
     this.#context = { brokerId, clock, logger, image, registry: this.registry, requests }
+    this.#leaderships = this.#newLeaderships()
     this.#announcements = new LeaderAnnouncements({
       table: this.#leaders,
       peers: network,
-      led: () => this.#led(),
+      led: () => this.#leaderships.entries(),
       onChange: () => this.status.leadersChanged(),
     })
     this.#rebuild = new RebuildNotice({ brokerId, dataDirectory, logger, partitions: () => this.registry.all() })
@@ -169,7 +158,7 @@ export class BrokerCore {
       topicDefaults: options.topicDefaults,
       registry: this.registry,
       onApplied: (topic) => {
-        this.#consider(topic)
+        this.#leaderships.reportTopic(topic)
         this.status.changed()
       },
     })
@@ -287,7 +276,7 @@ export class BrokerCore {
     const departed = this.#directory.departed()
     if (departed.length > 0)
       logger.warn({ departed }, 'the setting controllers names brokers that have left the cluster')
-    this.#consider(null)
+    this.#leaderships.reportTopic(null)
     this.#startCoordinator()
     this.#teardown.add('clients', () => this.clients.close())
     this.clients.begin()
@@ -311,7 +300,7 @@ export class BrokerCore {
       finishedEnd,
     )
     const takesRecords = (id: number): boolean => this.#resources.room.takesRecords(id)
-    const balancer = new LeaderBalancer(this.#context, takesRecords, () => this.#servedHere())
+    const balancer = new LeaderBalancer(this.#context, takesRecords, () => this.#leaderships.partitions())
     this.#balancer = balancer
     this.#resources.startMakingRoom({
       retain: () => retention.start(),
@@ -374,7 +363,7 @@ export class BrokerCore {
     this.#teardown.add('committed offsets', () => marks.stop())
   }
 
-  /** Null for a broker that is not up. */
+  /** Returns the highest feature level that a broker supports; null if it is down. */
   #featureLevelMaxOf(brokerId: number): number | null {
     const own = this.#options.identity()
     return brokerId === own.brokerId ? own.featureLevelMax : this.#router.featureLevelMaxOf(brokerId)
@@ -402,40 +391,11 @@ export class BrokerCore {
     this.status.changed()
   }
 
-  *#servedHere(): Generator<Partition> {
-    for (const partition of this.registry.all()) if (partition.isServing) yield partition
-  }
-
-  *#led(): Generator<LeaderEntry> {
-    for (const partition of this.#servedHere()) yield this.#entryOf(partition)
-  }
-
-  #entryOf(partition: Partition): LeaderEntry {
-    const topicId = partition.topicId.toString('hex')
-    const { leaderEpoch } = partition.bounds()
-    return { topicId, partition: partition.partition, leaderId: this.environment.brokerId, leaderEpoch }
-  }
-
-  /** Called when a local partition starts or stops serving, or its leader changes. */
-  #onLeadership(partition: LedPartition): void {
-    const served = this.registry.get(partition.topic, partition.partition)
-    if (served === partition && served.isServing) {
-      this.#announcements.leadershipGained(this.#entryOf(served))
-      this.#reconciler.consider(served)
-    }
-    this.status.leadersChanged()
-  }
-
-  /**
-   * Announces partitions that began serving before they were registered, such as single-replica ones. @param topic null
-   * for all topics.
-   */
-  #consider(topic: string | null): void {
-    for (const partition of this.#servedHere()) {
-      if (topic !== null && partition.topic !== topic) continue
-      this.#announcements.leadershipGained(this.#entryOf(partition))
+  #newLeaderships(): LocalLeaderships {
+    return new LocalLeaderships(this.#context, (partition, entry) => {
+      this.#announcements.leadershipGained(entry)
       this.#reconciler.consider(partition)
-    }
+    })
   }
 
   #newRouter(requests: PeerRequests): PeerRouter {
@@ -536,47 +496,21 @@ export class BrokerCore {
   }
 
   #newEnvironment(groupStates: RaftGroupStateStore): PartitionContext {
-    const { clock, random, logger, limits, network } = this.#options
-    const { files: fileSystem, room } = this.#resources
-    const ticks = new TickLoop(clock, RAFT_TICK_MS)
-    return {
-      brokerId: toBrokerId(this.#options.identity().brokerId),
-      fileSystem,
-      flusher: new Semaphore(fileSystem.queuesSyncs ? Number.POSITIVE_INFINITY : limits.flushConcurrencyMax, {
-        clock,
-        times: new Histogram(),
-      }),
-      openFiles: new OpenFileCache({
-        fileSystem,
-        openFilesMax: limits.openFilesMax,
-        indexBytesMax: limits.indexCacheBytes,
-      }),
-      tailCaches: new TailCacheBudget(limits.tailCacheBytes),
-      lookups: new Semaphore(CONCURRENT_LOOKUPS_MAX),
+    return createPartitionContext(this.#options, {
+      resources: this.#resources,
       groupStates,
-      groups: new RaftGroupTable(clock),
-      elections: new ElectionLimiter(groupStates.writeStall),
-      ticks,
-      dormant: new DormantGroups(ticks, () => groupStates.count, limits.awakeGroupsMax),
-      flushedEnds: new FlushedEndRecorder(clock, groupStates.writeStall),
-      meters: new RaftMeters(clock),
-      room,
-      transport: network,
-      random,
-      catchUp: new TokenBucket(clock, limits.catchUpBytesPerSecond),
+      featureLevel: () => this.image.featureLevel,
       onReplicaLost: (lost) => {
         this.#options.onReplicaLost?.(lost)
         this.#replicaProblems.noteLoss(lost)
         this.#lost.report(lost)
       },
-      onLeadership: (partition) => this.#onLeadership(partition),
+      onLeadership: (partition) => {
+        this.#leaderships.report(partition)
+        this.status.leadersChanged()
+      },
       withTransactions: this.#withTransactions,
-      traffic: new BrokerTraffic(),
-      internalTraffic: new BrokerTraffic(),
-      limits: limits.partition,
-      features: featureGate(() => this.image.featureLevel),
-      logger,
-    }
+    })
   }
 }
 

@@ -9,94 +9,43 @@
  * CLI.
  */
 import { randomBytes, randomUUID } from 'node:crypto'
-import { type InvariantError, invariant, isStratalogError, type StratalogError, VERSION } from '@stratalog/proto'
+import { type InvariantError, invariant, type StratalogError, VERSION } from '@stratalog/proto'
 import { BrokerCore } from './broker-core.ts'
 import { type ClientAddresses, createBrokerServer, createClientPort, listenForClients } from './client-server.ts'
 import type { ProcessInfo } from './cluster/broker-report.ts'
 import { DynamicSettings } from './config/dynamic-settings.ts'
 import { FEATURE_LEVEL_MAX, FEATURES } from './config/feature-levels.ts'
-import {
-  type HostPort,
-  parseAdvertised,
-  parseBrokerAddresses,
-  parseHostPort,
-  parseHostPorts,
-} from './config/host-port.ts'
+import { type HostPort, parseAdvertised, parseHostPort } from './config/host-port.ts'
 import type { BrokerConfig } from './config/load-config.ts'
 import { openPortNotice } from './config/open-ports.ts'
 import { peerTlsNotices } from './config/peer-tls-settings.ts'
 import { REVOKED_CERTIFICATES, RevokedCertificates } from './config/revoked-certificates.ts'
-import { isAccessControlled, STALENESS_MS_MIN } from './config/security-settings.ts'
 import type { Settings } from './config/settings.ts'
-import { resetAppliedPositions } from './coordinator/group-host/group-record-store.ts'
-import { CompactionThread } from './log/compaction/compaction-thread.ts'
-import { type CompactionEngine, InlineCompactionEngine } from './log/compaction/compaction-work.ts'
 import type { SecurityRecord } from './metadata/security-image.ts'
 import { ListenerAddresses } from './peer/listener-addresses.ts'
-import { noPeers } from './peer/no-peers.ts'
-import type { PeerIdentity, PeerNetwork } from './peer/peer-port.ts'
-import { TcpPeers, type TcpPeersOptions } from './peer/tcp/tcp-peers.ts'
+import type { PeerIdentity } from './peer/peer-port.ts'
 import type { CertificateFiles } from './runtime/certificate-files.ts'
-import { type CertificateIdentity, identityOf } from './runtime/certificate-identity.ts'
-import { type Clock, SYSTEM_CLOCK } from './runtime/clock.ts'
+import { SYSTEM_CLOCK } from './runtime/clock.ts'
 import { failStop } from './runtime/fail-stop.ts'
 import { createLogger, type Logger } from './runtime/logger.ts'
-import { StartupError } from './runtime/startup-error.ts'
 import { Teardown } from './runtime/teardown.ts'
-import { threadPoolSize } from './runtime/thread-pool.ts'
 import type { BrokerServer } from './server/broker-server.ts'
 import type { LocalChannel } from './server/grpc/local-channel.ts'
 import { lateClientNotices } from './server/port/late-clients.ts'
 import type { ClientSettings } from './service/client-services.ts'
-import type { BrokerCoreOptions } from './startup/broker-core-options.ts'
+import type { BrokerDependencies, Embedding, StartupDependencies } from './startup/broker-dependencies.ts'
 import { openClientTls } from './startup/client-tls.ts'
 import { clientSettings, coreSettings } from './startup/core-settings.ts'
 import { createInitialTopics, type InitialTopic } from './startup/initial-topics.ts'
+import { openDirectory, openFileSystem, warnOfSmallThreadPool } from './startup/local-storage.ts'
+import { openCompactionEngine } from './startup/log-maintenance.ts'
 import { prepareLogins, storesLogins } from './startup/login-rules.ts'
-import { openPeerTls } from './startup/peer-tls.ts'
-import { DataDirectory } from './storage/data-directory.ts'
-import type { DropPages, FileSystem } from './storage/file-system.ts'
+import { certificateProblems, initialContacts, metadataAgeLimit, startNetwork } from './startup/peer-network.ts'
+import { refusalOf } from './startup/registration-error.ts'
 import { newIncarnation } from './storage/incarnations.ts'
-import { type BrokerDirectory, MemoryDirectory } from './storage/memory-directory.ts'
-import { NodeFileSystem } from './storage/node-file-system.ts'
-import { openSharedSync, type SyncFileSystem } from './storage/shared-sync.ts'
-import { SyncQueue } from './storage/sync-queue.ts'
+import type { BrokerDirectory } from './storage/memory-directory.ts'
 
-/** Injectable dependencies of a broker. The defaults suit production. */
-export interface BrokerDependencies {
-  /** Holds the partitions' files; the metadata store is always on disk. */
-  readonly fileSystem?: FileSystem
-  /**
-   * Calls `syncfs` of the C library. Without it each file is synced separately, which is expensive with hundreds of
-   * busy partitions.
-   */
-  readonly syncFileSystem?: SyncFileSystem
-  /** Calls `posix_fadvise` of the C library. Without it `follower.cache.drop` has no effect. */
-  readonly dropPages?: DropPages
-  readonly clock?: Clock
-  /** Returns numbers in [0, 1), for election timeouts. */
-  readonly random?: () => number
-  readonly logger?: Logger
-  /** Exits the process after a broken invariant. The default uses exit status 70. */
-  readonly failStop?: (error: InvariantError) => void
-  /** Exits the process after a fatal error, such as losing its metadata. The default uses exit status 70. */
-  readonly onFatal?: (error: unknown) => void
-  /** Aborts a start that waits for the other brokers. */
-  readonly signal?: AbortSignal
-  /** Directory of the built web console. Without it no console is served. */
-  readonly consoleDirectory?: string
-  /** For tests: wraps the peer network. */
-  readonly aroundNetwork?: (network: PeerNetwork) => PeerNetwork
-  /** Runs a standalone broker inside the calling program, without a peer port. */
-  readonly embedding?: Embedding
-}
-
-export interface Embedding {
-  /** Whether the broker also accepts external connections on the configured addresses. */
-  readonly isListening: boolean
-  /** Keeps all data in memory, up to this size; null stores it in the data directory. */
-  readonly memoryBytesMax: number | null
-}
+export type { BrokerDependencies, Embedding }
 
 /** Options of {@link Broker.stop}. */
 export interface StopOptions {
@@ -142,7 +91,7 @@ export class Broker {
     logger: Logger,
     server: BrokerServer,
     core: BrokerCore,
-    { certificates, removal }: Pick<Dependencies, 'certificates' | 'removal'>,
+    { certificates, removal }: Pick<StartupDependencies, 'certificates' | 'removal'>,
     teardown: Teardown,
   ) {
     this.config = config
@@ -188,8 +137,8 @@ export class Broker {
   }
 
   /**
-   * Opens a channel for an in-process client, without a socket; see the client's LocalTransport. @param clientId
-   * identifies the client.
+   * Opens a channel for an in-process client, without a socket; see the client's LocalTransport.
+   * @param clientId identifies the client.
    */
   openLocalChannel(clientId: string): LocalChannel {
     return this.#server.openLocalChannel(clientId)
@@ -206,7 +155,7 @@ export class Broker {
     return { usedBytes, waitingCount }
   }
 
-  /** Calls, streams and Kafka connections that are re-authorized when access changes. */
+  /** Number of calls, streams and Kafka connections that are re-authorized when credentials or ACLs change. */
   get watchedCallCount(): number {
     return this.#core.clients.login.reauthorizer.openCount
   }
@@ -276,19 +225,9 @@ function followLogLevel(logger: Logger, level: Settings['log.level']): (settings
   }
 }
 
-type Dependencies = BrokerDependencies & {
-  readonly dynamicSettings: DynamicSettings
-  readonly logger: Logger
-  /** Certificate files of all TLS endpoints. */
-  readonly certificates: CertificateFiles[]
-  readonly revoked: RevokedCertificates
-  /** Aborted with BROKER_DECOMMISSIONED when the cluster has removed this broker. */
-  readonly removal: AbortController
-}
-
 async function startParts(
   config: BrokerConfig,
-  dependencies: Dependencies,
+  dependencies: StartupDependencies,
   teardown: Teardown,
   started: (addresses: ClientAddresses, clusterId: string, server: BrokerServer, core: BrokerCore) => Broker,
 ): Promise<Broker> {
@@ -345,7 +284,16 @@ async function startParts(
   await prepareLogins(settings, { ...core.image, change })
   const { consoleDirectory = null } = dependencies
   const server = createBrokerServer({
-    ...{ config, port, address, core, clients, clusterId, consoleDirectory, certificates, clock, logger },
+    config,
+    port,
+    address,
+    core,
+    clients,
+    clusterId,
+    consoleDirectory,
+    certificates,
+    clock,
+    logger,
     onInvariantBroken,
   })
   isStopping = () => !server.isServing
@@ -354,17 +302,6 @@ async function startParts(
   const { foundingId } = directory.properties
   logger.info({ ...address, clusterId, foundingId, tookMs: Math.round(performance.now() - startedMs) }, 'ready')
   return started(addresses, clusterId, server, core)
-}
-
-async function openDirectory({ settings }: BrokerConfig, embedding: Embedding | undefined): Promise<BrokerDirectory> {
-  const memoryBytesMax = embedding?.memoryBytesMax ?? null
-  if (memoryBytesMax !== null) return new MemoryDirectory(memoryBytesMax, settings['broker.id'])
-  return await DataDirectory.open({
-    path: settings['data.dir'],
-    brokerId: settings['broker.id'],
-    clusterId: settings['cluster.id'] === '' ? null : settings['cluster.id'],
-    repairStore: resetAppliedPositions,
-  })
 }
 
 /** What the broker core needs in addition to the configuration. */
@@ -381,7 +318,7 @@ interface CoreParts {
 
 async function startCore(
   config: BrokerConfig,
-  dependencies: Dependencies,
+  dependencies: StartupDependencies,
   teardown: Teardown,
   parts: CoreParts,
 ): Promise<BrokerCore> {
@@ -412,7 +349,8 @@ async function startCore(
     dataDirectory: directory.fileSystem === undefined ? directory.path : null,
     topicsDirectory: directory.topicsPath,
     metadataDirectory: directory.metadataPath,
-    ...{ topicDefaults: dynamicSettings.topicDefaults, dynamicSettings },
+    topicDefaults: dynamicSettings.topicDefaults,
+    dynamicSettings,
     fileSystem: dependencies.fileSystem ?? directory.fileSystem ?? openFileSystem(directory.path, config, dependencies),
     store: directory.store,
     clock,
@@ -443,106 +381,4 @@ async function startCore(
   })
   teardown.add('core', () => core.close())
   return core
-}
-
-function openCompactionEngine(teardown: Teardown): CompactionEngine {
-  if (!CompactionThread.isAvailable) return new InlineCompactionEngine()
-  const thread = new CompactionThread()
-  teardown.add('thread of compaction', () => thread.close())
-  return thread
-}
-
-/** A broker without `controllers` or `join` bootstraps its own cluster. */
-function initialContacts(settings: Settings, peerAddress: HostPort): Pick<BrokerCoreOptions, 'controllers' | 'join'> {
-  const controllers = parseBrokerAddresses(settings.controllers)
-  const join = parseHostPorts(settings.join)
-  const isAlone = controllers.size === 0 && join.length === 0
-  return { controllers: isAlone ? new Map([[settings['broker.id'], peerAddress]]) : controllers, join }
-}
-
-function openFileSystem(
-  folder: string,
-  { settings }: BrokerConfig,
-  { syncFileSystem, dropPages, logger, clock = SYSTEM_CLOCK }: Dependencies,
-): FileSystem {
-  const drop = settings['follower.cache.drop'] ? dropPages : undefined
-  const mayShare = settings['flush.syncfs.enabled'] && syncFileSystem !== undefined
-  const shared = mayShare ? openSharedSync(folder, syncFileSystem) : null
-  if (shared === null) return new NodeFileSystem(null, drop)
-  const { device, syncAll } = shared
-  const queue = new SyncQueue({ separateCountMax: settings['flush.concurrency.max'], syncAll, clock, logger })
-  return new NodeFileSystem({ device, queue }, drop)
-}
-
-interface StartedNetwork {
-  readonly network: PeerNetwork
-  /** The certificate that this broker presents to its peers now; null without TLS between brokers. */
-  readonly peerCertificate: () => CertificateIdentity | null
-}
-
-/** @param certificates the peer TLS files are appended to it. */
-async function startNetwork(
-  config: BrokerConfig,
-  { certificates, embedding, revoked, aroundNetwork = (network) => network }: Dependencies,
-  options: Required<Pick<TcpPeersOptions, 'identity' | 'logger' | 'clock' | 'random'>>,
-): Promise<StartedNetwork> {
-  const none = (): null => null
-  if (embedding !== undefined) return { network: noPeers(), peerCertificate: none }
-  const address = parseHostPort(config.settings['peer.listen'])
-  const tls = await openPeerTls(config, { ...options, revoked, clusterId: () => options.identity().clusterId })
-  if (tls === null)
-    return { network: aroundNetwork(await TcpPeers.start({ ...address, ...options })), peerCertificate: none }
-  certificates.push(tls.files)
-  const network = aroundNetwork(await TcpPeers.start({ ...address, ...options, sockets: tls.sockets }))
-  let own = identityOf(tls.files.current.own)
-  tls.files.onChange(() => {
-    own = identityOf(tls.files.current.own)
-  })
-  return { network, peerCertificate: () => own }
-}
-
-/** A broker that knows its peer certificate to be revoked does not wait for the full limit: its peers will not respond. */
-function metadataAgeLimit(
-  settings: Settings,
-  peerCertificate: StartedNetwork['peerCertificate'],
-  { revoked }: Dependencies,
-): (() => number) | null {
-  if (!isAccessControlled(settings)) return null
-  return () => {
-    const own = peerCertificate()
-    return own !== null && revoked.has(own) ? STALENESS_MS_MIN : settings['metadata.max.staleness.ms']
-  }
-}
-
-function certificateProblems(peerCertificate: CertificateIdentity | null, dependencies: Dependencies): string[] {
-  // The client and peer ports may use the same certificate.
-  const problems = new Set(dependencies.certificates.flatMap((files) => files.problems()))
-  if (peerCertificate !== null && dependencies.revoked.has(peerCertificate)) {
-    problems.add('its peer certificate is revoked: the other brokers refuse it until it has a new one')
-  }
-  return [...problems]
-}
-
-const OTHER_CLUSTER_HINT =
-  'Do not delete the data directory. Check the settings controllers, join, cluster.id and data.dir, and that the disks of the ' +
-  'controllers are mounted. See "The cluster was founded twice" in docs/runbook.md.'
-
-/** Converts a refusal by the cluster to a startup error. */
-function refusalOf(error: unknown, brokerId: number): unknown {
-  if (!isStratalogError(error) || error.code === 'SHUTTING_DOWN') return error
-  if (error.code === 'INCONSISTENT_CLUSTER_ID') {
-    const text = `broker ${brokerId} cannot join because it belongs to another cluster: ${error.code}: ${error.message}`
-    return new StartupError('REGISTRATION_REFUSED', text, { cause: error, hint: OTHER_CLUSTER_HINT })
-  }
-  const text = `the cluster refused to register broker ${brokerId}: ${error.code}: ${error.message}`
-  const advice = error.code === 'BROKER_DECOMMISSIONED' ? { hint: error.hint } : {}
-  return new StartupError('REGISTRATION_REFUSED', text, { cause: error, ...advice })
-}
-
-const THREAD_POOL_MIN = 24
-
-function warnOfSmallThreadPool(logger: Logger): void {
-  const threads = threadPoolSize()
-  if (threads >= THREAD_POOL_MIN) return
-  logger.warn({ threads, advisedMin: THREAD_POOL_MIN }, 'set UV_THREADPOOL_SIZE: the thread pool is small')
 }

@@ -4,21 +4,12 @@
  * A partition that cannot be opened does not affect the others: its clients get the error. Directories of unknown
  * topics are reported and never deleted.
  */
-import { join } from 'node:path'
-import { InvariantError, invariant, isStratalogError, StratalogError, topicPartitionKey } from '@stratalog/proto'
+import { invariant, StratalogError, topicPartitionKey } from '@stratalog/proto'
 import type { FailedReplica } from '../partition/open-replica.ts'
 import { Partition } from '../partition/partition.ts'
-import { openingError } from '../partition/partition-errors.ts'
-import { forInternalTopic, type PartitionContext } from '../partition/partition-types.ts'
-import {
-  folderOfReplica,
-  isDeletedFolder,
-  isUnwritten,
-  namesIn,
-  partitionDirectory,
-} from '../partition/replica-folder.ts'
+import type { PartitionContext } from '../partition/partition-types.ts'
+import { isUnwritten, namesIn } from '../partition/replica-folder.ts'
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
-import type { ReplicaId } from '../replication/raft-ids.ts'
 import { pauseOn } from '../runtime/clock.ts'
 import { KeyedQueue } from '../runtime/keyed-queue.ts'
 import { Listeners } from '../runtime/listeners.ts'
@@ -26,9 +17,17 @@ import { runBounded } from '../runtime/run-bounded.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
 import type { CommittedOffsetsFile } from './committed-offsets-file.ts'
-import { cleanUpReplica, cleanUpTopic, type DeletedTopic, loadDeletedTopics } from './deleted-topics.ts'
-import { initialVotersFor, replicaOn } from './own-replica.ts'
+import { cleanUpReplica, cleanUpTopic, type DeletedTopic } from './deleted-topics.ts'
+import { replicaOn } from './own-replica.ts'
 import { ReopenSchedule } from './reopen-schedule.ts'
+import {
+  cleanUpContext,
+  finishDeletions,
+  logOnFailure,
+  NOT_REMOVED,
+  reportStrayDirectories,
+} from './replica-cleanup.ts'
+import { type ClosedReplica, canBeReopened, openAssignedReplica } from './replica-opener.ts'
 import type { PartitionAssignment, TopicAssignment } from './topic-assignment.ts'
 
 /** Limit on concurrent opens across all topics: enough to keep a disk busy, few enough for the thread pool. */
@@ -51,7 +50,6 @@ const NEW_AT_START_MAX = 1000
 /** From this number of new replicas on, one directory listing replaces individual checks. */
 const LISTED_COUNT_MIN = 50
 
-const NOT_REMOVED = 'directories of a deleted topic could not be removed yet'
 const NOT_CLOSED = 'the partition was not closed cleanly'
 
 export interface PartitionProblem {
@@ -85,16 +83,6 @@ interface DueReplica {
   readonly assignment: TopicAssignment
   readonly entry: TopicEntry
   readonly placed: PartitionAssignment
-}
-
-/** A replica that is not open. */
-interface ClosedReplica {
-  /** For operators. */
-  readonly error: StratalogError
-  /** For clients: NOT_LEADER_OR_FOLLOWER if the partition has other replicas. */
-  readonly clientError: StratalogError
-  /** Whether another attempt to open it may succeed. */
-  readonly isTransient: boolean
 }
 
 export class ReplicaRegistry {
@@ -144,7 +132,7 @@ export class ReplicaRegistry {
     }
   }
 
-  /** Replicas that should be open and healthy and are not. */
+  /** Assigned replicas that are closed or unhealthy. */
   *problems(): Generator<PartitionProblem> {
     for (const [topic, entry] of this.#topics) {
       for (const [partition, place] of entry.places) {
@@ -171,26 +159,11 @@ export class ReplicaRegistry {
   }
 
   async #start(assignments: readonly TopicAssignment[]): Promise<ReadonlySet<string>> {
-    const { topicsDirectory, context, store } = this.#options
+    const { topicsDirectory, context } = this.#options
     await context.fileSystem.makeDirectory(topicsDirectory)
-    const assigned = new Set(assignments.map(({ topicId }) => topicId))
-    for (const deleted of await loadDeletedTopics(store)) {
-      // A topic that is deleted during startup is opened first; `remove` is called for it later.
-      if (!assigned.has(deleted.topicId)) await cleanUpTopic(deleted, this.#cleanUp)
-    }
-    await this.#removeLeftovers()
-    await this.#removeUnassigned(assignments)
+    await finishDeletions(assignments, this.#options)
     const leftOut = await this.#openAll(assignments, NEW_AT_START_MAX)
-    const known = new Set(
-      assignments.flatMap(({ topic, partitions }) => partitions.map((p) => topicPartitionKey(topic, p.partition))),
-    )
-    this.#strayFolders = (await namesIn(context.fileSystem, topicsDirectory)).filter(
-      (name) => !known.has(folderOfReplica(name)),
-    )
-    if (this.#strayFolders.length > 0) {
-      const hint = 'Nothing was removed. Move the directories away if they are not needed.'
-      context.logger.warn({ folders: this.#strayFolders, hint }, 'folders of topics that do not exist')
-    }
+    this.#strayFolders = await reportStrayDirectories(assignments, this.#options)
     return leftOut
   }
 
@@ -216,7 +189,7 @@ export class ReplicaRegistry {
       this.#attempt(deleted, NOT_REMOVED, () => partition.delete(reason)),
     )
     this.#options.committedOffsets?.removed(deleted.topic, new Set(entry.places.keys()))
-    await this.#attempt(deleted, NOT_REMOVED, () => cleanUpTopic(deleted, this.#cleanUp))
+    await this.#attempt(deleted, NOT_REMOVED, () => cleanUpTopic(deleted, cleanUpContext(this.#options)))
   }
 
   /**
@@ -263,7 +236,7 @@ export class ReplicaRegistry {
     const name = { topic, topicId, partition }
     if (place instanceof Partition) await this.#attempt(name, NOT_REMOVED, () => place.delete(reason))
     this.#options.committedOffsets?.removed(topic, new Set([partition]))
-    await this.#attempt(name, NOT_REMOVED, () => cleanUpReplica(name, this.#cleanUp))
+    await this.#attempt(name, NOT_REMOVED, () => cleanUpReplica(name, cleanUpContext(this.#options)))
   }
 
   /** Closes an abandoned replica and opens the next generation. */
@@ -286,7 +259,7 @@ export class ReplicaRegistry {
 
   /**
    * Stops all replicas together, so that none holds elections while others are being closed, and their last rows share
-   * a write of the store. Their logs stay open until {@link close}.
+   * one write to the store. Their logs stay open until {@link close}.
    */
   stop(): Promise<void> {
     const reason = new StratalogError('SHUTTING_DOWN')
@@ -331,7 +304,7 @@ export class ReplicaRegistry {
     if (isAnyDue) await this.#openAll([entry.assignment])
   }
 
-  /** A full disk may have space again at any time; after other errors the delays grow. */
+  /** DISK_FULL is retried on every call, because space may be freed at any time. Other errors back off. */
   #isDue({ assignment }: TopicEntry, partition: number, place: Partition | ClosedReplica, nowMs: number): boolean {
     if (!(place instanceof Partition) && place.error.code === 'DISK_FULL') return true
     return this.#reopenings.isDue(raftGroupKey(assignment.topicId, partition), nowMs)
@@ -395,11 +368,14 @@ export class ReplicaRegistry {
   async #openDue(due: DueReplica, folders: ReadonlySet<string> | null = null): Promise<void> {
     const { assignment, entry, placed } = due
     const { partition } = placed
-    const own = replicaOn(this.#options.context.brokerId, placed.replicas, placed.target)
+    const { topicsDirectory, context } = this.#options
+    const own = replicaOn(context.brokerId, placed.replicas, placed.target)
     if (own === null) return
     entry.generations.set(partition, own.generation)
     const hasFolder = folders?.has(topicPartitionKey(assignment.topic, partition))
-    const place = await this.#open(due, own, hasFolder)
+    const failed = entry.failed.get(partition) ?? null
+    const toOpen = { assignment, partitionAssignment: placed, topicIdBytes: entry.topicId, own, failed, hasFolder }
+    const place = await openAssignedReplica(toOpen, topicsDirectory, context)
     entry.places.set(partition, place)
     if (!(place instanceof Partition)) return
     entry.failed.delete(partition)
@@ -418,87 +394,9 @@ export class ReplicaRegistry {
     return entry
   }
 
-  async #open(
-    { assignment, entry, placed }: DueReplica,
-    own: ReplicaId,
-    hasFolder: boolean | undefined,
-  ): Promise<Partition | ClosedReplica> {
-    const { topic, topicId, config, usesReserve } = assignment
-    const { partition, replicas, target, isOnInitialBrokers } = placed
-    const failed = entry.failed.get(partition) ?? null
-    const { topicsDirectory } = this.#options
-    const context = usesReserve === true ? forInternalTopic(this.#options.context) : this.#options.context
-    const name = { topic, partition }
-    const { generation } = own
-    const initialVoters = isOnInitialBrokers ? initialVotersFor(own, replicas) : null
-    const directory = partitionDirectory(topicsDirectory, topic, partition)
-    try {
-      const folder = { directory, ...(hasFolder !== undefined && { hasFolder }) }
-      const leader = { initialVoters, preferredLeaderId: replicas[0]?.brokerId }
-      const spec = { ...name, ...folder, topicId, topicIdBytes: entry.topicId, generation, ...leader, config }
-      const opened = await Partition.open(spec, context, failed?.generation === generation ? failed : null)
-      if (failed !== null) context.logger.info(name, 'a replica that had failed is open again')
-      return opened
-    } catch (error) {
-      const closed = openingError(error, name)
-      const isTransient = closed.code === 'STORAGE_ERROR' && !isStratalogError(error)
-      context.logger.error({ ...name, err: error, hint: closed.hint }, 'the partition could not be opened')
-      const isOnly = replicas.length === 1 && target === null
-      const elsewhere = new StratalogError('NOT_LEADER_OR_FOLLOWER', undefined, { ...name, cause: closed })
-      return { error: closed, clientError: isOnly ? closed : elsewhere, isTransient }
-    }
+  #attempt(about: { readonly topic: string }, failure: string, step: () => Promise<void>): Promise<void> {
+    return logOnFailure(this.#options.context.logger, about, failure, step)
   }
-
-  get #cleanUp() {
-    const { store, topicsDirectory, context } = this.#options
-    const { groupStates, fileSystem } = context
-    return { store, groupStates, fileSystem, topicsDirectory }
-  }
-
-  /** Finishes interrupted removals: replicas of known topics that have run here and are no longer assigned. */
-  async #removeUnassigned(assignments: readonly TopicAssignment[]): Promise<void> {
-    const { brokerId, groupStates } = this.#options.context
-    const stored = new Set(groupStates.keys())
-    for (const { topic, topicId, partitionCount, partitions } of assignments) {
-      const held = new Set(
-        partitions.flatMap(({ partition, replicas, target }) =>
-          replicaOn(brokerId, replicas, target) ? [partition] : [],
-        ),
-      )
-      for (let partition = 0; partition < partitionCount; partition++) {
-        if (held.has(partition) || !stored.has(raftGroupKey(topicId, partition))) continue
-        const name = { topic, topicId, partition }
-        await this.#attempt(name, NOT_REMOVED, () => cleanUpReplica(name, this.#cleanUp))
-      }
-    }
-  }
-
-  /**
-   * Removes directories whose deletion was interrupted. Their suffix cannot occur in the name of an active partition.
-   */
-  async #removeLeftovers(): Promise<void> {
-    const { topicsDirectory, context } = this.#options
-    const { fileSystem } = context
-    for (const name of await namesIn(fileSystem, topicsDirectory)) {
-      if (!isDeletedFolder(name)) continue
-      await this.#attempt({ topic: name }, NOT_REMOVED, () => fileSystem.removeDirectory(join(topicsDirectory, name)))
-    }
-  }
-
-  /** Runs a step that is retried at the next startup if it fails. */
-  async #attempt(about: { readonly topic: string }, failure: string, step: () => Promise<void>): Promise<void> {
-    try {
-      await step()
-    } catch (error) {
-      if (error instanceof InvariantError) throw error
-      this.#options.context.logger.warn({ topic: about.topic, err: error }, failure)
-    }
-  }
-}
-
-function canBeReopened(place: Partition | ClosedReplica): boolean {
-  if (place instanceof Partition) return place.failedReplica() !== null
-  return place.isTransient || place.error.code === 'DISK_FULL'
 }
 
 function notAssignedError(entry: TopicEntry, topic: string, partition: number): StratalogError {

@@ -1,5 +1,7 @@
 /** Starts background log maintenance: the corruption scan and compaction. */
 
+import { CompactionThread } from '../log/compaction/compaction-thread.ts'
+import { type CompactionEngine, InlineCompactionEngine } from '../log/compaction/compaction-work.ts'
 import { type CompactedPartition, Compactor } from '../replicas/compactor.ts'
 import { type ScrubbedReplica, Scrubber } from '../replicas/scrubber.ts'
 import { current } from '../runtime/live.ts'
@@ -42,4 +44,12 @@ export function startLogMaintenance(
     logger,
   })
   teardown.add('compaction', () => compaction.stop())
+}
+
+/** Compaction runs in a worker thread if one is available, otherwise on the main thread. */
+export function openCompactionEngine(teardown: Teardown): CompactionEngine {
+  if (!CompactionThread.isAvailable) return new InlineCompactionEngine()
+  const thread = new CompactionThread()
+  teardown.add('compaction thread', () => thread.close())
+  return thread
 }

@@ -41,8 +41,8 @@ function tokenRules(settings: SecuritySettings): LoginRules['tokens'] {
 }
 
 /**
- * Whether the cluster must support stored users from the start, because without one its feature level could never be
- * raised.
+ * Whether a new cluster must start at a feature level that supports stored users. Without a user, no client could
+ * authenticate to raise the level later.
  */
 export function storesLogins(settings: SecuritySettings): boolean {
   return settings.auth !== 'off' || settings['super.password.file'] !== ''

@@ -25,7 +25,7 @@ export interface PeerTlsOptions {
   readonly logger: EventLog
 }
 
-/** @returns null when it is off. Errors: StartupError CERTIFICATE_UNUSABLE, CONFIG_INVALID. */
+/** @returns null if peer TLS is off. Errors: StartupError CERTIFICATE_UNUSABLE, CONFIG_INVALID. */
 export async function openPeerTls({ settings }: BrokerConfig, options: PeerTlsOptions): Promise<PeerTls | null> {
   const { clusterId, revoked, clock, logger } = options
   const { 'peer.tls': mode, 'peer.tls.shared': isShared, join } = settings

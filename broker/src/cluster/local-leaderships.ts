@@ -1,0 +1,55 @@
+/**
+ * Reports the partitions that this broker leads: to the other brokers, and to the reconciler that adjusts their Raft
+ * membership.
+ */
+import type { Partition } from '../partition/partition.ts'
+import type { LedPartition } from '../partition/partition-types.ts'
+import type { BrokerContext } from './broker-context.ts'
+import type { LeaderEntry } from './leader-table.ts'
+
+export class LocalLeaderships {
+  readonly #context: Pick<BrokerContext, 'brokerId' | 'registry'>
+  readonly #onLeading: (partition: Partition, entry: LeaderEntry) => void
+
+  /** @param onLeading receives each reported partition, possibly more than once per leader epoch. */
+  constructor(
+    context: Pick<BrokerContext, 'brokerId' | 'registry'>,
+    onLeading: (partition: Partition, entry: LeaderEntry) => void,
+  ) {
+    this.#context = context
+    this.#onLeading = onLeading
+  }
+
+  /** The partitions that this broker leads and serves, excluding the metadata log. */
+  *partitions(): Generator<Partition> {
+    for (const partition of this.#context.registry.all()) if (partition.isServing) yield partition
+  }
+
+  /** The leader table entries for {@link partitions}. */
+  *entries(): Generator<LeaderEntry> {
+    for (const partition of this.partitions()) yield this.#entryOf(partition)
+  }
+
+  /** Reports a partition whose leadership has changed, if it is in the registry and serving. */
+  report(partition: LedPartition): void {
+    const served = this.#context.registry.get(partition.topic, partition.partition)
+    if (served === partition && served.isServing) this.#onLeading(served, this.#entryOf(served))
+  }
+
+  /**
+   * Reports all serving partitions of a topic. {@link report} misses those that began serving before they were added to
+   * the registry, such as single-replica ones.
+   * @param topic null for all topics.
+   */
+  reportTopic(topic: string | null): void {
+    for (const partition of this.partitions()) {
+      if (topic === null || partition.topic === topic) this.#onLeading(partition, this.#entryOf(partition))
+    }
+  }
+
+  #entryOf(partition: Partition): LeaderEntry {
+    const topicId = partition.topicId.toString('hex')
+    const { leaderEpoch } = partition.bounds()
+    return { topicId, partition: partition.partition, leaderId: this.#context.brokerId, leaderEpoch }
+  }
+}

@@ -1,0 +1,103 @@
+/** Finishes the replica deletions that a crash or an error interrupted, and reports directories of unknown topics. */
+import { join } from 'node:path'
+import { InvariantError, topicPartitionKey } from '@stratalog/proto'
+import type { PartitionContext } from '../partition/partition-types.ts'
+import { folderOfReplica, isDeletedFolder, namesIn } from '../partition/replica-folder.ts'
+import { raftGroupKey } from '../replication/raft-group-state-store.ts'
+import type { EventLog } from '../runtime/event-log.ts'
+import type { KeyValueStore } from '../storage/key-value-store.ts'
+import { type CleanUp, cleanUpReplica, cleanUpTopic, loadDeletedTopics } from './deleted-topics.ts'
+import { replicaOn } from './own-replica.ts'
+import type { TopicAssignment } from './topic-assignment.ts'
+
+export const NOT_REMOVED = 'directories of a deleted topic could not be removed yet'
+
+export interface ReplicaCleanupOptions {
+  /** `<data>/topics`. */
+  readonly topicsDirectory: string
+  readonly store: KeyValueStore
+  readonly context: PartitionContext
+}
+
+/** Call it at startup, before any replica is opened. */
+export async function finishDeletions(
+  assignments: readonly TopicAssignment[],
+  options: ReplicaCleanupOptions,
+): Promise<void> {
+  const assigned = new Set(assignments.map(({ topicId }) => topicId))
+  for (const deleted of await loadDeletedTopics(options.store)) {
+    // A topic that is deleted during startup is opened first; `ReplicaRegistry.remove` is called for it later.
+    if (!assigned.has(deleted.topicId)) await cleanUpTopic(deleted, cleanUpContext(options))
+  }
+  await removeLeftovers(options)
+  await removeUnassigned(assignments, options)
+}
+
+/** Logs and returns the directories that belong to no assigned partition. They are never deleted. */
+export async function reportStrayDirectories(
+  assignments: readonly TopicAssignment[],
+  { topicsDirectory, context }: ReplicaCleanupOptions,
+): Promise<readonly string[]> {
+  const known = new Set(
+    assignments.flatMap(({ topic, partitions }) => partitions.map((p) => topicPartitionKey(topic, p.partition))),
+  )
+  const stray = (await namesIn(context.fileSystem, topicsDirectory)).filter((name) => !known.has(folderOfReplica(name)))
+  if (stray.length > 0) {
+    const hint = 'Nothing was removed. Move the directories away if they are not needed.'
+    context.logger.warn({ folders: stray, hint }, 'folders of topics that do not exist')
+  }
+  return stray
+}
+
+export function cleanUpContext({ store, topicsDirectory, context }: ReplicaCleanupOptions): CleanUp {
+  const { groupStates, fileSystem } = context
+  return { store, groupStates, fileSystem, topicsDirectory }
+}
+
+/** Runs a step that the next startup repeats if it fails. Logs any error except an InvariantError, which it rethrows. */
+export async function logOnFailure(
+  logger: EventLog,
+  about: { readonly topic: string },
+  failure: string,
+  step: () => Promise<void>,
+): Promise<void> {
+  try {
+    await step()
+  } catch (error) {
+    if (error instanceof InvariantError) throw error
+    logger.warn({ topic: about.topic, err: error }, failure)
+  }
+}
+
+/** Finishes interrupted removals: replicas of known topics that have run here and are no longer assigned. */
+async function removeUnassigned(
+  assignments: readonly TopicAssignment[],
+  options: ReplicaCleanupOptions,
+): Promise<void> {
+  const { brokerId, groupStates } = options.context
+  const stored = new Set(groupStates.keys())
+  for (const { topic, topicId, partitionCount, partitions } of assignments) {
+    const held = new Set(
+      partitions.flatMap(({ partition, replicas, target }) =>
+        replicaOn(brokerId, replicas, target) ? [partition] : [],
+      ),
+    )
+    for (let partition = 0; partition < partitionCount; partition++) {
+      if (held.has(partition) || !stored.has(raftGroupKey(topicId, partition))) continue
+      const name = { topic, topicId, partition }
+      await logOnFailure(options.context.logger, name, NOT_REMOVED, () => cleanUpReplica(name, cleanUpContext(options)))
+    }
+  }
+}
+
+/** Removes directories whose deletion was interrupted. Their suffix cannot occur in the name of a live partition. */
+async function removeLeftovers(options: ReplicaCleanupOptions): Promise<void> {
+  const { topicsDirectory, context } = options
+  const { fileSystem } = context
+  for (const name of await namesIn(fileSystem, topicsDirectory)) {
+    if (!isDeletedFolder(name)) continue
+    await logOnFailure(options.context.logger, { topic: name }, NOT_REMOVED, () =>
+      fileSystem.removeDirectory(join(topicsDirectory, name)),
+    )
+  }
+}

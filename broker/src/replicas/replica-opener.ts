@@ -1,0 +1,67 @@
+/** Opens one assigned replica, and classifies the error if it cannot be opened. */
+import { isStratalogError, StratalogError } from '@stratalog/proto'
+import type { FailedReplica } from '../partition/open-replica.ts'
+import { Partition } from '../partition/partition.ts'
+import { openingError } from '../partition/partition-errors.ts'
+import { forInternalTopic, type PartitionContext } from '../partition/partition-types.ts'
+import { partitionDirectory } from '../partition/replica-folder.ts'
+import type { ReplicaId } from '../replication/raft-ids.ts'
+import { initialVotersFor } from './own-replica.ts'
+import type { PartitionAssignment, TopicAssignment } from './topic-assignment.ts'
+
+/** A replica that is not open. */
+export interface ClosedReplica {
+  /** For operators. */
+  readonly error: StratalogError
+  /** For clients: NOT_LEADER_OR_FOLLOWER if the partition has other replicas. */
+  readonly clientError: StratalogError
+  /** Whether another attempt to open it may succeed. */
+  readonly isTransient: boolean
+}
+
+export interface ReplicaToOpen {
+  readonly assignment: TopicAssignment
+  readonly partitionAssignment: PartitionAssignment
+  readonly topicIdBytes: Buffer
+  /** The id of the replica on this broker. */
+  readonly own: ReplicaId
+  /** The state that the replica left when it failed; null if it has not failed. */
+  readonly failed: FailedReplica | null
+  /** Whether the partition directory exists; undefined if that has not been checked. */
+  readonly hasFolder: boolean | undefined
+}
+
+/** Logs a failure and returns it as a {@link ClosedReplica} instead of throwing. */
+export async function openAssignedReplica(
+  { assignment, partitionAssignment, topicIdBytes, own, failed, hasFolder }: ReplicaToOpen,
+  topicsDirectory: string,
+  sharedContext: PartitionContext,
+): Promise<Partition | ClosedReplica> {
+  const { topic, topicId, config, usesReserve } = assignment
+  const { partition, replicas, target, isOnInitialBrokers } = partitionAssignment
+  const context = usesReserve === true ? forInternalTopic(sharedContext) : sharedContext
+  const name = { topic, partition }
+  const { generation } = own
+  const initialVoters = isOnInitialBrokers ? initialVotersFor(own, replicas) : null
+  const directory = partitionDirectory(topicsDirectory, topic, partition)
+  try {
+    const location = { directory, ...(hasFolder !== undefined && { hasFolder }) }
+    const leader = { initialVoters, preferredLeaderId: replicas[0]?.brokerId }
+    const spec = { ...name, ...location, topicId, topicIdBytes, generation, ...leader, config }
+    const opened = await Partition.open(spec, context, failed?.generation === generation ? failed : null)
+    if (failed !== null) context.logger.info(name, 'a replica that had failed is open again')
+    return opened
+  } catch (error) {
+    const closed = openingError(error, name)
+    const isTransient = closed.code === 'STORAGE_ERROR' && !isStratalogError(error)
+    context.logger.error({ ...name, err: error, hint: closed.hint }, 'the partition could not be opened')
+    const isOnlyReplica = replicas.length === 1 && target === null
+    const notLeader = new StratalogError('NOT_LEADER_OR_FOLLOWER', undefined, { ...name, cause: closed })
+    return { error: closed, clientError: isOnlyReplica ? closed : notLeader, isTransient }
+  }
+}
+
+export function canBeReopened(replica: Partition | ClosedReplica): boolean {
+  if (replica instanceof Partition) return replica.failedReplica() !== null
+  return replica.isTransient || replica.error.code === 'DISK_FULL'
+}

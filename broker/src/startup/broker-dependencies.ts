@@ -1,0 +1,57 @@
+/** The dependencies that a caller can inject into a broker, and the state that its startup steps share. */
+import type { InvariantError } from '@stratalog/proto'
+import type { DynamicSettings } from '../config/dynamic-settings.ts'
+import type { RevokedCertificates } from '../config/revoked-certificates.ts'
+import type { PeerNetwork } from '../peer/peer-port.ts'
+import type { CertificateFiles } from '../runtime/certificate-files.ts'
+import type { Clock } from '../runtime/clock.ts'
+import type { Logger } from '../runtime/logger.ts'
+import type { DropPages, FileSystem } from '../storage/file-system.ts'
+import type { SyncFileSystem } from '../storage/shared-sync.ts'
+
+/** Injectable dependencies of a broker. The defaults suit production. */
+export interface BrokerDependencies {
+  /** Holds the partitions' files; the metadata store is always on disk. */
+  readonly fileSystem?: FileSystem
+  /**
+   * Calls `syncfs` of the C library. Without it each file is synced separately, which is expensive with hundreds of
+   * busy partitions.
+   */
+  readonly syncFileSystem?: SyncFileSystem
+  /** Calls `posix_fadvise` of the C library. Without it `follower.cache.drop` has no effect. */
+  readonly dropPages?: DropPages
+  readonly clock?: Clock
+  /** Returns numbers in [0, 1), for election timeouts. */
+  readonly random?: () => number
+  readonly logger?: Logger
+  /** Exits the process after a broken invariant. The default uses exit status 70. */
+  readonly failStop?: (error: InvariantError) => void
+  /** Exits the process after a fatal error, such as losing its metadata. The default uses exit status 70. */
+  readonly onFatal?: (error: unknown) => void
+  /** Aborts a start that waits for the other brokers. */
+  readonly signal?: AbortSignal
+  /** Directory of the built web console. Without it no console is served. */
+  readonly consoleDirectory?: string
+  /** For tests: wraps the peer network. */
+  readonly aroundNetwork?: (network: PeerNetwork) => PeerNetwork
+  /** Runs a standalone broker inside the calling program, without a peer port. */
+  readonly embedding?: Embedding
+}
+
+export interface Embedding {
+  /** Whether the broker also accepts external connections on the configured addresses. */
+  readonly isListening: boolean
+  /** Keeps all data in memory, up to this size; null stores it in the data directory. */
+  readonly memoryBytesMax: number | null
+}
+
+/** The injected dependencies, plus the state that `Broker.start` creates for the startup steps. */
+export type StartupDependencies = BrokerDependencies & {
+  readonly dynamicSettings: DynamicSettings
+  readonly logger: Logger
+  /** Certificate files of all TLS endpoints. */
+  readonly certificates: CertificateFiles[]
+  readonly revoked: RevokedCertificates
+  /** Aborted with BROKER_DECOMMISSIONED when the cluster has removed this broker. */
+  readonly removal: AbortController
+}

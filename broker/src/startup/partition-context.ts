@@ -1,0 +1,71 @@
+/** Creates the caches, limiters and Raft scheduling that all partitions of a broker share. */
+import { toBrokerId } from '@stratalog/proto'
+import type { HostResources } from '../cluster/host-resources.ts'
+import { featureGate } from '../config/feature-levels.ts'
+import { OpenFileCache } from '../log/open-file-cache.ts'
+import { TailCacheBudget } from '../log/tail-cache.ts'
+import type { PartitionContext } from '../partition/partition-types.ts'
+import { CONCURRENT_LOOKUPS_MAX } from '../partition/read-path.ts'
+import { BrokerTraffic } from '../partition/traffic.ts'
+import { DormantGroups } from '../replication/dormant-groups.ts'
+import { ElectionLimiter } from '../replication/election-limiter.ts'
+import { FlushedEndRecorder } from '../replication/flushed-end-recorder.ts'
+import { RaftGroupTable } from '../replication/raft-group-table.ts'
+import { RaftMeters } from '../replication/raft-meters.ts'
+import { Histogram } from '../runtime/histogram.ts'
+import { Semaphore } from '../runtime/semaphore.ts'
+import { TickLoop } from '../runtime/tick-loop.ts'
+import { TokenBucket } from '../runtime/token-bucket.ts'
+import type { BrokerCoreOptions } from './broker-core-options.ts'
+
+const RAFT_TICK_MS = 100
+
+/** The components and callbacks that the broker core contributes to the context. */
+export interface PartitionContextParts
+  extends Pick<PartitionContext, 'groupStates' | 'onReplicaLost' | 'onLeadership'> {
+  readonly withTransactions: NonNullable<PartitionContext['withTransactions']>
+  readonly resources: HostResources
+  /** Returns the cluster's current feature level. */
+  readonly featureLevel: () => number
+}
+
+export function createPartitionContext(options: BrokerCoreOptions, parts: PartitionContextParts): PartitionContext {
+  const { resources, groupStates, featureLevel, onReplicaLost, onLeadership, withTransactions } = parts
+  const { clock, random, logger, limits, network } = options
+  const { files: fileSystem, room } = resources
+  const ticks = new TickLoop(clock, RAFT_TICK_MS)
+  return {
+    brokerId: toBrokerId(options.identity().brokerId),
+    fileSystem,
+    flusher: new Semaphore(fileSystem.queuesSyncs ? Number.POSITIVE_INFINITY : limits.flushConcurrencyMax, {
+      clock,
+      times: new Histogram(),
+    }),
+    openFiles: new OpenFileCache({
+      fileSystem,
+      openFilesMax: limits.openFilesMax,
+      indexBytesMax: limits.indexCacheBytes,
+    }),
+    tailCaches: new TailCacheBudget(limits.tailCacheBytes),
+    lookups: new Semaphore(CONCURRENT_LOOKUPS_MAX),
+    groupStates,
+    groups: new RaftGroupTable(clock),
+    elections: new ElectionLimiter(groupStates.writeStall),
+    ticks,
+    dormant: new DormantGroups(ticks, () => groupStates.count, limits.awakeGroupsMax),
+    flushedEnds: new FlushedEndRecorder(clock, groupStates.writeStall),
+    meters: new RaftMeters(clock),
+    room,
+    transport: network,
+    random,
+    catchUp: new TokenBucket(clock, limits.catchUpBytesPerSecond),
+    onReplicaLost,
+    onLeadership,
+    withTransactions,
+    traffic: new BrokerTraffic(),
+    internalTraffic: new BrokerTraffic(),
+    limits: limits.partition,
+    features: featureGate(featureLevel),
+    logger,
+  }
+}

@@ -1,0 +1,78 @@
+/** Starts the network between brokers, and derives the core options that depend on its address and certificate. */
+import { type HostPort, parseBrokerAddresses, parseHostPort, parseHostPorts } from '../config/host-port.ts'
+import type { BrokerConfig } from '../config/load-config.ts'
+import { isAccessControlled, STALENESS_MS_MIN } from '../config/security-settings.ts'
+import type { Settings } from '../config/settings.ts'
+import { noPeers } from '../peer/no-peers.ts'
+import type { PeerNetwork } from '../peer/peer-port.ts'
+import { TcpPeers, type TcpPeersOptions } from '../peer/tcp/tcp-peers.ts'
+import { type CertificateIdentity, identityOf } from '../runtime/certificate-identity.ts'
+import type { BrokerCoreOptions } from './broker-core-options.ts'
+import type { StartupDependencies } from './broker-dependencies.ts'
+import { openPeerTls } from './peer-tls.ts'
+
+export interface StartedNetwork {
+  readonly network: PeerNetwork
+  /** The certificate that this broker presents to its peers now; null without TLS between brokers. */
+  readonly peerCertificate: () => CertificateIdentity | null
+}
+
+/** Binds the peer port, unless the broker is embedded. Appends the peer TLS files to `certificates`. */
+export async function startNetwork(
+  config: BrokerConfig,
+  { certificates, embedding, revoked, aroundNetwork = (network) => network }: StartupDependencies,
+  options: Required<Pick<TcpPeersOptions, 'identity' | 'logger' | 'clock' | 'random'>>,
+): Promise<StartedNetwork> {
+  const none = (): null => null
+  if (embedding !== undefined) return { network: noPeers(), peerCertificate: none }
+  const address = parseHostPort(config.settings['peer.listen'])
+  const tls = await openPeerTls(config, { ...options, revoked, clusterId: () => options.identity().clusterId })
+  if (tls === null)
+    return { network: aroundNetwork(await TcpPeers.start({ ...address, ...options })), peerCertificate: none }
+  certificates.push(tls.files)
+  const network = aroundNetwork(await TcpPeers.start({ ...address, ...options, sockets: tls.sockets }))
+  let own = identityOf(tls.files.current.own)
+  tls.files.onChange(() => {
+    own = identityOf(tls.files.current.own)
+  })
+  return { network, peerCertificate: () => own }
+}
+
+/** A broker without `controllers` or `join` bootstraps its own cluster. */
+export function initialContacts(
+  settings: Settings,
+  peerAddress: HostPort,
+): Pick<BrokerCoreOptions, 'controllers' | 'join'> {
+  const controllers = parseBrokerAddresses(settings.controllers)
+  const join = parseHostPorts(settings.join)
+  const isAlone = controllers.size === 0 && join.length === 0
+  return { controllers: isAlone ? new Map([[settings['broker.id'], peerAddress]]) : controllers, join }
+}
+
+/**
+ * Returns a getter for the maximum metadata age; null without access control. A broker whose own peer certificate is
+ * revoked uses the minimum, because its peers will not respond.
+ */
+export function metadataAgeLimit(
+  settings: Settings,
+  peerCertificate: StartedNetwork['peerCertificate'],
+  { revoked }: StartupDependencies,
+): (() => number) | null {
+  if (!isAccessControlled(settings)) return null
+  return () => {
+    const own = peerCertificate()
+    return own !== null && revoked.has(own) ? STALENESS_MS_MIN : settings['metadata.max.staleness.ms']
+  }
+}
+
+export function certificateProblems(
+  peerCertificate: CertificateIdentity | null,
+  dependencies: StartupDependencies,
+): string[] {
+  // The client and peer ports may use the same certificate.
+  const problems = new Set(dependencies.certificates.flatMap((files) => files.problems()))
+  if (peerCertificate !== null && dependencies.revoked.has(peerCertificate)) {
+    problems.add('its peer certificate is revoked: the other brokers refuse it until it has a new one')
+  }
+  return [...problems]
+}
