@@ -22,7 +22,7 @@ const bench = new Command('bench')
 try {
   await bench.parseAsync()
 } catch (error) {
-  // A RangeError explains what is wrong with the command; anything else is a fault and shows where it happened.
+  // A RangeError explains what is wrong with the command; anything else is a bug and is thrown with its stack.
   if (!(error instanceof RangeError)) throw error
   console.error(`error: ${error.message}`)
   process.exitCode = 1

@@ -1,4 +1,4 @@
-/** `npm run bench -- NAME...`: runs workloads, prints their tables and leaves a JSON file for each. */
+/** `npm run bench -- NAME...`: runs workloads, prints their tables and writes a JSON file for each. */
 import { join, resolve } from 'node:path'
 import { Command, InvalidArgumentError } from 'commander'
 import { renderRun } from '../terminal/run-text.ts'
@@ -55,23 +55,23 @@ async function runOne(workload: Workload, targets: readonly Target[], flags: Run
   const options = { rounds, scale, only, outDirectory, brokerSettings, nodeFlags }
   const run = await runWorkload(workload, options)
   const path = await writeRun(flags.out, workload.name, run)
-  console.log(`${renderRun(run, targets)}\nEvery figure: ${path}\n`)
+  console.log(`${renderRun(run, targets)}\nAll figures: ${path}\n`)
 }
 
 function positive(text: string): number {
   const value = Number(text)
-  if (!Number.isInteger(value) || value < 1) throw new InvalidArgumentError('a whole number from 1 is needed')
+  if (!Number.isInteger(value) || value < 1) throw new InvalidArgumentError('expected a positive integer')
   return value
 }
 
 function setting(text: string, previous: Settings): Settings {
   const at = text.indexOf('=')
-  if (at < 1) throw new InvalidArgumentError('name=value is needed')
+  if (at < 1) throw new InvalidArgumentError('expected name=value')
   return { ...previous, [text.slice(0, at)]: text.slice(at + 1) }
 }
 
 function share(text: string): number {
   const value = Number(text)
-  if (!(value > 0)) throw new InvalidArgumentError('a number above 0 is needed')
+  if (!(value > 0)) throw new InvalidArgumentError('expected a positive number')
   return value
 }

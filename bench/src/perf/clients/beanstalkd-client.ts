@@ -5,7 +5,7 @@ import { WindowWriter } from './window-writer.ts'
 
 /** `put`s in flight per tube. */
 const WINDOW_MAX = 500
-/** `reserve`s of a tube that wait for jobs. */
+/** Pending `reserve` commands per tube. */
 const READ_AHEAD = 100
 /** Seconds after which a reserved job that was not deleted is redelivered: longer than any load. */
 const TIME_TO_RUN_S = 86_400

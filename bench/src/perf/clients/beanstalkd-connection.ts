@@ -14,7 +14,7 @@ const LINE_END = '\r\n'
 /** `RESERVED id bytes`, the only response with a job to the commands that are used here. */
 const WITH_JOB = /^RESERVED \d+ (\d+)$/
 
-/** Splits what the server sends into responses. */
+/** Splits the server's byte stream into responses. */
 export class ReplySplitter {
   #rest: Buffer = Buffer.alloc(0)
 

@@ -1,5 +1,5 @@
 /**
- * A client library as a load process sees it: numbered records go in, and come out again in the order of each partition.
+ * The interface through which a load process writes and reads numbered records with any client library.
  */
 
 /** Batching settings; the same for every system in a comparison. */
@@ -21,7 +21,7 @@ export interface ClientTarget {
 
 /** The buffers of a record are reused once `enqueue` has returned or `send` has resolved. */
 export interface LoadRecord {
-  /** Null: the client chooses by the key. */
+  /** Null lets the client choose the partition from the key. */
   readonly partition: number | null
   readonly key: Buffer | null
   readonly value: Buffer
@@ -30,8 +30,8 @@ export interface LoadRecord {
 /** Writes to one topic. Records of one partition are written in the order of the calls. */
 export interface Writer extends AsyncDisposable {
   /**
-   * Accepts a record for the highest rate. When the client is full it returns a promise, to be awaited before the next
-   * call; this record is accepted.
+   * Enqueues a record without waiting for its acknowledgement. If the client's buffer is full, the record is still
+   * accepted, and the caller must await the returned promise before the next call.
    */
   enqueue(record: LoadRecord): Promise<void> | undefined
   /** Resolves when all that was enqueued is acknowledged. Rejects with the first failure. */
@@ -44,7 +44,7 @@ export interface Writer extends AsyncDisposable {
 export type TakeValue = (partition: number, value: Buffer) => boolean
 
 export interface Reader extends AsyncDisposable {
-  /** Passes on every record from the beginning of each partition, in its order. */
+  /** Delivers every record from the beginning of each partition, in order. */
   read(take: TakeValue): Promise<void>
 }
 

@@ -55,7 +55,7 @@ interface Batch {
 }
 
 const FETCH_PARTITION_BYTES_MAX = 1024 * 1024
-/** Short, because a partition whose records are being processed is left out of a fetch and then waits for its end. */
+/** Short, because a fetch omits partitions that are being processed, and they must wait until that fetch returns. */
 const FETCH_WAIT_MS = 5
 /** The retry times of Kafka's own producer, which retries indefinitely when it is idempotent. */
 const RETRY = { initialRetryTime: 100, maxRetryTime: 1000, retries: Number.MAX_SAFE_INTEGER }
@@ -124,7 +124,7 @@ async function leadersOf(admin: KafkaJsAdmin, topic: string): Promise<number[]> 
   return leaders
 }
 
-/** Throws for what the library has no codec for. */
+/** Throws if the library does not support the codec. */
 function compressionOf({ CompressionTypes }: KafkaJs, { compression }: Batching): number {
   if (compression === 'none') return CompressionTypes.None
   if (compression === 'gzip') return CompressionTypes.GZIP

@@ -55,7 +55,7 @@ export const platformaticClient: Client = {
   openReader: ({ address, topic }) => retried(() => joinedReader(address, topic)),
 }
 
-/** Rejects while the group's broker is not ready: a new cluster first creates a topic for groups. */
+/** Rejects while the group coordinator is unavailable, as while a new cluster creates its offsets topic. */
 async function joinedReader(address: string, topic: string): Promise<Reader> {
   const { Consumer } = await load()
   const consumer = new Consumer({ ...connectionOf(address), groupId: randomUUID() })

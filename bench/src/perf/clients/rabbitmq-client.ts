@@ -113,7 +113,7 @@ async function openChannels({ address, partitionCount }: Omit<ClientTarget, 'bat
 }> {
   const { Connection } = await importPeerPackage<{ Connection: new (url: string) => Connection }>('rabbitmq-client')
   const connections = address.split(',').map((node) => new Connection(`amqp://guest:guest@${node}`))
-  // Pending calls fail too. A reader has none, but notices that nothing comes any more.
+  // Pending calls fail too. A reader has none, and fails by its idle timeout.
   for (const connection of connections) connection.on('error', (error) => console.error(error))
   const channels: Channel[] = []
   for (let partition = 0; partition < partitionCount; partition++) {

@@ -11,7 +11,7 @@ import { RequestWriter } from './request-writer.ts'
 
 interface Redis {
   call(command: string, args: readonly (string | number | Buffer)[]): Promise<unknown>
-  /** Strings of the reply as buffers. Null when nothing came in time. */
+  /** Strings of the reply as buffers. Null on a timeout. */
   xreadBuffer(...args: readonly (string | number)[]): Promise<readonly StreamReply[] | null>
   disconnect(): void
 }

@@ -8,7 +8,7 @@ export interface WindowWriterOptions {
   readonly windowMax: number
   /** Sends immediately; records of a partition arrive in the order of the calls. Resolves when it is acknowledged. */
   readonly sendRecord: (partition: number, value: Buffer) => Promise<unknown>
-  /** The same for a record that is awaited by itself; default: `sendRecord`. */
+  /** Sends a record that the caller awaits individually. Defaults to `sendRecord`. */
   readonly sendSingle?: (partition: number, value: Buffer) => Promise<unknown>
   readonly close: () => Promise<void>
 }

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { type Client, createClient, isStratalogError, type NewTopic } from '@stratalog/client'
 import { waitForPartitions } from './partition-health.ts'
 
-/** Thousands of partitions, three files each on three brokers of one disk. */
+/** Long enough to create thousands of partitions, with three files per replica, on one disk. */
 const CHANGE_TIMEOUT_MS = 120_000
 /** Longest time from a broker's start until the controller has registered it, on a busy machine. */
 const REGISTRATION_TIMEOUT_MS = 30_000

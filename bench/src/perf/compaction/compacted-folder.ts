@@ -15,7 +15,7 @@ export interface LastRecord {
 export interface CompactedFolder {
   readonly lastRecords: ReadonlyMap<string, LastRecord>
   readonly recordCount: number
-  /** Offsets and epoch of every batch, in order: the same on all replicas, as neighbours without records count as one. */
+  /** Offsets and epoch of every batch, in order. Adjacent empty batches count as one, so all replicas must agree. */
   readonly batches: readonly string[]
   readonly emptyBatchCount: number
   readonly segmentCount: number
@@ -64,7 +64,7 @@ interface BatchSpan {
   readonly isEmpty: boolean
 }
 
-/** Compaction merges neighbours without records, at different times on each replica. */
+/** Compaction merges adjacent empty batches, at different times on each replica. */
 function addBatch(
   batches: BatchSpan[],
   { baseOffset, lastOffset, leaderEpoch, recordCount, control }: BatchHeader,

@@ -36,8 +36,8 @@ export class PassCheck {
   }
 
   /**
-   * Updates after which no record of their key came. Tombstones may be gone with all that they deleted; updates of
-   * unknown offset (-1) are checked in the files at the end.
+   * Returns the updates for which the pass read no record of the same key at that offset or later. Tombstones are
+   * excluded, because they may have been removed. Updates with an unknown offset (-1) are checked in the files at the end.
    */
   unseen(acknowledged: UpdatesByKey): UpdatesByKey {
     const isUnseen = ([key, { offset, value }]: [string, KeyUpdate]): boolean =>

@@ -9,7 +9,7 @@ import { FIGURES, type FigureName } from '../results/figures.ts'
 import { ratiosOf, type Sample, type SampleKey, valuesOf } from '../results/samples.ts'
 import { spreadOf } from '../results/statistics.ts'
 
-/** Smaller changes count as noise: the machine does other things too. */
+/** Smaller changes always count as noise. */
 export const BAND_MIN = 0.03
 
 /** Fewer rounds, on either side, give no noise band. */

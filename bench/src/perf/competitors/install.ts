@@ -1,5 +1,5 @@
 /**
- * Installs peers from apt, npm, Maven and the Go module proxy. Each part of a recipe is one command, printed before it
+ * Installs competing systems from apt, npm, Maven and the Go module proxy. Each part of a recipe is one command, printed before it
  * runs, so that a person can run the same by hand.
  */
 import { spawn } from 'node:child_process'

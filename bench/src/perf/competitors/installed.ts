@@ -13,7 +13,7 @@ export function npmInstallCommand(packages: NpmPackages): string {
 }
 
 /**
- * Whether the client packages of a peer are there, in any version, and its server.
+ * Whether a competing system's server and client packages are installed, in any version.
  *
  * @param peer name of the kind of system
  * @param serverVersion rejects, or resolves with null, when there is no server

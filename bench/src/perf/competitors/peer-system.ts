@@ -1,4 +1,4 @@
-/** A peer whose servers run on this machine, and whose loads run in load processes or in programs of its own. */
+/** A competing system whose servers run on this machine, and whose loads run in load processes or in programs of its own. */
 import type { ClientName } from '../clients/load-client.ts'
 import type { LoadResult } from '../load/job.ts'
 import { runLoad } from '../load/load-process.ts'
@@ -31,9 +31,9 @@ export interface RunningPeer {
 }
 
 /**
- * Starts a peer: `start` puts its servers into the group.
+ * Starts a competing system. `start` must add its servers to the group.
  *
- * Rejects as `start` does; no server is left running then. @param client null = the peer runs its loads
+ * Rejects as `start` does; no server is left running then. @param client null if the system runs its own load programs
  */
 export async function startPeer(
   client: ClientName | null,

@@ -1,5 +1,5 @@
 /**
- * Peers are installed outside of the repository, in `~/.cache/stratalog-peers` or the directory in STRATALOG_PEERS. The
+ * Competing systems are installed outside of the repository, in `~/.cache/stratalog-peers` or the directory in STRATALOG_PEERS. The
  * project does not depend on them; client libraries from npm are imported from that directory.
  */
 import { readFileSync } from 'node:fs'

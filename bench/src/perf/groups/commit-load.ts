@@ -12,7 +12,7 @@ interface CommittingGroup {
   acknowledged: number
 }
 
-/** Ends after `secondsMax`, and the warm-up before it. Errors: an acknowledged offset is not the group's. */
+/** Runs for `secondsMax` after the warm-up. Throws if a group's stored offset differs from the acknowledged one. */
 export async function commitLoad(job: LoadJob, meter: Meter): Promise<Partial<LoadResult>> {
   const { address, topic, secondsMax = 1, commits } = job
   if (commits === undefined) throw new RangeError('a load of commits needs groups')

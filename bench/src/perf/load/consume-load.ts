@@ -1,4 +1,4 @@
-/** Loads that read a topic from its beginning: as fast as they can, with latencies, or to count what crashes have left. */
+/** Loads that read a topic from its beginning: to measure throughput or latency, or to audit it after crashes. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client, ClientTarget, Reader, TakeValue } from '../clients/client.ts'
 import { ArrivalCount, type Audit } from './arrival-count.ts'

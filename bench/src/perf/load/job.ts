@@ -68,9 +68,9 @@ export interface LoadJob {
   readonly orderPath?: string
   /** For loads of a work queue. */
   readonly workQueue?: {
-    /** Null for a system that has a program of its own for them. */
+    /** Null if the system runs queue loads in its own program. */
     readonly name: QueueName | null
-    /** Calls, or jobs with a handler, at the same time. */
+    /** Number of concurrent calls, or of concurrently processed jobs. */
     readonly lanes: number
     readonly warmUpSeconds: number
   }
@@ -82,7 +82,7 @@ export interface LoadJob {
     readonly warmUpSeconds: number
   }
   readonly transactions?: {
-    /** Each with a client of its own. */
+    /** Number of producers, each with its own client. */
     readonly producerCount: number
     readonly recordsEach: number
     readonly warmUpSeconds: number
@@ -119,11 +119,11 @@ export interface LoadResult {
   readonly sweep?: SweepTimes
 }
 
-/** Moments are ns of the machine's monotonic clock. */
+/** Times are nanoseconds of the machine's monotonic clock. */
 export interface SweepTimes {
   /** Until every partition had its first record of the load. */
   readonly firstPassSeconds: number
-  /** When the partitions of the order had their second one. */
+  /** When the partitions listed in the order file had their second record. */
   readonly namedAtNs: number
   readonly allAtNs: number
 }

@@ -11,7 +11,7 @@ const EXTENSION = import.meta.filename.slice(-3)
 const OVERTIME_SECONDS = 120
 
 /**
- * Rejects when the load fails: the figures of a run that lost a record do not exist.
+ * Rejects if the load fails, so a run that lost a record reports no figures.
  *
  * @param nodeFlags of the process, such as `--cpu-prof`
  * @param signal ends the process, and the run fails

@@ -7,7 +7,7 @@ import { makePayloadPool, sequenceOf } from './payload.ts'
 /** Fraction of the jobs after which the warm-up ends at the latest. */
 const WARM_UP_SHARE = 1 / 3
 
-/** Ends after `recordCount` jobs or `secondsMax`, and the warm-up before it. Errors: a job came twice. */
+/** Runs for `recordCount` jobs or `secondsMax` after the warm-up. Throws if a job is delivered twice. */
 export async function queueLoad(job: LoadJob, meter: Meter): Promise<Partial<LoadResult>> {
   const { kind, address, topic, recordCount, firstRecord = 0, workQueue, secondsMax = Number.POSITIVE_INFINITY } = job
   if (!workQueue?.name) throw new RangeError('the client has no work queues')

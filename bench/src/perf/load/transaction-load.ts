@@ -7,7 +7,7 @@ import { DEFAULT_BATCHING, type LoadJob, type LoadResult } from './job.ts'
 import type { Meter } from './meter.ts'
 import { halfRandomValues, PayloadPool } from './payload.ts'
 
-/** Ends after `secondsMax`, and the warm-up before it. Errors: a record is lost or repeated. */
+/** Runs for `secondsMax` after the warm-up. Throws if a record is lost or duplicated. */
 export async function transactionLoad(job: LoadJob, meter: Meter): Promise<Partial<LoadResult>> {
   const { address, topic, partitionCount, valueBytes, secondsMax = 1, transactions } = job
   if (transactions === undefined) throw new RangeError('a load of transactions needs producers')

@@ -16,7 +16,7 @@ export interface NullBroker {
 }
 
 /**
- * The broker ends with this process at the latest.
+ * Starts the null broker, which exits with this process at the latest.
  *
  * @param partitionCount of every topic; any topic that clients ask for exists
  */

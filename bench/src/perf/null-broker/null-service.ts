@@ -27,7 +27,7 @@ const DURABILITY = stratalog.v1.Durability.DURABILITY_MEMORY
 
 type Endpoint = stratalog.v1.BrokerEndpoint.$Properties
 
-/** Serves on a free port; resolves with `host:port` once it takes calls. */
+/** Serves on a free port; resolves with `host:port` once it accepts requests. */
 export async function serveNullBroker(partitionCount: number): Promise<string> {
   const logger = createLogger({ level: 'warn', brokerId: BROKER_ID })
   const clientPort = new ClientPort(LIMITS, logger)

@@ -1,4 +1,4 @@
-/** Limits of the machine itself, one for each probe: what all other figures are compared to. */
+/** A probe measures one limit of the machine, as a baseline for other figures. */
 import { Meter } from '../load/meter.ts'
 import type { Sample } from '../results/samples.ts'
 

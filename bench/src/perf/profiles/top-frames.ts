@@ -1,5 +1,5 @@
 /**
- * The functions that took the most time in V8's profiles, and those that allocated the most, without what they called.
+ * The functions that took the most time in V8's profiles, and those that allocated the most, excluding their callees.
  */
 
 export interface Frame {
@@ -30,7 +30,7 @@ export interface AllocationNode {
 }
 
 export interface TopFrames {
-  /** Seconds with work, or bytes. */
+  /** Busy seconds, or bytes. */
   readonly total: number
   readonly frames: readonly Frame[]
 }

@@ -103,7 +103,7 @@ ${rows.map((row) => markup`<tr>${row.map(cell)}</tr>\n`)}</table></div>
 const PERCENT = 100
 const MEGABYTE = 1e6
 
-/** Two for each process: by time and by bytes. */
+/** Two tables for each process: by CPU time and by allocated bytes. */
 function profileTables({ name, durabilityClass, profiles }: ContenderInfo): FigureTable[] {
   return profiles.flatMap(({ process, time, allocations }) => {
     const whose = `${name} ${durabilityClass}, ${process}`

@@ -18,7 +18,7 @@ const OTHERS = [
 
 export type Palette = ReadonlyMap<string, string>
 
-/** Others get theirs in order of name; from the eleventh on they repeat. */
+/** Other contenders get colours in order of name; after ten, colours repeat. */
 export function paletteOf(contenders: Iterable<string>): Palette {
   const others = [...new Set(contenders)].filter((name) => name !== OURS && name !== 'bare').sort()
   return new Map([

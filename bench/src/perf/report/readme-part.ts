@@ -1,11 +1,12 @@
 /** The part of bench/README.md that `npm run bench -- report` writes: targets and figures of the published runs. */
 import { type FigureTable, figureTables, KEY_COLUMN_COUNT } from '../results/figure-tables.ts'
-import { machineText, quickLookText, settingsTable } from '../results/run-notes.ts'
+import { machineText, quickLookText } from '../results/run-notes.ts'
 import type { StoredRun } from '../results/stored-runs.ts'
 import { noiseNotes } from '../results/turn-record.ts'
 import { judge } from '../targets/judge.ts'
 import type { Target } from '../targets/target.ts'
 import { targetTable } from '../targets/target-table.ts'
+import { tablesFileOf } from './published-files.ts'
 import { readmePlots } from './readme-plots.ts'
 
 const BEGIN = '<!-- figures: written by `npm run bench -- report`, never by hand -->'
@@ -19,24 +20,25 @@ export function replacePart(readme: string, part: string): string {
 }
 
 export function readmePart(runs: readonly StoredRun[], targets: readonly Target[]): string {
-  const verdicts = targets.map((target) => {
-    return judge(target, runs.find(({ workload }) => workload.name === target.workload)?.samples ?? [])
+  const verdicts = runs.flatMap(({ workload, samples }) => {
+    return targets.filter((target) => target.workload === workload.name).map((target) => judge(target, samples))
   })
-  return [`### Targets\n\n${tableOf(targetTable(verdicts))}`, ...runs.map(runPart)].join('\n')
+  const machines = [...new Set(runs.map(machineText))].map((text) => `${text}\n`)
+  return [...machines, `### Results by target\n\n${tableOf(targetTable(verdicts))}`, ...runs.map(runPart)].join('\n')
 }
 
 function runPart(run: StoredRun): string {
-  const { workload, samples, contenders, turns } = run
-  const noise = noiseNotes(turns)
-  const quickLook = quickLookText(run)
+  const { workload, samples, turns } = run
+  const warnings = [quickLookText(run), noiseNotes(turns).warning].filter((each) => each !== null)
   return [
     `### ${workload.title}`,
-    workload.description,
-    ...readmePlots(run).map(({ file, title }) => `**${title}**\n\n![${title}](results/latest/${file})`),
-    ...figureTables(samples).map((table) => `**${table.title}**\n\n${tableOf(table).trimEnd()}`),
-    [quickLook, machineText(run), noise.summary, noise.warning].filter((each) => each !== null).join(' '),
-    `<details><summary>Versions and settings</summary>\n\n${tableOf(settingsTable(contenders))}\n</details>\n`,
-  ].join('\n\n')
+    `${workload.description} Workload: \`${workload.name}\` ([all figures](results/latest/${tablesFileOf(run)})).`,
+    ...warnings,
+    ...readmePlots(run).map(({ file, title }) => `![${title}](results/latest/${file})`),
+    ...figureTables(samples, 'brief').map((table) => `**${table.title}**\n\n${tableOf(table).trimEnd()}`),
+  ]
+    .join('\n\n')
+    .concat('\n')
 }
 
 function tableOf({ head, rows }: FigureTable): string {

@@ -1,16 +1,16 @@
-/** `npm run bench -- report`: a page with plots from the newest run of each workload; published runs are in bench/README.md too. */
-import { mkdir, readFile, writeFile } from 'node:fs/promises'
+/** `npm run bench -- report`: writes an HTML report of the newest run of each workload, and publishes results. */
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { Command } from 'commander'
 import { publishedText, readNewestRuns, type StoredRun } from '../results/stored-runs.ts'
 import { readTargets } from '../targets/target.ts'
 import { reportPage } from './page.ts'
+import { publishedFiles } from './published-files.ts'
 import { readmePart, replacePart } from './readme-part.ts'
-import { readmePlots } from './readme-plots.ts'
 
 const BENCH = join(import.meta.dirname, '../../..')
 
-/** The published runs, one file for each workload. */
+/** The published runs, with their tables and plots. */
 export const PUBLISHED_DIRECTORY: string = join(BENCH, 'results/latest')
 export const README_PATH: string = join(BENCH, 'README.md')
 
@@ -24,18 +24,17 @@ interface ReportFlags {
 
 export function reportCommand(): Command {
   return new Command('report')
-    .description('write a page with plots, and the figures of the published runs into bench/README.md')
+    .description('write an HTML report, and update the published figures in bench/README.md')
     .option(
       '--from <dir>',
-      'take the newest run of each workload in this directory, not the published ones',
+      'use the newest run of each workload in this directory instead of the published runs',
       (dir: string) => resolve(dir),
     )
-    .option('--publish', 'keep the runs of --from in bench/results/latest', false)
+    .option('--publish', 'replace bench/results/latest with the runs of --from', false)
     .action(async ({ from, publish }: ReportFlags) => {
       const runs = await readNewestRuns(from ?? PUBLISHED_DIRECTORY)
       if (runs.length === 0) throw new RangeError(`${from} has no runs: npm run bench -- NAME --out ${from}`)
-      if (publish) await keepRuns(runs)
-      if (from === undefined || publish) await writeReadme()
+      if (from === undefined || publish) await publishRuns(runs)
       const path = join(from ?? OUT_DIRECTORY, 'report.html')
       await mkdir(dirname(path), { recursive: true })
       await writeFile(path, reportPage(runs, await readTargets()))
@@ -43,14 +42,15 @@ export function reportCommand(): Command {
     })
 }
 
-async function keepRuns(runs: readonly StoredRun[]): Promise<void> {
+/** Replaces all published results, so that none of an earlier release remains. */
+async function publishRuns(measured: readonly StoredRun[]): Promise<void> {
+  // Tables and plots are rendered from the rounded samples that are stored.
+  const runs = measured.map((run) => JSON.parse(publishedText(run)) as StoredRun)
+  const targets = await readTargets()
+  const readme = replacePart(await readFile(README_PATH, 'utf8'), readmePart(runs, targets))
+  const files = publishedFiles(runs, targets)
+  await rm(PUBLISHED_DIRECTORY, { recursive: true, force: true })
   await mkdir(PUBLISHED_DIRECTORY, { recursive: true })
-  for (const run of runs) await writeFile(join(PUBLISHED_DIRECTORY, `${run.workload.name}.json`), publishedText(run))
-}
-
-async function writeReadme(): Promise<void> {
-  const runs = await readNewestRuns(PUBLISHED_DIRECTORY)
-  for (const { file, svg } of runs.flatMap(readmePlots)) await writeFile(join(PUBLISHED_DIRECTORY, file), svg)
-  const part = readmePart(runs, await readTargets())
-  await writeFile(README_PATH, replacePart(await readFile(README_PATH, 'utf8'), part))
+  for (const [file, text] of files) await writeFile(join(PUBLISHED_DIRECTORY, file), text)
+  await writeFile(README_PATH, readme)
 }

@@ -7,22 +7,21 @@ import { readNewestRuns, type StoredRun } from '../results/stored-runs.ts'
 import { readTargets } from '../targets/target.ts'
 import { markup } from './markup.ts'
 import { reportPage } from './page.ts'
+import { publishedFiles } from './published-files.ts'
 import { readmePart, replacePart } from './readme-part.ts'
-import { readmePlots } from './readme-plots.ts'
 import { PUBLISHED_DIRECTORY, README_PATH } from './report-command.ts'
 import { linearTicks, logTicks, sizeOf, tickText } from './scales.ts'
 import { spreadApart } from './size-plot.ts'
 
 const AGAIN = 'npm run bench -- report'
 
-test('bench/README.md and its plots are what the command writes from the published runs', async () => {
+test('bench/README.md and the published tables and plots match the published runs', async () => {
   const runs = await readNewestRuns(PUBLISHED_DIRECTORY)
   const readme = await readFile(README_PATH, 'utf8')
   equal(readme, replacePart(readme, readmePart(runs, await readTargets())), `write it again: ${AGAIN}`)
-  const plots = runs.flatMap(readmePlots)
-  for (const { file, svg } of plots) equal(await readFile(join(PUBLISHED_DIRECTORY, file), 'utf8'), svg, AGAIN)
-  const files = (await readdir(PUBLISHED_DIRECTORY)).filter((file) => file.endsWith('.svg'))
-  deepEqual(files.sort(), plots.map(({ file }) => file).sort())
+  const files = publishedFiles(runs, await readTargets())
+  for (const [file, text] of files) equal(await readFile(join(PUBLISHED_DIRECTORY, file), 'utf8'), text, AGAIN)
+  deepEqual((await readdir(PUBLISHED_DIRECTORY)).sort(), [...files.keys()].sort())
 })
 
 const samples = ['stratalog', 'a<b'].flatMap((contender): Sample[] =>
@@ -50,7 +49,7 @@ const run: StoredRun = {
   ...{ scale: 0.5, contenders: [], turns: [], samples },
 }
 
-test('a page has each figure, escapes names, and says that a run was a quick look', () => {
+test('a page has each figure, escapes names, and marks a reduced run', () => {
   const page = reportPage([run], [])
   match(page, /<svg/)
   match(page, /a&lt;b/)

@@ -21,9 +21,10 @@ export interface FigureTable {
 
 const RATIO_DIGITS = 2
 
-export function figureTables(samples: readonly Sample[]): FigureTable[] {
+/** With `brief`, only the main figures of each group are included. */
+export function figureTables(samples: readonly Sample[], detail: 'full' | 'brief' = 'full'): FigureTable[] {
   return FIGURE_GROUPS.flatMap((group) => {
-    const names = measuredOf(samples, figuresOf(group))
+    const names = measuredOf(samples, figuresOf(group)).slice(0, detail === 'brief' ? group.briefCount : undefined)
     const main = names[0]
     if (main === undefined) return []
     const keys = keysOf(samples)
@@ -35,7 +36,7 @@ export function figureTables(samples: readonly Sample[]): FigureTable[] {
         key.durabilityClass,
         key.contender,
         ...figures,
-        ratioCell(samples, main, key, oursBeside(keys, key)),
+        ratioCell(samples, main, key, stratalogKeyFor(keys, key)),
       ])
     const titles = names.map((name) => FIGURES[name].title)
     const hasRatios = rows.some((row) => row.at(-1) !== '')
@@ -69,15 +70,15 @@ export function keysOf(samples: readonly Sample[]): SampleKey[] {
 }
 
 function ratioTitle(figure: FigureName): string {
-  return FIGURES[figure].better === 'higher' ? 'Stratalog to it' : 'Stratalog to it, less is better'
+  return FIGURES[figure].better === 'higher' ? 'Stratalog relative to it' : 'Stratalog relative to it (lower is better)'
 }
 
 function medianCell(values: readonly number[], figure: FigureName): string {
   return values.length === 0 ? '' : numberCell(spreadOf(values).median, FIGURES[figure].digits)
 }
 
-/** Stratalog as it was measured last before a contender, or else first; null for Stratalog itself. */
-function oursBeside(keys: readonly SampleKey[], over: SampleKey): SampleKey | null {
+/** The Stratalog row to compare with `over`: the nearest one before it, or else the first. Null if `over` is Stratalog. */
+function stratalogKeyFor(keys: readonly SampleKey[], over: SampleKey): SampleKey | null {
   if (isOurs(over)) return null
   const ours = (some: readonly SampleKey[]): SampleKey[] =>
     some.filter((key) => isOurs(key) && key.cell === over.cell && key.durabilityClass === over.durabilityClass)

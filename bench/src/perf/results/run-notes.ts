@@ -16,7 +16,7 @@ export function machineText({ at, machine, versions }: StoredRun): string {
 export function quickLookText({ scale, samples }: StoredRun): string | null {
   const rounds = Math.max(0, ...samples.map(({ round }) => round))
   if (scale >= 1) return null
-  return `A quick look: ${scale} of the workload's data, ${rounds} round${rounds === 1 ? '' : 's'}. A whole run says more.`
+  return `Reduced run: ${scale} of the workload's data, ${rounds} round${rounds === 1 ? '' : 's'}.`
 }
 
 export function settingsTable(contenders: readonly ContenderInfo[]): FigureTable {

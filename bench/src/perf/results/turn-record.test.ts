@@ -9,6 +9,6 @@ const turn = (round: number, stealShare: number): TurnRecord => ({
 
 test('only turns of a disturbed machine are named', () => {
   equal(noiseNotes([turn(1, 0.01)]).warning, null)
-  match(noiseNotes([turn(1, 0.01), turn(2, 0.08)]).warning ?? '', /from stratalog D4 in round 2 \(8\.0/)
+  match(noiseNotes([turn(1, 0.01), turn(2, 0.08)]).warning ?? '', /for stratalog D4 in round 2 \(8\.0/)
   equal(noiseNotes([{ ...turn(1, 0), noise: null }]).warning, null)
 })

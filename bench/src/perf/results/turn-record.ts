@@ -27,18 +27,18 @@ export interface NoiseNotes {
 
 export function noiseNotes(turns: readonly TurnRecord[]): NoiseNotes {
   const known = turns.flatMap(({ noise, ...turn }) => (noise === null ? [] : [{ ...turn, ...noise }]))
-  if (known.length === 0) return { summary: 'The system does not tell how busy the machine was.', warning: null }
+  if (known.length === 0) return { summary: 'This system does not report CPU steal or I/O wait.', warning: null }
   const steal = Math.max(...known.map(({ stealShare }) => stealShare))
   const ioWait = Math.max(...known.map(({ ioWaitShare }) => ioWaitShare))
   const disturbed = known
     .filter(({ stealShare }) => stealShare > STEAL_SHARE_MAX)
     .map((turn) => `${turn.contender} ${turn.durabilityClass} in round ${turn.round} (${percent(turn.stealShare)})`)
   return {
-    summary: `Steal at most ${percent(steal)}, waiting for disks at most ${percent(ioWait)} of a turn.`,
+    summary: `CPU steal was at most ${percent(steal)} and I/O wait at most ${percent(ioWait)} of a turn.`,
     warning:
       disturbed.length === 0
         ? null
-        : `Other guests took more than ${percent(STEAL_SHARE_MAX)} of the machine from ${disturbed.join(', ')}: run it again.`,
+        : `CPU steal exceeded ${percent(STEAL_SHARE_MAX)} for ${disturbed.join(', ')}. Repeat the run.`,
   }
 }
 

@@ -17,7 +17,7 @@ export interface ContenderInfo {
 
 export interface WorkloadRun {
   readonly workload: Workload
-  /** Share of the workload's data; below 1 it was a quick look. */
+  /** Share of the workload's data; below 1 for a reduced run. */
   readonly scale: number
   readonly contenders: readonly ContenderInfo[]
   readonly turns: readonly TurnRecord[]

@@ -16,7 +16,7 @@ const parametersSchema = z.strictObject({
     )
     .min(1),
   measuredSeconds: z.number().positive().default(8),
-  /** Before each measurement, by the same process. */
+  /** Warm-up before each measurement, in the same process. */
   warmUpSeconds: z.number().positive().default(8),
 })
 

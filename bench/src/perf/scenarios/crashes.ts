@@ -71,7 +71,7 @@ export class CrashedTopic {
 
   /**
    * Runs a sweep. Throws when the client has none.
-   * @param between called when every partition has a record; returns the partitions that are written first then.
+   * @param between called when every partition has a record; returns the partitions to write first in the second pass.
    */
   async sweep(between: () => Promise<readonly number[]>): Promise<SweepTimes> {
     const { partitionCount, directory } = this.#load
@@ -87,7 +87,7 @@ export class CrashedTopic {
 
   /** Reads everything back. Undefined when the client has no such load. */
   async audit(): Promise<Audit | undefined> {
-    // The last record of each partition, by which the reader knows that it has seen all others.
+    // Writes a final record to each partition, so that the reader can detect the end.
     await this.write(this.#load.partitionCount)
     return (await this.system.load({ ...this.#load, kind: 'audit', recordCount: this.#next }))?.audit
   }

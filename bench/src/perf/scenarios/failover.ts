@@ -43,7 +43,7 @@ export const failoverScenario = defineScenario(parametersSchema, ({ trials, loss
   }),
 )
 
-/** Each looks up the leader at the last moment, because leadership returns to the server that was lost before. */
+/** Looks up the leader just before each fault, because leadership returns to the previously failed server. */
 const LOSSES = {
   kill: { title: 'kill -9 of the leader', lose: killLeader },
   standstill: { title: 'standstill of the leader', lose: stopLeader },

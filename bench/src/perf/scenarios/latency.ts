@@ -68,7 +68,7 @@ function pacedLoads(load: Omit<SystemLoad, 'kind'>): [SystemLoad, SystemLoad] {
   ]
 }
 
-/** Percentiles of both, and the cores that servers and clients used. */
+/** Write and end-to-end latency percentiles, and the cores that servers and clients used. */
 export function latencyFigures({ written, read }: WrittenAndRead): Figures {
   if (written === null) return {}
   const { produce, sendDelay } = written.latencies

@@ -21,7 +21,7 @@ const parametersSchema = z.strictObject({
 
 const TOPIC = 'many'
 const VALUE_BYTES = 100
-/** Partitions in use, and records to them each second. */
+/** Number of partitions in use, and their total records per second. */
 const USED_COUNT = 100
 const USED_RECORDS_PER_SECOND = 2000
 
@@ -53,7 +53,7 @@ export const partitionsScenario = defineScenario(parametersSchema, (parameters, 
       valueBytes: VALUE_BYTES,
     })
     await used.write(usedCount)
-    /** @returns ms from the moment that `lose` names until each of them was written. */
+    /** @returns ms from the time that `lose` returns until every partition in use was written */
     const untilWritten = async (what: string, lose: () => Promise<number>): Promise<number> => {
       const { outage, crashed: atNs } = await used.probe(USED_RECORDS_PER_SECOND, lose)
       const tookMs = (outage.endedAtNs - atNs) / NS_PER_MS

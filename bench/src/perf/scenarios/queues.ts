@@ -15,13 +15,13 @@ const parametersSchema = z.strictObject({
   lanes: count,
   /** Time limit for each of the three parts. */
   secondsMax: z.number().positive(),
-  /** Before each of the three parts, by the same process, and not measured. */
+  /** Unmeasured warm-up before each of the three parts, in the same process. */
   warmUpSeconds: z.number().positive(),
   /** The initial backlog, limited to the jobs that can be put in `secondsMax`. */
   backlog: z.strictObject({ jobs: count, secondsMax: z.number().positive(), lanes: count }),
 })
 
-/** More than any system does in the time. */
+/** More jobs than any system can process within the time limit. */
 const JOBS_MAX = 10_000_000
 /** Fraction of the put jobs that may be taken one by one. Half of the rest is left over, so that no worker waits. */
 const TAKEN_SHARE = 0.3

@@ -82,7 +82,7 @@ async function readings(
     await read()
     const { seconds, cpuSeconds } = meter.read()
     const readMegabytesPerSecond = fileBytes / MEGABYTE / seconds
-    // `cat` is another process, and knows no records.
+    // `cat` is another process, and does not count records.
     const ofRecords = {
       readRecordsPerSecond: recordCount / seconds,
       readCpuSecondsPerMillion: cpuSeconds / (recordCount / MILLION),

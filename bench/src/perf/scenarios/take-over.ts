@@ -12,7 +12,7 @@ import { inTurns, type TurnSample } from './turns.ts'
 
 const parametersSchema = z.strictObject({
   partitionCount: count,
-  /** Without load, before the writes that are measured. */
+  /** Idle time before the measured writes. */
   settleSeconds: z.number().min(0).default(20),
 })
 

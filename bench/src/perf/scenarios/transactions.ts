@@ -11,7 +11,7 @@ const parametersSchema = z.strictObject({
   partitionCount: count.default(3),
   valueBytes: count.default(128),
   measuredSeconds: z.number().positive().default(8),
-  /** Before each measurement, by the same process. */
+  /** Warm-up before each measurement, in the same process. */
   warmUpSeconds: z.number().positive().default(8),
 })
 

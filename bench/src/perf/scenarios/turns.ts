@@ -43,7 +43,7 @@ export async function inTurns(
   return samples
 }
 
-/** In order in odd rounds, in reverse in even ones. */
+/** Contenders run in the given order in odd rounds, and in reverse order in even rounds. */
 export function inOrder(contenders: readonly Contender[], rounds: number): { contender: Contender; round: number }[] {
   return Array.from({ length: rounds }, (_, index) => index + 1).flatMap((round) =>
     (round % 2 === 1 ? contenders : contenders.toReversed()).map((contender) => ({ contender, round })),

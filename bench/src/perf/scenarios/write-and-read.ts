@@ -8,7 +8,7 @@ export interface WrittenAndRead {
   readonly read: LoadResult | null
 }
 
-/** When one fails the other is ended. Without a writer the reader is ended too. */
+/** If one load fails, the other is aborted. The reader is also aborted if the client cannot write. */
 export async function writeAndRead(
   system: RunningSystem,
   writer: SystemLoad,

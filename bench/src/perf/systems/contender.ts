@@ -1,4 +1,4 @@
-/** A side of a comparison: a system, the client library that loads it, and the class of durability it runs in. */
+/** A contender: a system, the client library that drives it, and its durability class. */
 import { KNOWN_SYSTEMS } from './known-systems.ts'
 import { DURABILITY_CLASSES, type DurabilityClass, type SystemKind } from './system.ts'
 

@@ -13,7 +13,7 @@ const COMMAND = join(ROOT, 'deploy', 'dist', 'main.js')
 /** Makes processes start from bundled programs, as in `npm test`. */
 const HOOK = join(ROOT, 'deploy', 'checks', 'quick-imports.mjs')
 const JOIN = join(ROOT, 'deploy', 'packaging', 'join-command.mjs')
-/** Has a directory for each run, named after its process. */
+/** Parent of the bundle directories, one per benchmark process. */
 const JOINED = join(ROOT, 'node_modules', '.cache', 'installed-command')
 
 let flags: Promise<readonly string[]> | null = null
@@ -25,7 +25,7 @@ export function installedCommandFlags(): Promise<readonly string[]> {
 }
 
 async function joinCommand(): Promise<readonly string[]> {
-  // From source the brokers do not run what was built.
+  // Brokers that run from source do not use the bundles.
   if (import.meta.filename.endsWith('.ts')) return []
   const outdir = join(JOINED, String(process.pid))
   await mkdir(outdir, { recursive: true })
@@ -35,7 +35,7 @@ async function joinCommand(): Promise<readonly string[]> {
   await promisify(execFile)(process.execPath, [JOIN, outdir])
   const programs = join(outdir, 'programs.json')
   await writeFile(programs, JSON.stringify({ [urlOf(COMMAND)]: urlOf(join(outdir, 'main.js')) }))
-  // Read by the hook, in the processes that begin with it.
+  // Read by the module hook in each child process.
   process.env['TEST_PROGRAMS'] = programs
   return ['--import', urlOf(HOOK)]
 }

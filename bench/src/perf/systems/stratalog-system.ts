@@ -44,7 +44,7 @@ export const stratalogSystem: SystemKind = {
   },
 }
 
-/** For scenarios that need what only Stratalog has. Throws for other systems. */
+/** Returns the cluster, for scenarios that support only Stratalog. Throws for other systems. */
 export function ownCluster(system: RunningSystem): DevCluster {
   if (!(system instanceof StratalogSystem)) throw new RangeError('this scenario runs with stratalog only')
   return system.cluster
@@ -130,7 +130,7 @@ async function securedBy(directory: string): Promise<Record<string, string>> {
   }
 }
 
-/** Needs nothing else, unless it is used through another client. */
+/** Always installed, unless it is used through a Kafka client. */
 async function ownInstallation(client = ''): Promise<Installation> {
   const needed = isKafkaClient(client) ? await kafkaInstallation() : null
   return needed?.kind === 'missing' ? needed : { kind: 'installed', version: await ownVersion() }

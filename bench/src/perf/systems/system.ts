@@ -1,5 +1,5 @@
 /**
- * A system that can be measured: Stratalog, a peer, or a bare limit of the machine.
+ * A system that can be measured: Stratalog, a competing system, or a bare limit of the machine.
  *
  * A `SystemKind` knows whether it is installed and starts a `RunningSystem`: server processes with their data in one
  * directory. Loads run against it through one of the kind's client libraries or tools.
@@ -60,7 +60,7 @@ export interface SystemKind {
   start(options: StartOptions): Promise<RunningSystem>
 }
 
-/** A load without what the system decides: client, address, servers. */
+/** A load job without the fields that the system supplies: client, address and servers. */
 export type SystemLoad = Omit<LoadJob, 'client' | 'address' | 'serverPids'>
 
 /** A topic, a queue or a stream. */

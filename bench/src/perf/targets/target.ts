@@ -27,7 +27,7 @@ const targetSchema = z.strictObject({
     .optional(),
   direction: z.enum(['at least', 'at most']),
   bar: z.number().positive(),
-  /** Would be better than every other system. */
+  /** Stretch goal. */
   aim: z.number().positive().optional(),
 })
 

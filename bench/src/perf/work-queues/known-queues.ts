@@ -1,4 +1,4 @@
-/** Work queues by the client of the contender that has them, loaded when a load process asks for one. */
+/** Work queue adapters by client name, loaded on first use. */
 import type { OpenWorkQueue } from './work-queue.ts'
 
 const QUEUES = {

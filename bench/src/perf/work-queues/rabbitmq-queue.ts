@@ -1,5 +1,5 @@
 /**
- * RabbitMQ's quorum queues, with confirms. Jobs come under a prefetch in both cases: `basic.get` is slower, and its
+ * RabbitMQ's quorum queues, with confirms. Both modes consume with a prefetch limit, because `basic.get` is slower, and its
  * manual advises against it. RabbitMQ does not confirm acknowledgements, so it is unknown when they are stored.
  */
 
@@ -31,7 +31,7 @@ export const openRabbitmqQueue: OpenWorkQueue = async ({ address, queue: topic, 
   const { Connection } = await importPeerPackage<{ Connection: new (url: string) => Connection }>('rabbitmq-client')
   const connection = new Connection(`amqp://guest:guest@${address.split(',')[0]}`)
   connection.on('error', (error) => console.error(error))
-  // As the bench names the queue of a topic's first partition.
+  // The queue of the topic's first partition.
   const queue = `${topic}-0`
   const writing = await connection.acquire()
   await writing.confirmSelect()

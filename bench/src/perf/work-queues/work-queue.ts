@@ -17,7 +17,7 @@ export interface QueueTarget {
   /** `host:port`, several with commas. */
   readonly address: string
   readonly queue: string
-  /** Calls at the same time. */
+  /** Number of concurrent calls. */
   readonly lanes: number
 }
 

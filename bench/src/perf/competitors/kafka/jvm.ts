@@ -25,7 +25,7 @@ export const BROKER_FLAGS = [
  */
 export const CLIENT_FLAGS = ['-Xms2G', '-Xmx2G', '-Xmn1G', '-XX:+UseParallelGC']
 
-/** For programs that end before optimised code would pay. */
+/** Flags for short-lived programs, which gain nothing from the optimizing compiler. */
 const SHORT_RUN_FLAGS = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC']
 
 /** Producers log a warning for each retry, and back-to-back transactions cause thousands. */
@@ -69,7 +69,7 @@ export async function writeLogConfiguration(directory: string): Promise<void> {
   await writeFile(join(directory, LOG_FILE), LOG_CONFIGURATION)
 }
 
-/** For classes that end soon. Rejects with their errors. */
+/** Runs a short-lived Java class. Rejects with its error output. */
 export async function runKafkaClass(directory: string, mainClass: string, args: readonly string[]): Promise<void> {
   await promisify(execFile)('java', [...SHORT_RUN_FLAGS, ...commonArgs(directory), mainClass, ...args])
 }

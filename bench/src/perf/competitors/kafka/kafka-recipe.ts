@@ -9,7 +9,7 @@ import { type KafkaNode, nodeProperties, renderProperties } from './node-propert
 const KAFKA_VERSION = '4.4.0'
 const LOG4J_VERSION = '2.25.1'
 const CLIENT_PACKAGES = { kafkajs: '2.2.4', '@platformatic/kafka': '2.12.1' }
-/** Brings librdkafka of the same version. */
+/** The package bundles librdkafka of the same version. */
 const PYTHON_PACKAGE = 'confluent-kafka==2.16.0'
 
 /** Kafka's jars and all that they need; for `java -cp`. */

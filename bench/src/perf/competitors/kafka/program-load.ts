@@ -38,7 +38,7 @@ const LATENCIES: Readonly<Record<ClientProgram, Readonly<Partial<Record<SystemLo
   librdkafka: { produce: [], consume: [] },
 }
 const CLIENT = 'client'
-/** With Kafka's default, or every other job is synced by itself. */
+/** Uses Kafka's default linger. Without it, every second job is synced separately. */
 const QUEUE_BATCHING: Batching = { ...DEFAULT_BATCHING, lingerMs: 5 }
 
 /** Null for a load that the program does not have. Rejects when a record is missing, repeated or out of order. */
@@ -68,7 +68,7 @@ export async function runProgramLoad(
     ...(signal && { signal }),
   })
   const exit = once(child, 'exit')
-  // It is awaited after the last line only.
+  // The promise is awaited only after the last line of output.
   exit.catch(() => {})
   const meter = new Meter({ ...serverPids, [CLIENT]: child.pid ?? Number.NaN })
   let result: Omit<LoadResult, 'latencies'> | null = null
@@ -76,7 +76,7 @@ export async function runProgramLoad(
     if (line === 'measuring') meter.start()
     else if (line.startsWith('done ')) {
       result = resultOf(line, load.valueBytes, meter.read(), child.pid)
-      // The program waits for this, so that it is there while its CPU time is read.
+      // The program waits for this, so that it is still running when its CPU time is read.
       child.stdin.end()
     }
   }
@@ -111,7 +111,7 @@ function loadArguments(load: SystemLoad): Record<string, string | number> {
 const REQUEST_BYTES_MAX = 8 * 1024 * 1024
 const BUFFER_BYTES_MAX = 64 * 1024 * 1024
 
-/** Both libraries know most settings by the same names. */
+/** Producer settings. Both libraries use the same names for most of them. */
 export function producerSettings(
   program: ClientProgram,
   batching: Batching,

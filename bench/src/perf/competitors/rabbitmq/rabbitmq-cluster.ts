@@ -16,7 +16,7 @@ export async function installedVersion(): Promise<string | null> {
   return folders.find((folder) => folder.startsWith(VERSION_PREFIX))?.slice(VERSION_PREFIX.length) ?? null
 }
 
-/** Resolves when every node takes calls. @param directory empty */
+/** Resolves when every node accepts requests. @param directory empty */
 export async function startRabbitmqCluster(
   servers: ServerGroup,
   directory: string,
