@@ -41,10 +41,7 @@ export type ErrorName = keyof typeof ERRORS
 
 /** @param {string} json text of errors.json @returns {string} Markdown */
 export function renderErrorsPage(json) {
-  const rows = JSON.parse(json).map(
-    (e) =>
-      `| \`${e.name}\` | ${e.code} | ${e.scope} | ${e.grpcStatus} | ${e.retriable ? 'yes' : 'no'} | ${e.text} | ${e.whatToDo} |`,
-  )
+  const errors = JSON.parse(json)
   return `# Errors
 
 <!-- Generated from proto/errors.json by \`node proto/generate.mjs\`; do not edit. -->
@@ -58,10 +55,21 @@ several batches or partitions, each has its own \`ErrorDetail\` in the response.
 Messages and metadata that quote long input are truncated in the middle and state how much was omitted. This keeps the trailers
 of a failed call below the default 8 KiB limit of gRPC clients.
 
-| Name | Code | Scope | gRPC status | Retriable | Description | What to do |
-| --- | --- | --- | --- | --- | --- | --- |
-${rows.join('\n')}
+## Retriable errors
+
+${errorTable(errors.filter((e) => e.retriable))}
+
+## Non-retriable errors
+
+${errorTable(errors.filter((e) => !e.retriable))}
 `
+}
+
+function errorTable(errors) {
+  const rows = errors.map(
+    (e) => `| \`${e.name}\` (${e.code}) | ${e.scope} | ${e.grpcStatus} | ${e.text} ${e.whatToDo} |`,
+  )
+  return ['| Name (code) | Scope | gRPC status | Cause and remedy |', '|---|---|---|---|', ...rows].join('\n')
 }
 
 function quote(text) {

@@ -64,7 +64,7 @@ A request needs all permissions that are separated by semicolons; "or" separates
 according to its resource type, unless the table names the error. "Filtered" means that the request succeeds, but the response omits what the
 client may not see.
 
-Kafka requests need the same permissions as in Apache Kafka 4.4.0, with [three exceptions](kafka.md#differences-from-kafka).
+Kafka requests need the same permissions as in Apache Kafka 4.4.0, with [a few exceptions](kafka.md#differences-from-kafka).
 
 This page is generated from the tables in \`broker/src/testing/rights\`, which every request is tested against. To update it, run
 \`broker/src/test/security/rights.test.ts\` with \`UPDATE=1\`.
@@ -85,15 +85,22 @@ export function rightsPage(): string {
   ].join('\n')
 }
 
+/** Requests that need the same permissions share a row. */
 function tableOf(
   rows: readonly Pick<RightsRow, 'request' | 'remark' | 'needs'>[],
   nameOf: (request: string) => string,
 ): string {
-  const lines = rows.map(({ request, remark, needs }) => {
-    const permissions = needs.map(needText).join('; ')
-    return `| ${nameOf(request)}${remark === '' ? '' : ` (${remark})`} | ${permissions || 'none'} |`
-  })
-  return ['| Request | Permissions |', '|---|---|', ...lines, ''].join('\n')
+  const requestsByPermissions = new Map<string, string[]>()
+  for (const { request, remark, needs } of rows) {
+    const permissions = needs.map(needText).join('; ') || 'none'
+    const requests = requestsByPermissions.get(permissions) ?? []
+    requests.push(`${nameOf(request)}${remark === '' ? '' : ` (${remark})`}`)
+    requestsByPermissions.set(permissions, requests)
+  }
+  const lines = [...requestsByPermissions].map(
+    ([permissions, requests]) => `| ${requests.join(', ')} | ${permissions} |`,
+  )
+  return ['| Requests | Permissions |', '|---|---|', ...lines, ''].join('\n')
 }
 
 /** Names the result of a denial only if the resource type does not imply it. */

@@ -30,7 +30,6 @@ import type { ConsumerRecord, Subscription } from '@stratalog/consumer'
 import type { Producer } from '@stratalog/producer'
 declare global {
   function charge(order: { id: string; cents: number }, signal?: AbortSignal): Promise<void>
-  function connectTo(bootstrap: string): void
   function work(records: AsyncIterable<unknown>): Promise<void>
   function isEnough(): boolean
   function fetchToken(): Promise<string>
@@ -46,7 +45,6 @@ declare global {
 /** The same for those that run. */
 const GIVEN = `
 globalThis.charge = async ({ id, cents }) => console.log('charged', id, cents)
-globalThis.connectTo = (bootstrap) => console.log('connected to', bootstrap)
 `
 
 test('they compile under strict', async () => {
@@ -87,7 +85,6 @@ test('they run against a broker', async () => {
     ['consumer/README.md', 1, 'departed'],
     ['proto/client/README.md', 0, 'clusterId'],
     ['broker/README.md', 0, '127.0.0.1'],
-    ['broker/README.md', 1, 'connected to 127.0.0.1:'],
   ]
   for (const [page, place, says] of runs) {
     using folder = new TemporaryFolder()
