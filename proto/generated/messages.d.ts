@@ -24254,4 +24254,4 @@ export namespace stratalog {
         }
     }
 }
-// Seal: a350e97a18c9c535714a7f5b8bbb91b9b494d7ce368e040b446750a2e94c03c2
+// Seal: 73e0de53382ed09aca9c01320c4a1d69441f6b52961f28348f03302f91a59fdd

@@ -32946,4 +32946,4 @@ return stratalog;
 export {
 $root as default
 };
-// Seal: 51d2a0d77d5379ac9aba6c5c8afd6f7daa2988d66c67dbdf1f1846e6220e9875
+// Seal: 2d92a0cb3ddb3f69fec21280c82970ef41f829f0d60a57b161674b5728d63444
