@@ -51,7 +51,7 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
   protected readonly fetcher: Fetcher
   readonly #ending = new AbortController()
 
-  /** @param changing whether partitions can be added and removed. */
+  /** @param changing whether partitions can be added and removed later. */
   constructor({ client, options }: SubscriptionSetup<K, V>, changing: boolean) {
     super()
     this.client = client
@@ -236,7 +236,7 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
     return { delivery, signal: delivery.signal, acquire: () => delivery.acquire(), observer }
   }
 
-  /** The partition of that name. Errors: INVALID_REQUEST. */
+  /** Returns the state of an assigned partition. Errors: INVALID_REQUEST if it is not assigned. */
   protected find(place: TopicPartition): PartitionState {
     const { topic, partition } = place
     // Take the last match, because a re-created topic may briefly appear twice.
@@ -247,7 +247,7 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
 
   /** Emits an event in a microtask of its own, so that a listener that throws does not interrupt the caller. */
   protected readonly emitLater: EmitEvent = (name, ...event) => {
-    // EventEmitter's types do not see that Events has all of these.
+    // The cast is needed because EventEmitter's types cannot infer that Events includes these events.
     queueMicrotask(() => (this as EventEmitter).emit(name, ...event))
   }
 }

@@ -41,7 +41,7 @@ export class BatchSection {
     this.#end = end
   }
 
-  /** A new pass over the records. Errors: CORRUPT_MESSAGE, here or while reading. */
+  /** Starts a new pass over the records. Errors: CORRUPT_MESSAGE, here or while reading. */
   reader(): RecordReader {
     return new RecordReader(this.header, this.#buffer, this.#start, this.#end)
   }

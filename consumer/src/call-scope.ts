@@ -23,7 +23,9 @@ interface CallSite {
 const frames = new AsyncLocalStorage<Frame>()
 const DEPTH_MAX = 50
 
-/** Runs a handler or a hook. @param scope its subscription. @param isOver whether it has ended. */
+/**
+ * Runs a handler or a hook. @param scope the subscription that it belongs to. @param isOver whether it has finished.
+ */
 export function callWithin<T>(scope: object, isOver: () => boolean, work: () => T): T {
   return frames.run({ scope, isOver, outer: frames.getStore() }, work)
 }

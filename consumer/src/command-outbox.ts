@@ -22,7 +22,7 @@ export class CommandOutbox {
   readonly #pending = new Map<number, Pending>()
   readonly #onCommands: (sessionId: number) => void
 
-  /** @param onCommands called when a session has something to send; once until it is drained. */
+  /** @param onCommands called when a session has commands to send, and not again until they are drained. */
   constructor(onCommands: (sessionId: number) => void) {
     this.#onCommands = onCommands
   }

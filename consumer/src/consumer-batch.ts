@@ -4,7 +4,7 @@ import type { BatchReadOptions } from './batch-section.ts'
 import { type ConsumerRecord, readOptionsOf } from './consumer-record.ts'
 import { RecordWalk } from './record-walk.ts'
 
-/** The records of a batch from `offset` on. Not for applications. */
+/** Internal: returns the records of a batch from `offset` on. */
 export let restOf: <K, V>(batch: ConsumerBatch<K, V>, offset: number) => ConsumerBatch<K, V>
 
 export class ConsumerBatch<K = Buffer, V = Buffer> implements Iterable<ConsumerRecord<K, V>> {

@@ -11,7 +11,7 @@ import type { BatchReadOptions } from './batch-section.ts'
 
 const UNREAD = Symbol('unread')
 
-/** Not for applications. */
+/** Internal: returns the read options of the record's batch. */
 export let readOptionsOf: <K, V>(record: ConsumerRecord<K, V>) => BatchReadOptions<K, V>
 
 export class ConsumerRecord<K = Buffer, V = Buffer> {
@@ -81,7 +81,7 @@ export class ConsumerRecord<K = Buffer, V = Buffer> {
 
   #read<T>(field: 'key' | 'value', bytes: Buffer | null, deserializer: Deserialize<T> | null): T | null {
     if (bytes === null) return null
-    // Without a deserialiser T is Buffer, see the types in options.ts.
+    // Without a deserializer, T is Buffer; see the types in options.ts.
     if (deserializer === null) return bytes as T
     const { topic, partition } = this
     try {

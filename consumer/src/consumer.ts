@@ -137,7 +137,10 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     }
   }
 
-  /** Ends the subscription, then the consumer's own client: see GroupSubscription.close. Errors: INVALID_CONFIG. */
+  /**
+   * Closes the subscription (see GroupSubscription.close), and then the client if the consumer owns it. Errors:
+   * INVALID_CONFIG.
+   */
   close(options: CloseOptions = {}): Promise<void> {
     const isWithin = this.#subscription?.isCalledWithin(this.close) === true
     const closing = this.#end(this.#subscription, options)
@@ -160,7 +163,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     if (this.#closed) throw new StratalogError('CLIENT_CLOSED', 'the consumer is closed')
   }
 
-  /** @returns what the next subscription needs of this consumer. */
+  /** Ends an earlier manual subscription, and returns the setup for the next subscription. */
   #replaceSubscription(signal: AbortSignal | undefined): SubscriptionSetup<K, V> {
     if (this.#subscription instanceof Subscription) this.#subscription.giveWay()
     const onClosed = (): void => {
@@ -182,7 +185,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     }
     this.#isOpening = true
     try {
-      // It may still be leaving its group.
+      // The closed subscription may still be leaving its group.
       if (subscription?.closed) await subscription.over
       throwIfAborted(signal)
       this.#checkOpen()
@@ -224,7 +227,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 }
 
-/** Checks a partition's name and number. Errors: INVALID_REQUEST. */
+/** Validates a partition's topic and number, and returns its map key. Errors: INVALID_REQUEST. */
 function placeOf({ topic, partition }: PartitionAssignment): string {
   if (typeof topic !== 'string' || topic === '') throw invalid(`topic is ${JSON.stringify(topic)}; it must be a name`)
   if (!Number.isInteger(partition) || partition < 0) {

@@ -24,7 +24,7 @@ export type DeliveryOptions<K, V> = BatchReadOptions<K, V>['decoding'] &
 
 export class PartitionCursor<K, V> {
   readonly state: PartitionState
-  /** Notified when there may be something to take, and at the end. */
+  /** Notified when a record may be available, and when the partition or subscription ends. */
   readonly signal: ChangeSignal = new ChangeSignal()
   open: OpenBatch<K, V> | null = null
   held = false
@@ -39,7 +39,7 @@ export class PartitionCursor<K, V> {
     return !this.held && !state.withheld && (state.deliverable || (this.#openIsLive && !state.onlyReturned))
   }
 
-  /** Whether the next record may come from here, without another `acquire`. */
+  /** Whether this cursor may have another record without a new `acquire`. */
   get hasMore(): boolean {
     return this.state.returned.size > 0 || (this.open !== null && !this.open.exhausted)
   }
@@ -66,7 +66,7 @@ export interface OpenBatch<K, V> {
   exhausted: boolean
 }
 
-/** `wait` = nothing at the moment; `end` = nothing more will come. */
+/** `wait` = no batch is ready now; `end` = no more batches will arrive. */
 export type Acquired<K, V> = PartitionCursor<K, V> | Promise<PartitionCursor<K, V> | null> | 'wait' | 'end'
 
 interface OpenedAhead<K, V> {
@@ -84,7 +84,7 @@ export class Delivery<K, V> {
   readonly #cursors = new Map<PartitionState, PartitionCursor<K, V>>()
   readonly #ready: PartitionCursor<K, V>[] = []
   readonly signal: ChangeSignal = new ChangeSignal()
-  /** Iterations that have begun and not ended. */
+  /** Number of active iterations. */
   readerCount = 0
   wasRead = false
   #closed: { readonly error: StratalogError | null } | null = null
@@ -273,7 +273,7 @@ export class Delivery<K, V> {
     return openSection(taken.header, taken.bytes, taken.bytePosition, this.#options.verifyCrc)
   }
 
-  /** Decompresses the batch whose turn is next in the thread pool, while the application processes this one. */
+  /** Decompresses the next batch in the thread pool while the application processes the current one. */
   #openAhead(current: PartitionCursor<K, V>): void {
     const ahead = this.#ahead
     if (ahead !== null && !ahead.cursor.state.withheld && ahead.generation === ahead.cursor.state.generation) return

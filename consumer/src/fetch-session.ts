@@ -1,6 +1,6 @@
 /**
- * One fetch stream to one broker. It does not reconnect: the fetcher opens another session. Commands of one turn of the
- * event loop travel in one message.
+ * One fetch stream to one broker. It does not reconnect; the fetcher opens another session instead. The commands of one
+ * event loop turn are sent in one message.
  */
 import { type BrokerAddress, type Client, formatAddress, type StratalogError } from '@stratalog/client'
 import type { stratalog } from '@stratalog/proto'

@@ -44,7 +44,7 @@ export class FetchStream {
   /** Batch bytes received on the gRPC stream itself. */
   #batchBytes = 0
   #hasAsked: boolean
-  /** Null until the broker offers one, and when it is lost. */
+  /** The data connection; null until the broker offers one, and after it is lost. */
   #data: DataConnection | null = null
   #hasMoved = false
 
@@ -56,7 +56,7 @@ export class FetchStream {
     this.#doubted = DOUBTED.get(client) ?? new Set()
     DOUBTED.set(client, this.#doubted)
     this.#name = formatAddress(broker)
-    // Within a process there is no network to save.
+    // An in-process broker needs no data connection.
     this.#hasAsked = client.options.transport !== null
     this.#stream = client.openStream(FetchService.fetchStream, broker, 'fetch', {
       onMessage: (response) => this.#onResponse(response),
@@ -129,7 +129,7 @@ export class FetchStream {
     })
   }
 
-  /** The broker has sent its last response on the stream. */
+  /** Switches to the data connection. Called when the broker has sent its last response on the gRPC stream. */
   #move(): void {
     this.#hasMoved = true
     this.#doubted.add(this.#name)

@@ -93,7 +93,7 @@ export class Fetcher {
     this.#sessions.get(sessionId)?.schedule()
   }
 
-  /** To be called when a partition was detached or added. */
+  /** Attaches all detached partitions. Must be called when a partition was detached or added. */
   attachDetached(): void {
     if (this.#closing.signal.aborted) return
     if (this.#isAttaching) this.#mustAttachAgain = true
@@ -359,7 +359,7 @@ export class Fetcher {
     this.attachDetached()
   }
 
-  /** @param broker null = there was none to connect to. */
+  /** @param broker null if there was no leader to connect to. */
   #emitStalled(
     broker: string | null,
     partitions: readonly PartitionState[],
@@ -377,7 +377,7 @@ export class Fetcher {
 /** Copies a small part of a large message, so that an unread partition retains at most twice its bytes in memory. */
 function ownBytes(batches: Uint8Array | null, messageBytes: number): Buffer | null {
   if (batches === null || batches.length === 0) return null
-  // On a data connection they have memory of their own.
+  // Batches from a data connection already have their own buffer, and are not copied.
   if (batches.length * 2 < Math.min(messageBytes, batches.buffer.byteLength)) return Buffer.from(batches)
   return Buffer.isBuffer(batches) ? batches : Buffer.from(batches.buffer, batches.byteOffset, batches.byteLength)
 }

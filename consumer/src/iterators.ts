@@ -6,7 +6,7 @@ import { ConsumerRecord } from './consumer-record.ts'
 import type { Delivery, PartitionCursor } from './delivery.ts'
 import { type DeliveryObserver, type IterationOptions, PullIterator, type PullSource } from './pull-iterator.ts'
 
-/** The same object in every event of a batch. */
+/** The tracing context of a batch. All its events share the same object. */
 export interface BatchTrace {
   readonly batch: ConsumerBatch<unknown, unknown>
   /** In `asyncEnd`: `processed`, or `left` when the loop ended at it by `break` or an error. */

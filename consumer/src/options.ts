@@ -39,8 +39,9 @@ export interface ConsumerOptions<K = Buffer, V = Buffer> {
    */
   readonly isolation?: Isolation | undefined
   /**
-   * The consumer's rack or zone, at most 255 characters; Kafka's `client.rack`. A partition is read from a replica whose broker has the
-   * same `broker.rack`, and from its leader while there is none that keeps up. Default: none, so leaders serve all reads.
+   * The consumer's rack or zone, at most 255 characters; Kafka's `client.rack`. A partition is read from a replica
+   * whose broker has the same `broker.rack`, or from its leader if no such replica is caught up. Default: none, so
+   * leaders serve all reads.
    */
   readonly rack?: string | undefined
   /** The key deserializer; by default, the raw bytes are returned. */
@@ -86,7 +87,7 @@ const ADVICE: Advice = {
   from: 'the start position is passed to consumer.subscribe or consumer.assign',
 }
 
-/** For options that are given to the client by mistake. */
+/** Error hints for consumer options that were mistakenly passed as client options. */
 export const CONSUMER_OPTIONS_ADVICE: Advice = {
   ...ADVICE,
   ...Object.fromEntries(
@@ -99,7 +100,7 @@ export type Resolved<Options> = { readonly [Name in keyof Options]-?: Exclude<Op
 
 export interface ResolvedConsumerOptions<K, V>
   extends Resolved<Omit<ConsumerOptions, 'keySerde' | 'valueSerde' | 'closeTimeoutMs'>> {
-  /** null = the bytes themselves. */
+  /** null = return the raw bytes. */
   readonly keyDeserializer: Deserialize<K> | null
   readonly valueDeserializer: Deserialize<V> | null
   readonly closeTimeoutMs: number | undefined

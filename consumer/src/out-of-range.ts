@@ -23,7 +23,7 @@ export function outOfRangeError(
   return new StratalogError('OFFSET_OUT_OF_RANGE', text, { topic, partition, cause, metadata })
 }
 
-/** The bounds in the broker's error, or the known ones. */
+/** Returns the bounds that the broker's error reports, falling back to the known ones. */
 export function boundsOf(error: StratalogError, known: PartitionBounds): PartitionBounds {
   const logStartOffset = offsetIn(error, 'logStartOffset') ?? known.logStartOffset
   const visibleEnd = offsetIn(error, 'visibleEnd') ?? known.visibleEnd

@@ -36,7 +36,10 @@ export interface PartitionBounds {
   readonly visibleEnd: number
 }
 
-/** `bytes` null = the position only moves: past control batches or gaps, or by the out-of-range policy. */
+/**
+ * A range of fetched batches. With `bytes` null, it only advances the position: past control batches or gaps, or by the
+ * out-of-range policy.
+ */
 export interface FetchedSlice {
   readonly bytes: Buffer | null
   cursor: number
@@ -60,7 +63,7 @@ export interface TakenBatch {
 
 export interface ReturnedItem {
   readonly item: unknown
-  /** Must be called if it has no deliverable record. */
+  /** Must be called if the item has no deliverable record. */
   readonly dismiss: () => void
 }
 
@@ -71,9 +74,12 @@ export interface PartitionStart extends TopicPartition {
   /** Exclusive; null = never. */
   readonly endOffset: number | null
   readonly bounds: PartitionBounds
-  /** Leader epoch of the record before `offset`, or a later one, if it is known: shows whether the log was truncated. */
+  /** Leader epoch of the record before `offset`, or a later epoch, if known. Used to detect log truncation. */
   readonly lastEpoch?: number | undefined
-  /** Whether `offset` stands for `earliest`, `latest` or a time: it moves with the log's start until something is read. */
+  /**
+   * Whether `offset` was resolved from `earliest`, `latest` or a timestamp. If so, it follows the log start until a
+   * record is read.
+   */
   readonly isSymbolic?: boolean | undefined
 }
 
@@ -81,7 +87,7 @@ export class PartitionState {
   readonly topic: string
   readonly partition: number
   topicId: Uint8Array
-  /** Next offset for the application, apart from returned items. */
+  /** The next offset to deliver, ignoring returned items. */
   position: number
   fetchPosition: number
   readonly endOffset: number | null
@@ -92,7 +98,10 @@ export class PartitionState {
   bounds: PartitionBounds
   phase: PartitionPhase = 'detached'
   paused = false
-  /** Records are fetched but not delivered: the partition is not announced to the application yet, or is being revoked. */
+  /**
+   * Records are fetched but not delivered, because the partition is not announced to the application yet or is being
+   * revoked.
+   */
   halted = false
   /** Too many of its records are unfinished, so only returned items are delivered. */
   onlyReturned = false
@@ -124,7 +133,7 @@ export class PartitionState {
     this.symbolicOffset = start.isSymbolic === true ? start.offset : null
   }
 
-  /** Next offset for the application, returned items included. */
+  /** The next offset to deliver, including returned items. */
   get nextOffset(): number {
     return this.returned.firstOffset ?? this.position
   }
@@ -160,7 +169,10 @@ export class PartitionState {
     return this.queue.length > 0 || this.failure !== null
   }
 
-  /** Records between the position and the visible end, as last reported; not those that were deleted unfetched. */
+  /**
+   * Number of records between the position and the last reported visible end, excluding those deleted before they were
+   * fetched.
+   */
   get lag(): number {
     const { logStartOffset, visibleEnd } = this.bounds
     const deletedCount = Math.max(0, logStartOffset - this.fetchPosition)

@@ -17,7 +17,10 @@ export type Position = 'earliest' | 'latest' | { readonly offset: number } | { r
 /** `offsets` must name every partition that is read. */
 export type StartPosition = Position | { readonly offsets: OffsetsByPartition }
 
-/** Exclusive. `end` is the visible end at the call of `assign`; a timestamp, the first record at or after that instant. */
+/**
+ * An exclusive end. `end` is the visible end when `assign` is called; a timestamp selects the first record at or after
+ * it.
+ */
 export type EndPosition =
   | 'end'
   | { readonly offset: number }
@@ -41,11 +44,11 @@ export interface AssignOptions {
 const ASSIGN_OPTIONS: OptionNames<AssignOptions> = { topics: 'list', partitions: 'list', from: true, until: true }
 const PARTITION_FIELDS: OptionNames<PartitionAssignment> = { topic: true, partition: true, offset: true }
 
-/** Errors: INVALID_CONFIG for a name that does not exist. */
+/** Errors: INVALID_CONFIG for an unknown option. */
 export function checkAssignOptions(what: AssignOptions): void {
   checkOptions('consumer.assign', what, ASSIGN_OPTIONS, { fromBeginning: `write from: 'earliest' or from: 'latest'` })
   for (const partition of what.partitions ?? []) {
-    // A record that was read is allowed too.
+    // A consumed record is also accepted as a partition and offset.
     if (!(partition instanceof ConsumerRecord)) checkOptions('a partition to assign', partition, PARTITION_FIELDS)
   }
 }

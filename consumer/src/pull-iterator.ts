@@ -17,7 +17,7 @@ import type { ConsumerRecord } from './consumer-record.ts'
 import type { Acquired, Delivery, PartitionCursor } from './delivery.ts'
 import type { PartitionState } from './partition-state.ts'
 
-/** For how long an iteration may keep the event loop busy, ms. */
+/** How long an iteration may block the event loop, in ms. */
 const TURN_MS = 10
 /** Calls of `next()` between two clock readings. */
 const CALLS_PER_CLOCK_CHECK = 256
@@ -186,7 +186,7 @@ export abstract class PullIterator<K, V, T extends ConsumerRecord<K, V> | Consum
     return true
   }
 
-  /** An item; an error that ends the iteration; or null after the cursor was released. */
+  /** Returns the next item, an error that ends the iteration, or null after releasing the cursor. */
   #nextHeld(cursor: PartitionCursor<K, V>): T | Error | null {
     try {
       const item = this.nextOf(cursor, this.#source.delivery)

@@ -26,7 +26,10 @@ export class ReadReplicas {
   /** Partitions without an entry go to their leader, which may redirect them. */
   readonly #routes = new Map<PartitionState, Route>()
 
-  /** @param rack empty for none. @param onFallbackEnd the partition should be attached again, to ask for a follower. */
+  /**
+   * @param rack empty for none.
+   * @param onFallbackEnd called when the partition should be re-attached, so that its leader can redirect it again.
+   */
   constructor(rack: string, onFallbackEnd: (partition: PartitionState) => void) {
     this.#rack = rack
     this.#onFallbackEnd = onFallbackEnd
@@ -42,7 +45,10 @@ export class ReadReplicas {
     this.#routes.set(partition, { kind: 'redirected', redirect })
   }
 
-  /** Where to attach the partition now. One that is attached again after a follower had it falls back to the leader. */
+  /**
+   * Returns the broker to attach the partition to. A partition that was last read from a follower falls back to the
+   * leader.
+   */
   route(
     partition: PartitionState,
     leader: BrokerAddress,

@@ -4,7 +4,7 @@
  */
 export class ReturnedItems<T> {
   readonly #byOffset = new Map<number, T>()
-  /** Descending, so that the first one is taken off the end; null = must be sorted. */
+  /** Sorted in descending order, so that the lowest can be popped; null = must be sorted again. */
   #offsets: number[] | null = []
 
   get size(): number {
@@ -21,7 +21,7 @@ export class ReturnedItems<T> {
     return offset === null ? undefined : this.#byOffset.get(offset)
   }
 
-  /** @param offset of its first record. */
+  /** @param offset the offset of the item's first record. */
   add(offset: number, item: T): void {
     this.#byOffset.set(offset, item)
     this.#offsets = null

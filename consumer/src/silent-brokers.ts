@@ -11,7 +11,7 @@ import { Watchdog } from './watchdog.ts'
 
 /** If a session has no first response after this time, its broker may no longer be the leader. */
 const FIRST_ANSWER_MS = 1_000
-/** Adds to the failover time. */
+/** Kept short, because it adds to the failover time. */
 const LEADER_CHECK_INTERVAL_MS = 250
 
 export interface SilentBrokersOptions {
@@ -21,7 +21,7 @@ export interface SilentBrokersOptions {
   readonly stallTimeoutMs: number
   readonly signal: AbortSignal
   readonly onStalled: (sessions: readonly FetchSession[], partitions: readonly PartitionState[]) => void
-  /** Partitions were detached, because another broker leads them. */
+  /** Called after partitions were detached because another broker leads them. */
   readonly onLeaderChange: () => void
 }
 

@@ -10,7 +10,7 @@ export type OffsetLookup = Pick<AdminClient, 'listOffsets'>
 
 export interface PartitionRequest extends TopicPartition {
   readonly start: ResolvedPosition
-  /** The end of the log when the application asked for `start: 'latest'`, if it is known. */
+  /** The end of the log at the time when the application requested `start: 'latest'`, if known. */
   readonly latestOffset?: number | undefined
   /** null = never. */
   readonly end: ResolvedPosition | null
@@ -52,7 +52,7 @@ export async function planEach(
     end: askTime(request, request.end),
   }))
   const answers = await brokers.listOffsets(queries, { signal })
-  invariant(answers.length === queries.length, 'an answer for every query')
+  invariant(answers.length === queries.length, 'every query has a result')
   return requests.map((request, index) => {
     const { bounds, start, end } = indexes[index]!
     const latest = answers[bounds]!

@@ -38,11 +38,16 @@ export interface SubscriptionEvents {
   reset: [ResetEvent]
   disconnected: [DisconnectedEvent]
   connected: [ConnectedEvent]
-  /** `onDeserializationError: 'skip'` left a record out: SERIALIZATION_FAILED with topic, partition and offset. */
+  /**
+   * `onDeserializationError: 'skip'` dropped a record. The error is SERIALIZATION_FAILED, with topic, partition and
+   * offset.
+   */
   skipped: [StratalogError]
 }
 
-/** A record has been processed, or has waited for the application to read it, for longer than `maxProcessingTimeMs`. */
+/**
+ * A record has been in processing, or waiting for the application to read it, for longer than `maxProcessingTimeMs`.
+ */
 export interface HandlerStalledEvent extends TopicPartition {
   readonly offset: number
   readonly forMs: number
@@ -54,13 +59,13 @@ export interface LostEvent {
   readonly reason: StratalogError
 }
 
-/** Records that were processed since the last commit may be delivered again. */
+/** A commit failed. Records that were processed since the last commit may be redelivered. */
 export interface CommitFailedEvent extends TopicPartition {
   readonly offset: number
   readonly error: StratalogError
 }
 
-/** A record was left out by `onError`: skipped, or put into a dead-letter topic. */
+/** `onError` skipped a record or sent it to a dead-letter topic. */
 export interface PoisonedEvent extends TopicPartition {
   readonly offset: number
   readonly outcome: 'skipped' | 'dead-lettered'

@@ -25,7 +25,7 @@ export interface SubscriptionLimits {
   readonly partitionCreditBytes: number
   /** Whether partitions can be added and removed, in which case an empty subscription does not end. Default: false. */
   readonly changing?: boolean | undefined
-  /** Whether the CRC of each batch is compared here, so that leaders need not. Default: false. */
+  /** Whether the client verifies the CRC of each batch, so that leaders need not. Default: false. */
   readonly verifyCrc?: boolean | undefined
   /** Default: committed. */
   readonly isolation?: Isolation | undefined
@@ -36,7 +36,7 @@ export interface SubscriptionHooks {
   readonly onCommands: (sessionId: number) => void
   /** Called when the partition has something to deliver, or has ended. */
   readonly onReady: (partition: PartitionState) => void
-  /** A partition is to be attached again. */
+  /** Called when a partition must be attached again. */
   readonly onDetached: () => void
 }
 
@@ -46,7 +46,7 @@ export interface Redirect {
   readonly leaderEpoch: number
 }
 
-/** The fields of a start that concern followers. */
+/** The FetchStart fields for fetching from followers. */
 export type Placement = Pick<stratalog.v1.FetchStart.$Properties, 'rack' | 'redirectEpoch'>
 
 /** `error` or `redirect` is set when the broker ended the handle. */
@@ -66,7 +66,7 @@ export class SubscriptionState {
   readonly #byHandle = new Map<number, PartitionState>()
   readonly #outbox: CommandOutbox
   #nextHandle = 1
-  /** Partitions that the budget is divided among. */
+  /** Number of partitions that share `prefetchBytesMax`. */
   #sharingCount = 0
 
   constructor(limits: SubscriptionLimits, hooks: SubscriptionHooks) {
@@ -83,13 +83,16 @@ export class SubscriptionState {
     return this.#limits.changing !== true && this.#partitions.every((partition) => partition.ended)
   }
 
-  /** Bytes that one partition may have granted and buffered: >= 1, so that a batch of any size can come. */
+  /**
+   * Maximum bytes that one partition may have granted and buffered. At least 1, so that a batch of any size can be
+   * fetched.
+   */
   get windowBytes(): number {
     const share = Math.floor(this.#limits.prefetchBytesMax / Math.max(1, this.#sharingCount))
     return Math.max(1, Math.min(share, this.#limits.partitionCreditBytes))
   }
 
-  /** The partition is detached, or complete when nothing lies before its end. */
+  /** Adds a partition. It starts as detached, or as complete if its range is empty. */
   add(start: PartitionStart): PartitionState {
     const partition = new PartitionState(start)
     if (partition.fetchedAll) partition.phase = 'complete'
@@ -98,10 +101,10 @@ export class SubscriptionState {
     return partition
   }
 
-  /** Drops what is buffered. */
+  /** Removes a partition and drops its buffered data. */
   remove(partition: PartitionState): void {
     const index = this.#partitions.indexOf(partition)
-    invariant(index >= 0, 'a partition is removed that is not there')
+    invariant(index >= 0, 'only a known partition is removed')
     this.#stop(partition)
     this.#partitions.splice(index, 1)
     this.#discard(partition)
@@ -126,8 +129,8 @@ export class SubscriptionState {
   }
 
   /**
-   * Queues the item at which a loop exited for redelivery, unless there was a seek. @param offset that of its first
-   * record.
+   * Queues the item at which a loop exited for redelivery, unless there was a seek.
+   * @param offset the offset of the item's first record.
    */
   returnItem(partition: PartitionState, generation: number, offset: number, item: ReturnedItem): void {
     if (partition.generation !== generation || partition.phase === 'removed') return
@@ -159,13 +162,13 @@ export class SubscriptionState {
     })
   }
 
-  /** Ends the handle of an attached partition; what is buffered stays. */
+  /** Ends the handle of an attached partition. Buffered data is kept. */
   detach(partition: PartitionState): void {
     this.#stop(partition)
     this.#release(partition, 'detached')
   }
 
-  /** A stream was lost. @returns its partitions, which are detached now; what is buffered stays. */
+  /** Detaches the partitions of a lost stream and returns them. Buffered data is kept. */
   detachSession(sessionId: number): PartitionState[] {
     this.#outbox.drop(sessionId)
     const lost = this.#partitions.filter((partition) => partition.sessionId === sessionId)
@@ -281,7 +284,7 @@ export class SubscriptionState {
     partition.lastEpoch = -1
   }
 
-  /** The seek's offset is known. @param isSymbolic see PartitionStart. */
+  /** Completes a seek once its offset is known. @param isSymbolic see PartitionStart. */
   endSeek(partition: PartitionState, offset: number, isSymbolic = false): void {
     invariant(partition.phase === 'resolving', () => `end of a seek of a ${partition.phase} partition`)
     partition.position = offset
@@ -306,7 +309,7 @@ export class SubscriptionState {
     this.#settle(partition)
   }
 
-  /** The error is thrown after the buffered records, and again by each iteration until a seek. */
+  /** Fails the partition. The error is thrown after the buffered records, and again by each iteration until a seek. */
   fail(partition: PartitionState, error: StratalogError): void {
     this.#stop(partition)
     this.#release(partition, 'failed')
@@ -360,14 +363,14 @@ export class SubscriptionState {
     invariant(sharing.length === this.#sharingCount, 'the count of sharing partitions is wrong')
     for (const partition of this.#partitions) {
       const isIdle = partition.bufferedBytes === 0 && (partition.phase === 'complete' || partition.phase === 'failed')
-      invariant(partition.isSharing !== isIdle, 'a partition shares the budget without need, or not with need')
+      invariant(partition.isSharing !== isIdle, 'isSharing does not match the partition state')
       let buffered = 0
       for (const slice of partition.queue) buffered += slice.bytes === null ? 0 : slice.bytes.length - slice.cursor
       invariant(buffered === partition.bufferedBytes, 'bufferedBytes does not match the queue')
       invariant((partition.handle !== null) === (partition.phase === 'attached'), 'a handle without being attached')
       const head = partition.queue[0]
       invariant(head?.bytes !== null || partition.taken !== null, 'an empty slice waits at the head')
-      invariant((partition.failure !== null) === (partition.phase === 'failed'), 'a failure without its phase')
+      invariant((partition.failure !== null) === (partition.phase === 'failed'), 'failure does not match the phase')
     }
   }
 
@@ -380,7 +383,7 @@ export class SubscriptionState {
     partition.failure = null
   }
 
-  /** Ends the credit and the handle on this side. */
+  /** Releases the handle and its credit locally, without notifying the broker. */
   #release(partition: PartitionState, phase: Exclude<PartitionPhase, 'attached'>): void {
     if (partition.handle !== null) this.#byHandle.delete(partition.handle)
     partition.handle = null
@@ -434,7 +437,10 @@ export class SubscriptionState {
   }
 }
 
-/** The header of a batch that lies whole in `bytes`. Errors: CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE. */
+/**
+ * Reads the header of a batch that must be completely within `bytes`. Errors: CORRUPT_MESSAGE,
+ * UNSUPPORTED_COMPRESSION_TYPE.
+ */
 function readWholeHeader(bytes: Buffer, position: number): BatchHeader {
   const header = readBatchHeader(bytes, position)
   const availableBytes = bytes.length - position

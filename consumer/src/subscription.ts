@@ -30,7 +30,10 @@ export class Subscription<K = Buffer, V = Buffer> extends BaseSubscription<K, V,
   readonly #onClosed: () => void
   readonly #stopListening: () => void
   readonly #unread: UnreadNotice
-  /** Whether a loop has asked for `onLeave: 'again'`. Any later loop may get its record again, so all are tracked. */
+  /**
+   * Whether any loop has used `onLeave: 'again'`. Its record may be redelivered to any later loop, so all loops are
+   * then tracked.
+   */
   #isTracking = false
   readonly #observer: DeliveryObserver<K, V> = {
     isDoneWhenLeft: true,
@@ -56,7 +59,7 @@ export class Subscription<K = Buffer, V = Buffer> extends BaseSubscription<K, V,
       maxProcessingTimeMs: MAX_PROCESSING_TIME_MS,
     })
     this.#stopListening = onAbort(signal, (error) => this.end(error))
-    // In the next turn of the event loop, so that listeners can be added before.
+    // Emitted in the next event loop turn, so that the application can add listeners first.
     setImmediate(() => {
       for (const { topic, partition, offset, reset } of partitions) {
         if (reset !== null) this.emit('reset', { topic, partition, from: reset.from, to: offset, error: reset.error })
@@ -138,7 +141,7 @@ function recordStream<K, V>(core: SubscriptionState, source: PullSource<K, V>, o
       observer: {
         ...(observer?.isDoneWhenLeft === undefined ? {} : { isDoneWhenLeft: observer.isDoneWhenLeft }),
         track(state, item) {
-          // An iteration over records returns nothing else.
+          // A record iterator yields only records.
           ahead.push({ state, generation: state.generation, item: item as ConsumerRecord<K, V> })
           while (ahead.length > stream.readableLength + 2) ahead.shift()
           return observer?.track(state, item) ?? null

@@ -75,13 +75,19 @@ export class UnreadWatch {
   readonly #busyMs: number
   readonly #states = new Map<string, State>()
 
-  /** @param idleMs when a partition counts as unread. @param busyMs the same while other records are being processed. */
+  /**
+   * @param idleMs the time after which a partition counts as unread.
+   * @param busyMs the same limit while other records are being processed.
+   */
   constructor(idleMs: number, busyMs: number) {
     this.#idleMs = idleMs
     this.#busyMs = busyMs
   }
 
-  /** To be called every UNREAD_CHECK_MS. @returns unread partitions, each once until it is read; paused ones apart. */
+  /**
+   * Must be called every UNREAD_CHECK_MS.
+   * @returns the unread partitions, grouped by whether they are paused. Each is returned once until it is read again.
+   */
   check(
     partitions: readonly AssignedPartition[],
     isBusy: boolean,
@@ -111,7 +117,7 @@ export class UnreadWatch {
   }
 }
 
-/** Records that the application could read; none when it has reached the end that it asked for. */
+/** Number of records that the application could read; 0 once it has reached its requested end. */
 function waitingCount({ position, endOffset, lag }: AssignedPartition): number {
   return endOffset === null ? lag : Math.max(0, Math.min(lag, endOffset - position))
 }

@@ -20,7 +20,7 @@ export interface BatchCompleterOptions {
 }
 
 export class BatchCompleter {
-  readonly counters = new ProducerCounters()
+  readonly counters: ProducerCounters = new ProducerCounters()
   readonly #memory: BufferMemory
   readonly #drainRate: DrainRate
   readonly #enqueued: EnqueuedRecords

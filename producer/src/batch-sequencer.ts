@@ -15,17 +15,17 @@ export class BatchSequencer {
   /** First sequence number under the next identity. */
   #firstSequence: number
   #nextSequence = 0
-  /** The log lacks a sequence number of `#identity`, so it would reject all later ones. */
+  /** A sequence number of `#identity` is missing from the log, so the broker would reject all later ones. */
   #hasGap = false
-  /** Whether a batch under the present identity was acknowledged lately and nothing has failed since. */
+  /** Whether a batch under the current identity was acknowledged recently and nothing has failed since. */
   isEstablished = false
 
-  /** @param firstSequence of the first identity; later ones begin with 0. */
+  /** @param firstSequence first sequence number of the first identity; later identities start at 0. */
   constructor(firstSequence = 0) {
     this.#firstSequence = firstSequence
   }
 
-  /** The identity to be replaced before anything more can be sent; `null` when it can be used. */
+  /** The identity that must be renewed before anything more can be sent; `null` if the current one is usable. */
   get identityToRenew(): ProducerIdentity | null {
     return this.#hasGap ? this.#identity : null
   }
@@ -72,8 +72,8 @@ export class BatchSequencer {
   }
 
   /**
-   * Handles a rejected sequence number. That is expected after a batch that is not written yet. Otherwise the broker
-   * lacks earlier batches or does not know the producer.
+   * Handles a rejected sequence number. A rejection is expected while an earlier batch is not written yet. Otherwise
+   * the broker has lost earlier batches or does not know the producer.
    *
    * @param isBehindOther whether an earlier batch is still in flight or awaits a retry.
    * @returns whether the batch may be retried.

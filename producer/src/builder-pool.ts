@@ -14,7 +14,7 @@ import { type CompressionName, RecordBatchBuilder } from '@stratalog/proto/recor
 
 const BUILDERS_MAX = 16
 const IDLE_BYTES_MAX = 8 * 1024 * 1024
-/** Hundreds of batches may be acknowledged before the next one is begun. */
+/** Larger than IDLE_BYTES_MAX, because hundreds of batches may be acknowledged before the next one is started. */
 const BUSY_BYTES_MAX = 32 * 1024 * 1024
 const SMALL_BYTES = 16 * 1024
 /** Sizes of new slabs are multiples of this, so that a slab fits other batches of about its size. */
@@ -24,7 +24,7 @@ const SLAB_STEP_BYTES = 32 * 1024
  * costs a copy.
  */
 const EXPECTED_SHARE = 0.99
-/** A slab is used again if it has this share of the expected size. */
+/** A slab is reused if it has at least this fraction of the expected size. */
 const FITTING_SHARE = 0.75
 
 export class BuilderPool {

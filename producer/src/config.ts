@@ -83,7 +83,7 @@ const OPTIONS: OptionNames<ProducerOptions<unknown, unknown>> = {
   onWarning: true,
 }
 
-/** Advice for producer options that were given to the client. */
+/** Error hints for producer options that were mistakenly passed as client options. */
 export const PRODUCER_OPTIONS_ADVICE: Advice = Object.fromEntries(
   Object.keys(OPTIONS).map((name) => [name, `it is a producer option: createProducer(clientOrOptions, { ${name} })`]),
 )
@@ -145,7 +145,7 @@ export function resolveProducerConfig<K, V>(options: ProducerOptions<K, V>): Pro
   }
 }
 
-/** The serialisers of the options; by default bytes are sent as they are. Errors: INVALID_CONFIG. */
+/** Returns the key and value serializers; by default bytes are sent unchanged. Errors: INVALID_CONFIG. */
 export function resolveSerializers<K, V>(
   options: ProducerOptions<K, V>,
 ): { readonly key: Serialize<K>; readonly value: Serialize<V> } {

@@ -9,7 +9,10 @@ import { type BatchAck, type RecordAck, SendBatchError } from './record-ack.ts'
 
 export interface DeliveryRun {
   readonly recordCount: number
-  /** Moves the records `[start, end)` to a new run, whose first has `firstDelta` in its batch. */
+  /**
+   * Moves the records `[start, end)` to a new run. `firstDelta` is the offset delta of its first record in the new
+   * batch.
+   */
   slice(start: number, end: number, firstDelta: number): DeliveryRun
   acknowledged(topic: string, partition: number, ack: BatchAck): void
   failed(error: StratalogError): void
@@ -72,7 +75,7 @@ export class BulkRun implements DeliveryRun {
     return this.#indexes.length
   }
 
-  /** @param index of the record in the call's array. */
+  /** @param index the record's index in the array passed to `sendBatch`. */
   add(timestamp: number, index: number): void {
     this.#timestamps.push(timestamp)
     this.#indexes.push(index)
@@ -96,7 +99,7 @@ export class BulkRun implements DeliveryRun {
   }
 }
 
-/** Records of `enqueue`: only their numbers are kept (see EnqueuedRecords). */
+/** Records sent with `enqueue`. Only their numbers are kept (see EnqueuedRecords). */
 export class UnawaitedRun implements DeliveryRun {
   recordCount = 0
   /** Flat pairs of first number and count, one for each range of consecutive numbers. */

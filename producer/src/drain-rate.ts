@@ -10,7 +10,7 @@ import type { ProducerBatch } from './producer-batch.ts'
  */
 const WAIT_SHARE = 0.25
 const WAIT_MS_MAX = 3_000
-/** Bytes that may be held before the rate is known: half a minute at 0.3 Mbit/s. */
+/** Bytes that may be buffered before the rate is known. They take half a minute to send at 0.3 Mbit/s. */
 const FIRST_BYTES = 1024 * 1024
 /** Bytes that may be buffered however slow the link is. */
 const LEAST_BYTES = 256 * 1024

@@ -9,21 +9,21 @@
 export class EnqueuedRecords {
   #takenCount = 0
   #firstLost = Infinity
-  /** In ascending order. */
+  /** Numbers of the records that no batch tracks, in ascending order. */
   readonly #unplaced = new Set<number>()
 
   take(): number {
     return this.#takenCount++
   }
 
-  /** The number for a record that is kept here until `settled` or `lost`. */
+  /** Assigns a number to a record that is tracked here until `settled` or `lost` is called. */
   takeUnplaced(): number {
     const number = this.take()
     this.#unplaced.add(number)
     return number
   }
 
-  /** The record is acknowledged, or a batch knows its number from now on. */
+  /** Stops tracking a record, because it was acknowledged or a batch now tracks its number. */
   settled(number: number): void {
     this.#unplaced.delete(number)
   }
@@ -33,7 +33,7 @@ export class EnqueuedRecords {
     this.#firstLost = Math.min(this.#firstLost, number)
   }
 
-  /** @param oldestOutstanding lowest number in unsettled batches; infinity without any. */
+  /** @param oldestOutstanding lowest record number in unsettled batches; Infinity if there is none. */
   acknowledgedEnd(oldestOutstanding: number): number {
     const [oldestUnplaced = Infinity] = this.#unplaced
     return Math.min(this.#takenCount, this.#firstLost, oldestOutstanding, oldestUnplaced)

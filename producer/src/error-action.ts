@@ -4,7 +4,7 @@ import type { ErrorName, StratalogError } from '@stratalog/proto'
 /**
  * - `retry`: send it again; the failed attempt may have written it.
  * - `refused`: send it again; this attempt wrote nothing.
- * - `sequence`: the broker refuses the sequence or epoch; this attempt wrote nothing.
+ * - `sequence`: the broker rejected the sequence number or epoch; this attempt wrote nothing.
  * - `written`: an earlier attempt has written it, at an offset that is not known any more.
  * - `split`: send it again in smaller batches; this attempt wrote nothing.
  * - `fail`: do not send it again; this attempt wrote nothing.

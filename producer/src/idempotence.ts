@@ -10,7 +10,7 @@
 import { backoffDelayMs, type Logger, RETRY_BACKOFF } from '@stratalog/client'
 import { asStratalogError, type StratalogError } from '@stratalog/proto'
 
-/** Compared by reference: there is one object for each identity that the broker gave. */
+/** A producer id and epoch. Compared by reference: there is one object for each identity that the broker assigned. */
 export interface ProducerIdentity {
   readonly producerId: number
   /** int16 >= 0. */
@@ -19,11 +19,13 @@ export interface ProducerIdentity {
   readonly transactional?: boolean
 }
 
-/** Gives batches their identity. */
+/** Provides the identity with which batches are stamped. */
 export interface IdentitySource {
   /** `null` while there is none. */
   readonly current: ProducerIdentity | null
-  /** Requests a new identity because some partition can no longer use `stale`; `null` if there is no identity yet. */
+  /**
+   * Requests a new identity because some partition can no longer use `stale`, which is `null` for the first request.
+   */
   renew(stale: ProducerIdentity | null): void
 }
 

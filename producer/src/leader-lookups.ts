@@ -2,10 +2,10 @@
  * Refreshes the metadata of topics whose partition leaders are unknown, failed or unresponsive.
  *
  * At most one lookup per topic is in flight. Consecutive lookups back off until each affected partition has had a batch
- * acknowledged; the port backs off after failed lookups. Between lookups, a long poll returns as soon as the partition
- * has a new leader, which keeps the gap after an election short. Brokers of release 0.1.0 lack the long poll and are
- * polled repeatedly. A lookup names only the partitions requested since they were last named, because thousands may be
- * queued for a known leader.
+ * acknowledged; the SenderPort backs off after failed lookups. Between lookups, a long poll returns as soon as
+ * the partition has a new leader, which keeps the gap after an election short. Brokers of release 0.1.0 lack the long
+ * poll and are polled repeatedly. A lookup includes only the partitions that have requested one since their last
+ * lookup, because thousands of others may be queued for a known leader.
  */
 import { leaderBackoffDelayMs } from '@stratalog/client'
 import type { StratalogError } from '@stratalog/proto'
@@ -15,7 +15,7 @@ import type { SenderPort } from './sender-port.ts'
 interface TopicLookups {
   /** Completed lookups per partition since it first needed one. */
   readonly counts: Map<PartitionQueue, number>
-  /** The partitions to name in the next lookup. */
+  /** The partitions to include in the next lookup. */
   readonly wanted: Set<PartitionQueue>
   running: boolean
 }
@@ -25,7 +25,7 @@ export class LeaderLookups {
   readonly #onDone: (topic: string, error: StratalogError | null) => void
   readonly #topics = new Map<string, TopicLookups>()
 
-  /** @param onDone called after each lookup: `null`, or why the topic could not be described. */
+  /** @param onDone called after each lookup, with `null` or the error that prevented describing the topic. */
   constructor(port: SenderPort, onDone: (topic: string, error: StratalogError | null) => void) {
     this.#port = port
     this.#onDone = onDone
@@ -57,7 +57,7 @@ export class LeaderLookups {
     return this.#topics.get(queue.topic)?.counts.has(queue) ?? false
   }
 
-  /** A batch of the partition was acknowledged: its next lookup need not wait. */
+  /** Resets the partition's lookup backoff. Called when one of its batches is acknowledged. */
   succeeded(queue: PartitionQueue): void {
     const lookups = this.#topics.get(queue.topic)
     if (lookups === undefined) return

@@ -62,20 +62,23 @@ const LINE_TIME_FACTOR = 3
  */
 const SILENCE_MS = 400
 /**
- * Maximum time for a batch to grow while the broker has several messages pending. Small batches would only add to its
- * work.
+ * Maximum time for which a batch keeps filling while the broker has several messages pending. Small batches would only
+ * add to the broker's load.
  */
 const GROWTH_MS = 50
-/** The same limit while the broker's backlog is so large that another batch would wait much longer anyway. */
+/** Replaces GROWTH_MS while the broker's backlog is so large that another batch would wait much longer anyway. */
 const BUSY_GROWTH_MS = 10_000
 const BUSY_BYTES = 4 * 1024 * 1024
 const BUSY_BATCH_COUNT = 100
-/** Bytes that a request has for each batch besides its records: topic, id, lengths. */
+/** Per-batch overhead in a request: topic name, topic id and lengths. */
 const BATCH_OVERHEAD_BYTES = 64
-/** With `acks: 'none'` a confirmation is requested after this time or this many batches, which bounds what a failure puts in doubt. */
+/**
+ * With `acks: 'none'`, a confirmation is requested after this time or this many batches. That bounds the number of
+ * records whose outcome is unknown after a failure.
+ */
 const CONFIRM_INTERVAL_MS = 10_000
 const UNCONFIRMED_BATCHES_MAX = 50_000
-/** Request timeouts that a confirmation may take while data still arrives from the broker, as on a slow link. */
+/** Maximum duration of a confirmation, in request timeouts, while data still arrives from the broker (a slow link). */
 const CONFIRM_TIMEOUTS_MAX = 4
 
 const ACKS: Readonly<Record<AcksName, stratalog.v1.Acks>> = {
@@ -83,7 +86,7 @@ const ACKS: Readonly<Record<AcksName, stratalog.v1.Acks>> = {
   leader: stratalog.v1.Acks.ACKS_LEADER,
   none: stratalog.v1.Acks.ACKS_NONE,
 }
-/** Batches are made by RecordBatchBuilder alone, from records that RecordPreparer has checked. */
+/** Declares that batches are encoded only by RecordBatchBuilder, from records that RecordPreparer has validated. */
 const RECORD_ENCODER = stratalog.v1.RecordEncoder.RECORD_ENCODER_STRATALOG
 const NO_ACK: BatchAck = { baseOffset: -1, leaderEpoch: 0, logAppendTimeMs: -1, durability: 'none', duplicate: false }
 
@@ -106,18 +109,21 @@ export class LeaderStream {
   #stream: ProduceStream | null = null
   #room = true
   #nextCorrelationId = 1
-  /** The message that is not written yet. */
+  /** The batches of the next message, which is not written yet. */
   #batches: stratalog.v1.ProduceBatch.$Properties[] = []
   #messageBytes = 0
   #frame = new FrameLease()
   readonly #unconfirmed = new UnconfirmedBatches()
-  /** Not null while the writing side is closed and the end of the stream is awaited. */
+  /** Set while the stream is half-closed and waiting for the broker to end it. */
   #confirmation: Promise<void> | null = null
   #resolveConfirmation: () => void = () => {}
   /** Cancels the timer that requests the next confirmation, or that limits the one in progress. */
   #cancelConfirmTimer: (() => void) | null = null
   #failureCount = 0
-  /** Not 0: V8 would store it as an integer until the first failure, and then discard the sender's code again and again. */
+  /**
+   * Not initialized to 0, because V8 would store an integer until the first failure and then repeatedly deoptimize the
+   * sender.
+   */
   #retryAtMs = -Infinity
   #lastAnswerMs = 0
   /** Until this time the broker throttles the client for exceeding its quota, so no response counts as late. */
@@ -136,12 +142,14 @@ export class LeaderStream {
     this.#events = events
   }
 
-  /** When the broker may be tried again after a failure, ms since 1970; not in the future when it may be tried now. */
+  /**
+   * The earliest time for the next attempt after a failure, in ms since 1970. Not in the future if there is no backoff.
+   */
   get retryAtMs(): number {
     return this.#stream === null ? this.#retryAtMs : 0
   }
 
-  /** The broker was elected leader: earlier failures do not delay the next attempt. */
+  /** Clears the backoff from earlier failures. Called when the broker is elected leader. */
   resetBackoff(): void {
     this.#retryAtMs = 0
   }
@@ -149,12 +157,13 @@ export class LeaderStream {
   /** How long batches should grow before they are sent because the broker is busy, in ms; 0 if it is not. */
   growthMs(nowMs: number): number {
     const isBusy = this.#awaitedBytes >= BUSY_BYTES || this.#awaited.size >= BUSY_BATCH_COUNT
-    // A batch that was sent to a silent broker shows that another one may lead its partition by now.
+    // No long delay for a silent broker, because only sending a batch triggers the lookup of its partition's new
+    // leader.
     if (isBusy && nowMs < this.silentAtMs) return BUSY_GROWTH_MS
     return isBusy || this.#window.isBusy ? GROWTH_MS : 0
   }
 
-  /** Lowest number among the unconfirmed records of `enqueue`; Infinity without any. */
+  /** Lowest number among the unconfirmed `enqueue` records; Infinity if there is none. */
   get oldestUnconfirmed(): number {
     return this.#unconfirmed.oldestUnawaited
   }
@@ -251,8 +260,9 @@ export class LeaderStream {
   }
 
   /**
-   * With `acks: 'none'`: closes the writing side, upon which the broker ends the stream once it has appended or rejected every batch.
-   * Later batches wait, and then open a new stream. Resolves when all written batches are confirmed or reported; never rejects.
+   * With `acks: 'none'`: half-closes the stream. The broker ends it once it has appended or rejected every batch. Later
+   * batches wait, and then open a new stream. Resolves when all written batches are confirmed or reported; never
+   * rejects.
    */
   confirm(): Promise<void> {
     const stream = this.#stream

@@ -12,7 +12,7 @@ export class LostRecordReporter {
   /** Losses not reported yet, by topic and error. Kinds without losses for an interval are removed. */
   readonly #kinds = new Map<string, { count: number; last: DeliveryFailure }>()
   #timer: NodeJS.Timeout | null = null
-  /** Node prints a warning in a later turn. */
+  /** Pending until Node has printed the warnings, which it does in a later event loop turn. */
   #printing: Promise<void> | null = null
 
   constructor(client: Client) {

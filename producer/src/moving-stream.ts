@@ -20,8 +20,8 @@ import type { ProduceHandlers, ProduceStream } from './sender-port.ts'
 type ProduceRequest = stratalog.v1.ProduceRequest.$Properties
 
 /**
- * Bytes per second that justify a data connection. On a slower link, the stream's flow control is kept to show
- * progress.
+ * Throughput, in bytes per second, from which a data connection is used. A slower link stays on the gRPC stream, whose
+ * flow control shows progress.
  */
 const BULK_BYTES = 4 * 1024 * 1024
 const BULK_MS = 1000
@@ -36,7 +36,7 @@ export class MovingStream implements ProduceStream {
   #hasAsked: boolean
   #recentBytes = 0
   #recentSinceMs = 0
-  /** Null until the broker offers one. */
+  /** The data connection; null until the broker offers one. */
   #socket: Socket | null = null
   #hasMoved = false
   #isFull = false
@@ -45,7 +45,7 @@ export class MovingStream implements ProduceStream {
   constructor(client: Client, broker: BrokerAddress, handlers: ProduceHandlers) {
     this.#client = client
     this.#handlers = handlers
-    // Within a process there is no network to save.
+    // An in-process broker needs no data connection.
     this.#hasAsked = client.options.transport !== null
     this.#stream = client.openStream(ProduceService.produceStream, broker, 'produce', {
       onMessage: (response) => this.#onResponse(response),
@@ -63,7 +63,7 @@ export class MovingStream implements ProduceStream {
 
   write(message: ProduceRequest, bytes: number, listeners: WriteListeners): boolean {
     if (this.#hasMoved) return this.#writeData(this.#socket!, message)
-    // Without acknowledgements the end of the stream must show that the broker has taken everything.
+    // With `acks: 'none'`, stay on the stream, because its end confirms that the broker has received everything.
     if (this.#hasAsked || message.acks === stratalog.v1.Acks.ACKS_NONE || !this.#isBulk(bytes)) {
       return this.#stream.write(message, bytes, listeners)
     }

@@ -34,7 +34,7 @@ export interface QueueOptions
   readonly compresses: boolean
   /** Uniform in [0, 1). */
   readonly random: () => number
-  /** Default: those of the sender. */
+  /** The source of producer identities. Default: the sender's. */
   readonly identities?: IdentitySource
   /** Sequence of the first batch. Default 0. */
   readonly firstSequence?: number
@@ -67,7 +67,7 @@ const DUPLICATE_ACK: BatchAck = {
 export class PartitionQueue {
   readonly topic: string
   readonly partition: number
-  /** The known leader has failed: nothing is sent before it was looked up again. */
+  /** Set when the known leader has failed. Nothing is sent until the leader has been looked up again. */
   leaderSuspect = false
   /** Limits the batch size according to the rate of the link to the leader. */
   batchBound: BatchBound = UNKNOWN_LINE
@@ -103,7 +103,7 @@ export class PartitionQueue {
     return this.open !== null || this.#ready.length > 0 || this.#resend.length > 0
   }
 
-  /** When the oldest record was given to the producer, ms since 1970; infinity when there is none. */
+  /** The time when the oldest record was passed to the producer, in ms since 1970; Infinity if there is none. */
   get oldestMs(): number {
     let oldestMs = this.open?.createdMs ?? Infinity
     for (const { createdMs } of this.#resend) oldestMs = Math.min(oldestMs, createdMs)
@@ -116,7 +116,7 @@ export class PartitionQueue {
     return this.#sequencer.identityToRenew
   }
 
-  /** Notes the leader's epoch. Returns whether the leader has changed: a new one is tried without a backoff. */
+  /** Records the leader's epoch. Returns whether the leader has changed, in which case the backoff is cleared. */
   noteLeader(leaderEpoch: number): boolean {
     const isChange = this.#leaderEpoch !== 0 && leaderEpoch !== this.#leaderEpoch
     this.#leaderEpoch = leaderEpoch
@@ -174,7 +174,7 @@ export class PartitionQueue {
     return head
   }
 
-  /** When, after `nowMs`, a batch may become due by time alone; Infinity when none will. */
+  /** The next time after `nowMs` at which a backoff or linger period ends; Infinity if there is none. */
   nextWakeMs(nowMs: number): number {
     if (nowMs < this.#retryAtMs) return this.#retryAtMs
     if (this.open === null || this.#ready.length > 0) return Infinity
@@ -232,7 +232,10 @@ export class PartitionQueue {
     this.#maybeResume(nowMs, needsLeaderLookup(error) ? LEADER_BACKOFF : BATCH_BACKOFF)
   }
 
-  /** The batches may have been written, unless the broker was never reached. The stream has a backoff of its own. */
+  /**
+   * Retries the batches of a lost stream. They may have been written, unless the broker was never reached. The queue
+   * does not back off, because the stream does.
+   */
   onConnectionLost(batches: readonly ProducerBatch[], error: StratalogError, nowMs: number): void {
     const isUncertain = error.code !== 'BROKER_NOT_AVAILABLE'
     this.#sequencer.isEstablished = false
@@ -304,7 +307,7 @@ export class PartitionQueue {
     else this.#resend.push(batch)
   }
 
-  /** Repeats the records in batches that should fit; fails a single record that is too large. */
+  /** Splits an oversized batch and retries the parts. Fails a batch that cannot be split. */
   #split(batch: ProducerBatch, error: StratalogError): void {
     const { recordCount, bytes } = batch
     if (recordCount === 1 || this.#options.keepsBatchesWhole === true) {

@@ -26,7 +26,7 @@ import {
 import type { ProducerIdentity } from './idempotence.ts'
 import type { BatchAck } from './record-ack.ts'
 
-/** Records that are encoded before their producer is known. */
+/** A batch that is encoded before its producer identity is known. */
 export interface EncodedBatch {
   readonly topic: string
   readonly partition: number
@@ -39,7 +39,7 @@ export interface EncodedBatch {
 export class ProducerBatch {
   readonly topic: string
   readonly partition: number
-  /** Ascending over all batches of the producer, by their first records; fractions for the parts of a split batch. */
+  /** Orders all batches of the producer by their first records. The parts of a split batch have fractional ordinals. */
   readonly ordinal: number
   readonly createdMs: number
   /** Bytes of buffer memory reserved for it. */
@@ -54,7 +54,7 @@ export class ProducerBatch {
   uncertain = false
   lastError: StratalogError | null = null
   sentAtMs = 0
-  /** The batch as DrainRate counts it; null while it is not in flight. */
+  /** The batch's entry in DrainRate; null while it is not in flight. */
   underWay: UnderWay | null = null
   /** Whether the batch is settled; later responses are ignored. */
   done = false
@@ -62,7 +62,7 @@ export class ProducerBatch {
   #isShared = false
   #runs: DeliveryRun[] = []
   #recordCount = 0
-  /** The ordinals in [ordinal, ordinal + this) belong to the batch, for the parts of a split. */
+  /** The batch owns the ordinals in [ordinal, ordinal + #ordinalSpan), which a split divides among the parts. */
   #ordinalSpan = 1
 
   constructor(
@@ -79,7 +79,7 @@ export class ProducerBatch {
     this.builder = builder
   }
 
-  /** A batch of encoded records. `bytes` are stamped in place, and stay the caller's. */
+  /** Wraps already encoded records. `bytes` are stamped in place and remain owned by the caller. */
   static of(encoded: EncodedBatch, ordinal: number, createdMs: number): ProducerBatch {
     const batch = new ProducerBatch(encoded.topic, encoded.partition, ordinal, createdMs, null)
     batch.bytes = encoded.bytes
@@ -89,7 +89,10 @@ export class ProducerBatch {
     return batch
   }
 
-  /** The bytes, if they can be reused once the batch is acknowledged: after a single attempt they were copied. */
+  /**
+   * The bytes, if their memory can be reused after the acknowledgement; otherwise null. Only after a single attempt is
+   * it certain that no socket still needs them.
+   */
   get spareBytes(): Buffer | null {
     return this.attemptCount === 1 && !this.#isShared ? this.bytes : null
   }
@@ -104,7 +107,7 @@ export class ProducerBatch {
     return count
   }
 
-  /** Lowest number of the records without a callback; infinity without any. */
+  /** Lowest number among the records without a callback; Infinity if there is none. */
   get firstUnawaited(): number {
     for (const run of this.#runs) if (run instanceof UnawaitedRun) return run.firstNumber
     return Number.POSITIVE_INFINITY
@@ -185,7 +188,7 @@ export class ProducerBatch {
     return parts
   }
 
-  /** Removes the stamp, to send the batch as a new one. Only if no attempt has written it. */
+  /** Removes the stamp, so that the batch is sent as a new one. Allowed only if no attempt has written it. */
   unstamp(): void {
     this.identity = null
     this.baseSequence = -1
@@ -215,7 +218,7 @@ export class ProducerBatch {
     return part
   }
 
-  /** Takes over the callbacks of the records [start, end) of the batch that has these runs. */
+  /** Takes over the callbacks of the records [start, end) from `runs`, the runs of the batch being split. */
   #takeRuns(runs: readonly DeliveryRun[], start: number, end: number): void {
     let runStart = 0
     for (const run of runs) {
@@ -253,7 +256,7 @@ export class ProducerBatch {
   }
 }
 
-/** Returns the part of `total` that falls to the first `count` out of `of` records; exactly `total` for all records. */
+/** Returns the proportional share of `total` for the first `count` of `of` records; exactly `total` for all records. */
 function share(total: number, count: number, of: number): number {
   return Math.floor((total * count) / of)
 }

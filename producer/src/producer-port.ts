@@ -1,4 +1,4 @@
-/** The sender's port on a real client: clock and timers of the process, the metadata cache, gRPC streams. */
+/** The production SenderPort: the process's clock and timers, the client's metadata cache, and gRPC streams. */
 import { type BrokerAddress, type Client, missingPartition } from '@stratalog/client'
 import { asStratalogError, type StratalogError } from '@stratalog/proto'
 import { MovingStream } from './moving-stream.ts'
@@ -20,7 +20,7 @@ export class ProducerPort implements SenderPort {
     return this.#time.now()
   }
 
-  /** The system time at a moment that `now` has just returned. */
+  /** Converts a value that `now` has just returned to system time. */
   dateOf(nowMs: number): number {
     return this.#time.dateOf(nowMs)
   }

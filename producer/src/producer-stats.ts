@@ -2,11 +2,14 @@
 import type { ProducerBatch } from './producer-batch.ts'
 import type { BatchAck } from './record-ack.ts'
 
-/** Records of transactions count in `bufferedBytes` only. */
+/** Transactional records are counted only in `bufferedBytes`. */
 export interface ProducerStats {
   readonly recordsAcknowledged: number
   readonly recordsFailed: number
-  /** With `acks: 'none'`: those of `recordsAcknowledged` that the broker then rejected, or whose stream failed before it confirmed them. */
+  /**
+   * With `acks: 'none'`: records counted in `recordsAcknowledged` that the broker then rejected, or whose stream failed
+   * before the broker confirmed them.
+   */
   readonly recordsUnconfirmed: number
   readonly batchesAcknowledged: number
   readonly batchesFailed: number

@@ -67,7 +67,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     this.#resolveAck = resolve
     this.#rejectAck = reject
   }
-  /** Bytes of the largest record that `enqueue` refused since `ready` last resolved. */
+  /** Size of the largest record that `enqueue` has rejected since `ready` last resolved. */
   #refusedBytes = 0
   #flushCount = 0
   #closing: Promise<void> | null = null
@@ -116,7 +116,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
       config,
       waiting: () => {
         if (this.#flushCount > 0) return 'for-all'
-        return this.#memory.waiterCount > 0 ? 'for-room' : null
+        return this.#memory.waiterCount > 0 ? 'for-space' : null
       },
       logger: this.#logger,
       undelivered: (lost) => completer.onUndelivered(lost),
@@ -167,7 +167,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
         }
         this.#addToBulk(record.topic, prepared, bulk, index)
       } catch (error) {
-        // Anything else was thrown by a getter of the application's record.
+        // Any error other than a StratalogError was thrown by a getter of the application's record.
         const text = `a record could not be read: ${messageOf(error)}`
         const isOurs = error instanceof StratalogError
         bulk.settle(index, isOurs ? error : new StratalogError('INVALID_RECORD', text, { cause: error }))
@@ -284,8 +284,8 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   }
 
   /**
-   * Sends all records without lingering; resolves once each has succeeded or failed. With `acks: 'none'` that means: its broker has
-   * confirmed that it received the record, or the record was reported to `onError`.
+   * Sends all records without lingering, and resolves once each has succeeded or failed. With `acks: 'none'`, it
+   * resolves once each record is confirmed by its broker or reported to `onError`.
    */
   async flush(options: SendOptions = NO_OPTIONS): Promise<void> {
     const signal = signalOf('flush', options)
@@ -466,7 +466,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   }
 }
 
-/** Errors of the application's listener become uncaught exceptions and do not interrupt the producer's work. */
+/** Wraps an application listener, so that its errors become uncaught exceptions and do not interrupt the producer. */
 function guarded<T>(listener: ((event: T) => void) | undefined): ((event: T) => void) | undefined {
   if (listener === undefined) return undefined
   return (event) => {

@@ -58,7 +58,7 @@ export class RecordAccumulator implements SenderQueues {
     return this.#outstanding.size
   }
 
-  /** Lowest number of the records without a callback in unsettled batches; infinity without any. */
+  /** Lowest number among the records without a callback in unsettled batches; Infinity if there is none. */
   get oldestUnawaited(): number {
     let oldest = Number.POSITIVE_INFINITY
     for (const batch of this.#outstanding) oldest = Math.min(oldest, batch.firstUnawaited)
@@ -96,9 +96,9 @@ export class RecordAccumulator implements SenderQueues {
   /**
    * Encodes a record into the queue's open batch, or into a new one when it does not fit.
    *
-   * @param recordBytes upper bound of its bytes in the batch; the batch's share of buffer memory grows by them.
-   * @param takenMs when the record was given to the producer; a batch is as old as its first record.
-   * @returns the batch, whose last record it is.
+   * @param recordBytes upper bound of the record's encoded size, which is added to the batch's reserved memory.
+   * @param takenMs when the record was passed to the producer. A batch's age is that of its first record.
+   * @returns the batch to which the record was appended.
    */
   append(
     queue: PartitionQueue,

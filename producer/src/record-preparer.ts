@@ -16,7 +16,7 @@ export class RecordPreparer<K, V> {
   readonly #partitioner: Partitioner<K, V> | null
   readonly #config: ProducerConfig
   readonly #dateOf: (nowMs: number) => number
-  /** Null after the warning about the unit of timestamps. */
+  /** Set to null once the timestamp unit warning has been emitted. */
   #onWarning: ((warning: ClientWarning) => void) | null
   readonly #scratch: PreparedRecord = {
     key: null,
@@ -127,7 +127,7 @@ function unserialisable(topic: string, field: RecordField, cause: unknown): Stra
   return new StratalogError('SERIALIZATION_FAILED', text, { topic, hint, cause, metadata: { field } })
 }
 
-/** Checks what a serialiser returned: JavaScript callers have no compiler to do so. */
+/** Validates a serializer's result, because JavaScript callers have no compile-time type check. */
 function checked(bytes: RecordBytes): RecordBytes {
   if (bytes === null || typeof bytes === 'string' || bytes instanceof Uint8Array) return bytes
   throw new TypeError(`the serialiser returned ${typeof bytes}; a string, a Uint8Array or null is needed`)

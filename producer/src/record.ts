@@ -13,7 +13,7 @@ export interface ProducerRecord<K = Bytes, V = Bytes> {
   /** null is a tombstone in a compacted topic. */
   readonly value: V | null
   readonly headers?: RecordHeaders | undefined
-  /** Default: by key, sticky without one, or as the `partitioner` says. */
+  /** Default: chosen by the `partitioner`, or else by key, or sticky for a record without a key. */
   readonly partition?: number | undefined
   /** In ms since 1970; default: now. A topic can be configured to use the broker's append time instead. */
   readonly timestamp?: number | undefined
@@ -66,7 +66,7 @@ const FIELDS: OptionNames<ProducerRecord> = {
   timestamp: true,
 }
 
-/** Refuses an unknown field, unless it is undefined or inherited. */
+/** Rejects an unknown field, unless it is undefined or inherited. */
 function checkUnknown(record: ProducerRecord<unknown, unknown>, name: string): void {
   if (!Object.hasOwn(record, name) || (record as unknown as Record<string, unknown>)[name] === undefined) return
   const names = Object.keys(FIELDS)

@@ -12,12 +12,15 @@ import { BulkSend } from './delivery.ts'
 import type { ProducerRecord, RecordHeaders } from './record.ts'
 import type { RecordAck } from './record-ack.ts'
 
-/** Given to subscribers, the same object in every event of a record. */
+/** The context passed to subscribers. All events of a record share the same object. */
 export interface SendTrace {
   readonly topic: string
-  /** A copy of the application's record. Subscribers of `start` may add to `headers`, or put another record here. */
+  /** A copy of the application's record. Subscribers of `start` may add to its `headers`, or replace it. */
   record: unknown
-  /** The acknowledgement; false when `enqueue` found the buffer full and did not take the record; undefined in a transaction, and for jobs that a queue sends without a producer. */
+  /**
+   * The acknowledgement. False if `enqueue` rejected the record because the buffer was full. Undefined in a
+   * transaction, and for jobs that a queue sends without a producer.
+   */
   result?: unknown
   error?: unknown
 }

@@ -7,11 +7,11 @@
  */
 import { LineRate, UNKNOWN_LINE_BYTES, type UnderWay } from '@stratalog/proto'
 
-/** A message is written when it has grown to this; one batch may make it larger. */
+/** A message is written once it reaches this size. Its last batch may make it larger. */
 const MESSAGE_BYTES = 1024 * 1024
 /** With this many messages in flight, a further one only waits at the broker. Kafka's producer has the same limit. */
 const BUSY_MESSAGE_COUNT = 5
-/** Smaller batches would be half headers, and a write of their own on every broker. */
+/** In smaller batches, headers would take half of the bytes, and each batch costs every broker a write. */
 const BATCH_BYTES_MIN = 16 * 1024
 
 /** The batch size limit for one broker. It follows the rate of the link. */
@@ -31,7 +31,7 @@ export class SendWindow implements BatchBound {
     return this.#unanswered.size >= BUSY_MESSAGE_COUNT
   }
 
-  /** A message of this size should be written, even if there is more to put into it. */
+  /** The size at which a message is written, even if more batches are ready. */
   get messageBytes(): number {
     return Math.min(MESSAGE_BYTES, this.#line.messageBytes)
   }
@@ -41,7 +41,7 @@ export class SendWindow implements BatchBound {
     return this.#line.expectedMs
   }
 
-  /** Whether more should be sent. @param pendingBytes of the message that is not written yet. */
+  /** Whether the window allows more data. @param pendingBytes size of the message that is not written yet. */
   hasRoom(pendingBytes: number): boolean {
     const { underWayBytes, boundBytes } = this.#line
     return underWayBytes + pendingBytes < boundBytes

@@ -3,12 +3,12 @@ import type { BrokerAddress, WriteListeners } from '@stratalog/client'
 import type { StratalogError, stratalog } from '@stratalog/proto'
 import type { PartitionQueue } from './partition-queue.ts'
 
-/** The leader of a partition, as far as it is known without a call. */
+/** The leader of a partition according to the cached metadata. */
 export type KnownLeader =
   | {
       readonly kind: 'leader'
       readonly broker: BrokerAddress
-      /** Another epoch than before means that there was an election. */
+      /** A change of the epoch indicates an election. */
       readonly leaderEpoch: number
       readonly topicId: Uint8Array
     }
@@ -25,7 +25,7 @@ export interface ProduceStream {
     bytes: number,
     listeners: WriteListeners,
   ) => boolean
-  /** Ends the writing side; `onEnd` follows when the broker has taken all messages. */
+  /** Half-closes the stream. `onEnd` follows once the broker has processed all messages. */
   readonly end: () => void
   /** Ends the stream; no handler is called any more. */
   readonly close: (options: { readonly discardConnection: boolean }) => void
@@ -47,7 +47,10 @@ export interface SenderPort {
   /** Uniform in [0, 1). */
   readonly random: () => number
   readonly leaderOf: (topic: string, partition: number) => KnownLeader
-  /** Describes these partitions again. `null`, or why that failed. Never rejects; spaces failures out. */
+  /**
+   * Refreshes the metadata of these partitions. Resolves with `null` or the error, and never rejects. Backs off after
+   * failures.
+   */
   readonly refresh: (topic: string, partitions: readonly number[]) => Promise<StratalogError | null>
   /**
    * Waits until the partition has a newer leader than the known one. Resolves with true if so, and with false after
@@ -71,9 +74,9 @@ export interface SenderPort {
 
 /** The queues that a sender takes batches from. */
 export interface SenderQueues {
-  /** Those with a batch that is not in flight; the sender removes the others. */
+  /** The queues with a batch that is not in flight. The sender removes the others. */
   readonly active: Set<PartitionQueue>
-  /** Unsettled batches. */
+  /** Number of unsettled batches. */
   readonly outstandingCount: number
   readonly queues: () => PartitionQueue[]
   readonly queuesOf: (topic: string) => PartitionQueue[]

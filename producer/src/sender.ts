@@ -1,6 +1,6 @@
 /**
  * Sends batches from the queues to their partition leaders and reports the results to the queues. All waiting goes
- * through the port, so that a simulation can run it on virtual time.
+ * through the SenderPort, so that a simulation can run it on virtual time.
  *
  * Invariant: batches are taken only in `#drain`, which runs at most once per event loop turn and sends each broker as
  * few messages as possible.
@@ -25,13 +25,13 @@ import type { LostRecords } from './unconfirmed-batches.ts'
 /**
  * The callers that lingering would delay: those waiting for buffer space, those waiting for a flush, or none (null).
  */
-export type WaitingCallers = 'for-room' | 'for-all' | null
+export type WaitingCallers = 'for-space' | 'for-all' | null
 
 export interface SenderOptions {
   readonly port: SenderPort
   readonly accumulator: SenderQueues
   readonly drainRate: DrainRate
-  /** For queues without identities of their own; `null` if their batches need none. */
+  /** Used for queues without their own identity source; `null` if their batches need no identity. */
   readonly idempotence: IdentitySource | null
   readonly pool: BuilderPool
   readonly config: Pick<ProducerConfig, 'acks' | 'requestTimeoutMs'>
@@ -42,7 +42,7 @@ export interface SenderOptions {
 }
 
 const TICK_MS = 250
-/** Limits the scanning of blocked queues to this many per ms, which is about a tenth of the time. */
+/** Limits the scanning of blocked queues to this many per ms, which takes about a tenth of the CPU time. */
 const WAITING_QUEUES_PER_MS = 250
 /**
  * A timer that fires this late indicates a process pause. Timeouts are then suspended for GRACE_MS, once per interval.
@@ -126,7 +126,7 @@ export class Sender {
     await Promise.all(Array.from(this.#streams.values(), (stream) => stream.confirm()))
   }
 
-  /** Lowest number among the records of `enqueue` that are written but not confirmed; Infinity without any. */
+  /** Lowest number among the `enqueue` records that are written but not confirmed; Infinity if there is none. */
   get oldestUnconfirmed(): number {
     return Math.min(...Array.from(this.#streams.values(), (stream) => stream.oldestUnconfirmed))
   }
@@ -226,11 +226,11 @@ export class Sender {
     drainRate.failed(batch)
     logger.debug(
       { topic: queue.topic, partition: queue.partition, attempt: batch.attemptCount, err: error },
-      'batch refused',
+      'batch rejected',
     )
     queue.onError(batch, error, port.now())
     this.#noteLeader(queue, broker, error)
-    // The topic's limit has changed: the lookup brings the new one, for later batches.
+    // The topic's size limit has changed. The lookup fetches the new one for later batches.
     if (error.code === 'MESSAGE_TOO_LARGE') this.#lookups.request(queue)
     this.#continue(queue)
   }
@@ -349,7 +349,7 @@ export class Sender {
     if (active.size > 0) this.wake()
   }
 
-  /** Sets the timer for whatever is due by time alone: linger, backoff, and the tick. */
+  /** Sets the timer for the earliest time-based event: the end of a linger period or backoff, or the next tick. */
   #armTimer(nowMs: number): void {
     const { accumulator } = this.#options
     let atMs = accumulator.outstandingCount > 0 ? nowMs + TICK_MS : Infinity

@@ -1,11 +1,11 @@
 /**
- * A clock for deadlines, pauses and ages: ms since 1970, unaffected by changes of the system time. A reading costs one
- * system time call.
+ * A monotonic clock for deadlines, pauses and ages: ms since 1970, unaffected by changes of the system time. Reading it
+ * normally costs one `Date.now()` call.
  */
 
-/** A system time within that time of the last comparison with the monotonic clock is taken as it is. */
+/** For this long after a comparison with the monotonic clock, the system time is trusted without another one. */
 const COMPARED_FOR_MS = 50
-/** Smaller differences come from reading one clock after the other, and from system time that is adjusted slowly. */
+/** Smaller differences are ignored. They result from reading the clocks one after the other, and from clock slewing. */
 const TOLERANCE_MS = 25
 
 export class SteadyTime {
@@ -20,7 +20,7 @@ export class SteadyTime {
     return sinceMs >= 0 && sinceMs < COMPARED_FOR_MS ? nowMs : this.#compare(nowMs)
   }
 
-  /** The system time at a moment that `now` has just returned. */
+  /** Converts a value that `now` has just returned to system time. */
   dateOf(nowMs: number): number {
     return nowMs + this.#aheadMs
   }

@@ -15,11 +15,11 @@ export interface PreparedRecord {
   timestamp: number
   /** The partition that the application chose, or `null`. */
   partition: number | null
-  /** The application's partitioner, if it gave one and no partition. */
+  /** The application's partitioner; `null` if there is none or the record specifies its partition. */
   choose: ((partitionCount: number) => number | null) | null
   /** Buffer memory that is reserved for the record. */
   recordBytes: number
-  /** When it was given to the producer, ms since 1970: start of the delivery timeout. */
+  /** When the record was passed to the producer, in ms since 1970. The delivery timeout starts then. */
   takenMs: number
 }
 
@@ -30,13 +30,16 @@ export interface WaitingRecord {
   readonly failed: (error: StratalogError) => void
 }
 
-/** @param configuredBytes the producer's limit. */
+/** Returns the lower of the topic's `max.message.bytes` and `configuredBytes`, the producer's limit. */
 export function batchBytesMaxOf({ configs }: Pick<TopicMetadata, 'configs'>, configuredBytes: number): number {
   const limit = Number(configs['max.message.bytes'] ?? Infinity)
   return Math.min(configuredBytes, Number.isFinite(limit) ? limit : Infinity)
 }
 
-/** The partition that the application has chosen; `null` = none. Errors: UNKNOWN_TOPIC_OR_PARTITION for one that does not exist. */
+/**
+ * Returns the partition that the application has chosen, or `null`. Errors: UNKNOWN_TOPIC_OR_PARTITION if it does not
+ * exist.
+ */
 export function chosenPartition(record: PreparedRecord, topic: string, partitionCount: number): number | null {
   const partition = record.partition ?? record.choose?.(partitionCount) ?? null
   if (partition === null || (Number.isInteger(partition) && partition >= 0 && partition < partitionCount))
@@ -46,10 +49,10 @@ export function chosenPartition(record: PreparedRecord, topic: string, partition
 
 export class TopicBuffer {
   readonly name: string
-  /** In the order given; empty once the topic is described. */
+  /** Records that wait for the topic's metadata, in call order. */
   readonly waiting: WaitingRecord[] = []
   readonly queues: PartitionQueue[] = []
-  /** 0 = not described yet. */
+  /** 0 until the topic's metadata has arrived. */
   partitionCount = 0
   batchBytesMax: number
   readonly #configuredBatchBytesMax: number

@@ -12,7 +12,7 @@ import type { ProducerBatch } from './producer-batch.ts'
 import type { RecordAccumulator } from './record-accumulator.ts'
 import { type PreparedRecord, TopicBuffer, type WaitingRecord } from './topic-buffer.ts'
 
-/** In addition to the backoff of the metadata cache. */
+/** Delay between metadata requests, in addition to the backoff of the metadata cache. */
 const PAUSE: BackoffOptions = { initialMs: 10, maxMs: 250 }
 
 export interface DirectoryOptions {
@@ -58,7 +58,7 @@ export class TopicDirectory {
     return topic
   }
 
-  /** Keeps a copy of the record until its topic is described. */
+  /** Buffers a copy of the record until its topic's metadata has arrived. */
   wait(topic: TopicBuffer, record: PreparedRecord, callbacks: Pick<WaitingRecord, 'placed' | 'failed'>): void {
     topic.waiting.push({ record: { ...record }, ...callbacks })
     if (this.#describing.has(topic.name)) return
@@ -66,7 +66,7 @@ export class TopicDirectory {
     this.#describing.set(topic.name, done)
   }
 
-  /** How long the oldest record has waited for a description of its topic, ms; 0 when none waits. */
+  /** How long the oldest record has waited for its topic's metadata, in ms; 0 if none is waiting. */
   unservedMs(): number {
     let oldestMs = Infinity
     for (const { waiting } of this.#topics.values()) {
@@ -127,7 +127,7 @@ export class TopicDirectory {
     }
   }
 
-  /** Fails the records whose delivery timeout is over. */
+  /** Fails the records whose delivery timeout has expired. */
   #expire({ name, waiting }: TopicBuffer, cause: StratalogError): void {
     const { deliveryTimeoutMs } = this.#options.config
     const nowMs = this.#options.now()

@@ -9,7 +9,7 @@ import type { DeliveryFailure } from './record-ack.ts'
 /** Records that counted as sent, and were then rejected or not confirmed. */
 export interface LostRecords extends DeliveryFailure {
   readonly partition: number
-  /** Lowest number among the records of `enqueue`; Infinity without any. */
+  /** Lowest number among the `enqueue` records; Infinity if there is none. */
   readonly firstUnawaited: number
 }
 
@@ -24,7 +24,7 @@ export class UnconfirmedBatches {
     return this.#batches.size
   }
 
-  /** Lowest number among the records of `enqueue` that were added since the last `clear`; Infinity without any. */
+  /** Lowest number among the `enqueue` records added since the last `clear`; Infinity if there is none. */
   get oldestUnawaited(): number {
     return this.#oldestUnawaited
   }
@@ -34,14 +34,14 @@ export class UnconfirmedBatches {
     this.#oldestUnawaited = Math.min(this.#oldestUnawaited, firstUnawaited)
   }
 
-  /** Removes one batch; undefined if it is not here. */
+  /** Removes and returns one batch; undefined if it is unknown. */
   take(correlationId: number): WrittenBatch | undefined {
     const batch = this.#batches.get(correlationId)
     this.#batches.delete(correlationId)
     return batch
   }
 
-  /** All batches as losses, one per partition. */
+  /** Returns all batches as lost records, merged into one entry per partition. */
   asLost(errorOf: (topic: string, partition: number) => StratalogError): LostRecords[] {
     const byPartition = new Map<string, WrittenBatch>()
     for (const batch of this.#batches.values()) {

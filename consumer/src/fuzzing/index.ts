@@ -117,7 +117,7 @@ async function readChanged(input: Buffer): Promise<void> {
 /**
  * Reads a data directory offline after replacing one of its files: plans the topic and reads it to the end. An input is
  * one byte that selects the file, followed by its content. The directory is real, because replays have no file system
- * port.
+ * abstraction for their input.
  */
 const replayFolder: FuzzTarget = {
   name: 'files/replay-folder',
@@ -132,5 +132,5 @@ const replayFolder: FuzzTarget = {
   },
 }
 
-/** Parsers of this package. */
+/** The fuzz targets for this package's parsers. */
 export const consumerFuzzTargets: readonly FuzzTarget[] = [manifests, checkpoints, exactJson, replayFolder]

@@ -42,14 +42,14 @@ export interface PartitionCommit extends OffsetToCommit {
   readonly place: MemberPartition
 }
 
-/** `error` null = this offset, or a later one, is committed. */
+/** The result for one offset. `error` is null if this offset, or a later one, is committed. */
 export interface CommitOutcome {
   readonly commit: PartitionCommit
   readonly offset: number
   readonly error: StratalogError | null
 }
 
-/** The coordinator and this member disagree about its epoch; the next heartbeat resolves that. */
+/** Errors that mean the coordinator and this member disagree about its epoch. The next heartbeat resolves that. */
 const OUT_OF_STEP: ReadonlySet<ErrorName> = new Set([
   'FENCED_MEMBER_EPOCH',
   'STALE_MEMBER_EPOCH',
@@ -82,7 +82,7 @@ export class GroupCommits {
   #isCommitting = false
   #isStopped = false
 
-  /** @param partitions the member's, by `partitionKey`. */
+  /** @param partitions the member's partitions, by `partitionKey`. */
   constructor(
     member: MemberDriver,
     partitions: ReadonlyMap<string, GroupPartition>,
@@ -136,7 +136,8 @@ export class GroupCommits {
   ): Promise<void> {
     const { tracker, state } = partition
     if (tracker === null || state === null) return
-    // Between the last commit and this record there may be control batches of later leaders: with an earlier epoch the log would seem truncated.
+    // Control batches of later leaders may lie between the last commit and this record. With an earlier epoch, the log
+    // would seem truncated.
     const leaderEpoch = Math.max(tracker.commitPosition(state).leaderEpoch, tracker.find(offset)?.leaderEpoch ?? -1)
     const start = commitOf(partition, { offset, leaderEpoch })
     await this.commit(() => [...(former === null ? [] : processedOf(former)), start], timeoutMs)
@@ -250,8 +251,8 @@ export function commitOf({ place }: GroupPartition, position: CommitPosition): P
 }
 
 /**
- * The commit for an item that the application passed to `commit`; null = it is committed already. A record or batch
- * counts as processed from here on. Errors: INVALID_REQUEST; INVALID_CONFIG for a field that does not exist.
+ * Returns the commit for an item that the application passed to `commit`; null if it is already committed. A record or
+ * batch counts as processed from now on. Errors: INVALID_REQUEST; INVALID_CONFIG for an unknown field.
  */
 export function toCommit<K, V>(partition: GroupPartition, item: Committable<K, V>): PartitionCommit | null {
   const { tracker, state, committed } = partition

@@ -28,12 +28,15 @@ export class GroupPartition {
   committed: CommitPosition | null = null
   /** The records that former owners were processing when they died without leaving the group; null = none. */
   interrupted: Interruption | null = null
-  /** The records that this member is processing, for the next owner: sent with every commit. */
+  /**
+   * The records that this member is processing. Sent with every commit, so that the next owner knows them after a
+   * crash.
+   */
   interruption: Interruption | null = null
   isAnnounced = false
   /** Whether `onAssigned` has returned, so that records may be delivered. */
   isReady = false
-  /** Done when `onAssigned` has returned, or will not be called. */
+  /** Completes when `onAssigned` has returned, or will not be called. */
   readonly started: Milestone = new Milestone()
   readonly #leaving = new AbortController()
   readonly #lost = new AbortController()

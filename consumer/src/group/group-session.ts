@@ -27,10 +27,12 @@ export class GroupSession<K, V> {
   readonly left: Milestone = new Milestone()
   readonly #context: GroupContext
   readonly #ending = new AbortController()
-  /** Lost partitions with a record that is still being processed; the member joins again when there is none. */
+  /**
+   * The trackers of lost partitions with a record that is still being processed. The member rejoins when none is left.
+   */
   readonly #stalled = new Set<OffsetTracker>()
   readonly #unattended: UnattendedPartitions<PartitionState>
-  /** The member has left because its records were not read, and joins again when the application reads. */
+  /** Set when the member has left because its records were not read. It rejoins when the application reads again. */
   #awaitsReader = false
 
   constructor(context: GroupContext) {
@@ -67,7 +69,7 @@ export class GroupSession<K, V> {
     return [...this.handover.partitions].some(({ tracker }) => (tracker?.processing.size ?? 0) > 0)
   }
 
-  /** Begins to join. Errors: CANCELLED; network errors that last for `timeoutMs`. */
+  /** Starts joining the group. Errors: CANCELLED; network errors that last for `timeoutMs`. */
   async begin(timeoutMs: number): Promise<void> {
     await this.handover.starts.begin(timeoutMs, this.ended)
     if (this.ended.aborted) return
@@ -152,7 +154,8 @@ export class GroupSession<K, V> {
   #checkReading(): void {
     const { core, hasReadyRecords, hasReader } = this.#context
     if (this.#awaitsReader) {
-      // Partitions that it still owns would be kept, without a new stream for `partitions()`.
+      // Wait until all partitions are released. Otherwise they would be kept, and `partitions()` would yield no new
+      // stream for them.
       if (core.partitions.length > 0 || !hasReader()) return
       this.#awaitsReader = false
       this.member.dispatch((membership, nowMs) => membership.rejoin(nowMs))
@@ -181,7 +184,7 @@ export class GroupSession<K, V> {
     this.member.dispatch((membership, nowMs) => membership.leaveWhileStalled([], reason, nowMs))
   }
 
-  /** Leaves the group until the stalled handlers have returned; what was processed before is committed first. */
+  /** Commits the processed offsets, and then leaves the group until the stalled handlers have returned. */
   async #leaveWhileStalled(stalled: readonly StalledEntry[]): Promise<void> {
     const { autoCommit, maxProcessingTimeMs } = this.#context.options
     const affected = [...new Set(stalled.map(([partition]) => partition))]

@@ -46,7 +46,7 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
   readonly #unread: UnreadNotice
   /** The group events are a superset of the base subscription's. */
   readonly #emit = this.emitLater as EmitEvent<GroupSubscriptionEvents>
-  /** Loops over `partitions()` that wait for an assignment. */
+  /** Number of loops over `partitions()` that are waiting for an assignment. */
   #partitionWaiterCount = 0
   #closeTimeoutMs: number | undefined
   #failure: StratalogError | null = null

@@ -14,7 +14,10 @@ import type { ResolvedSubscribeOptions } from './subscribe-options.ts'
 /** Timeout of a leave request. If it fails, the coordinator removes the member when its session times out. */
 const LEAVE_TIMEOUT_MS = 1_000
 const HEARTBEAT_TIMEOUT_MIN_MS = 10_000
-/** Share of the timeout for which the coordinator may hold a heartbeat; the rest is for finding it, and for the network. */
+/**
+ * Fraction of the timeout for which the coordinator may hold a heartbeat. The rest is for the coordinator lookup and
+ * the network.
+ */
 const HOLD_SHARE = 0.5
 
 export class MemberDriver {

@@ -1,4 +1,4 @@
-/** Values between the membership core and its driver: partitions, heartbeats, effects. */
+/** The values exchanged between the membership core and its driver: partitions, heartbeats and effects. */
 import type { StratalogError, TopicPartition } from '@stratalog/proto'
 
 export interface MemberPartition extends TopicPartition {
@@ -23,13 +23,13 @@ export interface Heartbeat {
 
 export interface HeartbeatAnswer {
   readonly memberEpoch: number
-  /** 0 = as before. */
+  /** 0 = unchanged. */
   readonly heartbeatIntervalMs: number
-  /** null = as before. */
+  /** null = unchanged. */
   readonly assignment: readonly MemberPartition[] | null
 }
 
-/** To be carried out in this order. */
+/** An action for the driver. Effects must be executed in the order in which they are returned. */
 export type MemberEffect =
   | { readonly kind: 'send'; readonly heartbeat: Heartbeat }
   | { readonly kind: 'joined' }

@@ -20,8 +20,8 @@ import { type HeartbeatAnswer, type MemberEffect, type MemberPartition, partitio
 
 export interface MembershipSettings {
   /**
-   * Whether it has an instance id. A static member leaves only temporarily, and on joining waits until its predecessor
-   * is released.
+   * Whether the member has an instance id. A static member leaves only temporarily, and on joining waits until the
+   * previous member with its instance id is released.
    */
   readonly isStatic: boolean
   readonly sessionTimeoutMs: number
@@ -42,12 +42,12 @@ interface OwnedPartition {
 /** Used until the first response specifies an interval. */
 const HEARTBEAT_INTERVAL_MS = 3_000
 const HEARTBEAT_INTERVAL_MIN_MS = 10
-/** Share of the rebalance timeout; the rest is for the heartbeat that reports it. */
+/** Fraction of the rebalance timeout that a revocation may take. The rest is for the heartbeat that reports it. */
 const REVOCATION_SHARE = 0.8
-/** How long after the end of its session a static predecessor is waited for. */
+/** How long to wait, beyond the session timeout, for the previous static member to be released. */
 const RELEASE_SLACK_MS = 5_000
 
-/** The coordinator does not know this member under this epoch. */
+/** Errors that mean the coordinator does not know this member under this epoch. */
 const FENCED: ReadonlySet<ErrorName> = new Set(['FENCED_MEMBER_EPOCH', 'UNKNOWN_MEMBER_ID'] as const)
 
 export class Membership {
@@ -72,7 +72,7 @@ export class Membership {
   #intervalMs = HEARTBEAT_INTERVAL_MS
   #failureCount = 0
   #fenceCount = 0
-  /** Nothing is delivered until the coordinator has responded. */
+  /** While set, no record is delivered. Cleared when the coordinator responds. */
   #isSuspended = false
   #releaseDeadlineMs: number | null = null
   /** Whether the coordinator may know the member. */

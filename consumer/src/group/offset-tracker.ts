@@ -38,7 +38,7 @@ export interface TrackerListener {
   readonly onSettled?: (() => void) | undefined
   /** Called when a loop exits at this entry, which must then be redelivered. */
   readonly onAbandoned?: ((entry: DeliveredEntry) => void) | undefined
-  /** An abandoned entry is processed after all. `entry.offset` is that of `onAbandoned`. */
+  /** Called when an abandoned entry is processed after all. `entry.offset` is the same as it was in `onAbandoned`. */
   readonly onLateFinish?: ((entry: DeliveredEntry) => void) | undefined
 }
 
@@ -48,13 +48,13 @@ export class DeliveredEntry {
   lastOffset: number
   readonly nextOffset: number
   readonly leaderEpoch: number
-  /** When its processing began, by the clock of StalledHandlerDetector; null = it waits for its turn. */
+  /** When processing started, by the clock of StalledHandlerDetector; null while the entry is waiting. */
   sinceMs: number | null
   isStallReported = false
   /** The record or batch; null once it is finished. */
   item: unknown = null
   generation = 0
-  /** Whether a part of it, up to `offset`, is processed. */
+  /** Whether the records before `offset` are processed and later ones are not. */
   isPartlyFinished = false
   /** The function whose loop is processing it, see call-scope.ts; null = no loop. */
   loopFunction: string | null = null
@@ -118,7 +118,10 @@ export class OffsetTracker {
     return this.#processing
   }
 
-  /** The position that can be committed. When all entries are finished, it is after the gaps and control batches that follow. */
+  /**
+   * Returns the position that can be committed. If all entries are finished, it includes the gaps and control batches
+   * that follow them.
+   */
   commitPosition(reading: ReadPosition): CommitPosition {
     const { offset, leaderEpoch } = this.#commitPosition
     if (this.unfinishedCount > 0 || reading.position <= offset) return this.#commitPosition
@@ -148,8 +151,8 @@ export class OffsetTracker {
   /** Records the first delivery of a record or batch. @param offset not below any offset delivered before. */
   deliver(offset: number, nextOffset: number, leaderEpoch: number, sinceMs: number | null): DeliveredEntry {
     const last = this.#entries.at(-1)
-    invariant(nextOffset > offset, 'what is handed out is empty')
-    invariant(last === undefined || offset >= last.nextOffset, () => `offset ${offset} is handed out twice`)
+    invariant(nextOffset > offset, 'a delivered range is not empty')
+    invariant(last === undefined || offset >= last.nextOffset, () => `offset ${offset} is delivered twice`)
     const entry = new DeliveredEntry(this, offset, nextOffset, leaderEpoch, sinceMs)
     this.#entries.push(entry)
     this.#processing.add(entry)
@@ -157,7 +160,7 @@ export class OffsetTracker {
   }
 
   redeliver(entry: DeliveredEntry, sinceMs: number | null): void {
-    invariant(entry.state === 'abandoned', () => `offset ${entry.offset} is handed out again, which is ${entry.state}`)
+    invariant(entry.state === 'abandoned', () => `offset ${entry.offset} is redelivered while it is ${entry.state}`)
     entry.state = 'processing'
     entry.sinceMs = sinceMs
     entry.isStallReported = false
@@ -167,7 +170,7 @@ export class OffsetTracker {
   /** Splits an abandoned batch that is redelivered record by record. @param offsets the offsets of its records. */
   splitBatch(entry: DeliveredEntry, offsets: readonly number[]): void {
     const index = this.#entries.indexOf(entry, this.#head)
-    invariant(index >= 0 && entry.state === 'abandoned', 'a batch is handed out again that was not abandoned')
+    invariant(index >= 0 && entry.state === 'abandoned', 'only an abandoned batch is redelivered')
     const parts = offsets.map((offset, at) => {
       const part = new DeliveredEntry(this, offset, offsets[at + 1] ?? entry.nextOffset, entry.leaderEpoch, null)
       part.lastOffset = offset
@@ -234,7 +237,7 @@ export class OffsetTracker {
     this.#advance()
   }
 
-  /** False for entries from before a rewind. */
+  /** Whether the entry is still tracked; false for entries from before a rewind. */
   #holds(entry: DeliveredEntry): boolean {
     return this.#entries[this.#search(entry.offset)] === entry
   }

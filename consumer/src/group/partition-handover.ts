@@ -96,7 +96,7 @@ export class PartitionHandover {
     return () => this.#leavingListeners.delete(listener)
   }
 
-  /** Resolves when records may be processed again; null = they may. */
+  /** A promise that resolves when records may be processed again; null if the member is not suspended. */
   get suspended(): Promise<void> | null {
     return this.#suspension?.done ?? null
   }
@@ -143,7 +143,7 @@ export class PartitionHandover {
     const partitions = this.#present(places)
     const names = partitions.filter(({ isAnnounced }) => isAnnounced).map(({ name }) => name)
     if (names.length > 0) await this.#tryHook('onRevoked', async () => options.hooks.onRevoked?.(names))
-    // Without those that were lost while the hook ran.
+    // Exclude partitions that were lost while the hook ran.
     const released = partitions.filter((partition) => this.#partitions.get(partition.key) === partition)
     for (const partition of released) this.#remove(partition)
     if (names.length > 0) emit('revoked', names)

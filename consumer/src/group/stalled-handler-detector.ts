@@ -10,9 +10,9 @@ import type { GroupPartition } from './group-partition.ts'
 import type { DeliveredEntry } from './offset-tracker.ts'
 import type { ResolvedSubscribeOptions } from './subscribe-options.ts'
 
-/** Records that have been processed for this time are reported to the coordinator, even if they may take longer. */
+/** Records in processing for this long are reported to the coordinator, even if `maxProcessingTimeMs` is higher. */
 const REPORT_AFTER_MS = 5_000
-/** Share of the session timeout after which a paused process must ask whether it is still a member. */
+/** After a pause of this fraction of the session timeout, the process must verify that it is still a member. */
 const CLOCK_GAP_SHARE = 0.5
 
 export type StalledEntry = readonly [GroupPartition, DeliveredEntry]
@@ -26,7 +26,7 @@ export class StalledHandlerDetector {
   readonly #onTick: () => void
   #timer: NodeJS.Timeout | null = null
   #lastTickMs = 0
-  /** ms for which the process was running. */
+  /** The detector's clock: the time for which the process has been running, excluding pauses, in ms. */
   nowMs = 0
 
   /** @param onStalled called once for each entry. @param onClockGap called before anything else that is due. */

@@ -43,7 +43,7 @@ export interface LocatedPartition {
   readonly start: CommitPosition
   /** The group's committed position; null = none. */
   readonly committed: CommitPosition | null
-  /** null = the leader was not asked. */
+  /** null if the leader was not queried. */
   readonly planned: PlannedPartition | null
   readonly error: StratalogError | null
 }
@@ -123,7 +123,10 @@ export class StartOffsets {
     this.#ends = ends
   }
 
-  /** Resolves when all partitions are located or leaving. @param onStart called as soon as the start of some is known. */
+  /**
+   * Resolves when every partition has its start offset or is being revoked. @param onStart called as soon as some start
+   * offsets are known.
+   */
   async locate(
     partitions: readonly GroupPartition[],
     onStart: (located: readonly LocatedPartition[]) => void,

@@ -17,7 +17,7 @@ import { type Instant, invalid, type Position, type ResolvedPosition, resolvePos
  */
 export type GroupStart = 'earliest' | 'latest' | 'committed' | { readonly timestamp: Instant }
 
-/** For `onAssigned`: see the methods of the same name of the subscription. */
+/** The subscription methods that `onAssigned` can call; see their documentation there. */
 export interface PositionControl {
   seek(place: TopicPartition, position: Position): Promise<void>
   position(place: TopicPartition): number
@@ -36,7 +36,10 @@ export interface SubscribeOptions {
   readonly from: GroupStart
   /** Name of a static member, 1..32,767 bytes: it keeps its partitions across a restart within its session timeout. */
   readonly instanceId?: string | undefined
-  /** Replaces the consumer's `rack`, which selects the replicas to read from and favours partitions with a replica there. */
+  /**
+   * Overrides the consumer's `rack`, which selects the replicas to read from and favours assigning partitions with a
+   * replica in that rack.
+   */
   readonly rack?: string | undefined
   /** Default: the broker's. If members disagree, the one that most of them request is used. */
   readonly assignor?: 'uniform' | 'range' | undefined
@@ -106,7 +109,7 @@ type Hooks = Pick<SubscribeOptions, 'onAssigned' | 'onRevoked' | 'onLost'>
 /** Omitted strings are empty. */
 export interface ResolvedSubscribeOptions
   extends Resolved<Omit<SubscribeOptions, 'from' | 'assignor' | 'closeTimeoutMs' | keyof Hooks>> {
-  /** null = a committed offset is needed. */
+  /** null = a committed offset is required. */
   readonly from: ResolvedPosition | null
   readonly assignor: string
   readonly closeTimeoutMs: number | undefined

@@ -1,8 +1,8 @@
 /**
- * Reports topics of a subscription that do not exist, and a pattern that matches none. Both are allowed, as a topic may
- * be created later, but more often the name is misspelt and would never bring a record.
+ * Reports subscribed topics that do not exist, and a pattern that matches no topic. Both are allowed, because a topic
+ * may be created later, but more often the name is misspelled.
  *
- * Checked when the member has joined, when it has lost a partition, and while anything is missing.
+ * The check runs when the member has joined, when it has lost a partition, and periodically while a topic is missing.
  */
 import { type Client, isStratalogError } from '@stratalog/client'
 import type { ResolvedSubscribeOptions } from './subscribe-options.ts'
@@ -36,7 +36,7 @@ export class TopicCheck {
     this.#cancel()
   }
 
-  /** Checks after `waitMs`, once for several calls. */
+  /** Schedules a check after `waitMs`, replacing one that is already scheduled. */
   schedule(waitMs = 0): void {
     if (this.#ending.signal.aborted || this.#isRunning) return
     this.#cancel()
@@ -65,7 +65,7 @@ export class TopicCheck {
     if (!this.#isComplete) this.schedule(AGAIN_MS)
   }
 
-  /** @returns whether nothing is missing. */
+  /** @returns whether all topics exist and the pattern matches one. */
   async #check(): Promise<boolean> {
     const { topics, topicPattern, group } = this.#options
     const { metadata, admin } = this.#client

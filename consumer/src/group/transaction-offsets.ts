@@ -15,7 +15,7 @@ import type { DeliveredEntry } from './offset-tracker.ts'
 
 interface NamedItems<K, V> {
   readonly records: Item<K, V>[]
-  /** The last offset that the application chose itself. */
+  /** The last explicit offset that the application passed. */
   given: PartitionCommit | null
 }
 

@@ -25,7 +25,10 @@ export interface ClientRedrive {
 
 const BATCH_COUNT = 100
 const LOCK_MS = 30_000
-/** For letters that were just counted: the coordinator may still be reading them, or another client has taken them. */
+/**
+ * How long to wait for dead letters that were just counted. The coordinator may still be reading them, or another
+ * client may have taken them.
+ */
 const TAKE_WAIT_MS = 2000
 /** A renewal covers all locks of a stream, so one entry stands for all letters. */
 const ALL_LETTERS: HeldJob = { delivery: {}, lose: () => undefined }
@@ -76,7 +79,7 @@ async function move(
     for (const letter of letters) {
       const delivery = letter.delivery ?? {}
       if (ids?.has(idOf(delivery)) ?? true) chosen.push(letter)
-      // These stay locked, so that the next take passes them.
+      // These stay locked, so that the next take skips them.
       else skipped.push(delivery)
     }
     if (chosen.length > 0) await producer.sendBatch(chosen.map((letter) => recordOf(letter, queue, hasPriorities)))

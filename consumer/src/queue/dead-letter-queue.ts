@@ -9,7 +9,7 @@ import { checkedSignal, invalidValue, type QueueCallOptions, signalOf } from './
 import { QueueBacklog } from './queue-backlog.ts'
 import { isUnimplemented, type QueueCalls } from './queue-calls.ts'
 
-/** Its headers also record where and when it failed: see DEAD_LETTER_HEADERS. */
+/** A failed or expired job. Its headers also record where and when it failed; see DEAD_LETTER_HEADERS. */
 export interface DeadLetter extends PeekedJob<Buffer> {
   /**
    * The last error that the handler threw. If it threw nothing, `message` is the reason and the other fields are empty.

@@ -19,7 +19,10 @@ export class GroupControls {
     this.#declared = declared
   }
 
-  /** Creates the queue if necessary, so that a group can be paused or bound before the first job. @param feature for errors. */
+  /**
+   * Changes the controls. Creates the queue if necessary, so that a group can be paused or bound before the first job.
+   * @param feature the name to use in error messages.
+   */
   async change(feature: string, change: ControlChange, signal: AbortSignal | undefined): Promise<QueueControls> {
     const alter = () => this.#calls.call(QueueAdminService.alterQueue, { ...this.#target, ...change }, signal)
     await this.#setup.requireFeature(feature, signal)
@@ -28,7 +31,7 @@ export class GroupControls {
       await this.#setup.ensure({ signal, isFresh: true })
       return await alter()
     })
-    // An option must not undo a later call.
+    // Update the declared controls, so that applying them later does not undo this change.
     const { rateLimit, bindings } = this.#declared
     this.#declared = {
       ...(rateLimit && { rateLimit: change.rateLimit ?? rateLimit }),
@@ -37,7 +40,10 @@ export class GroupControls {
     return controlsOf(controls)
   }
 
-  /** Once for each topic, so that a reconnecting worker does not undo an operator's change. */
+  /**
+   * Applies the controls from `createQueue`, once per topic, so that a reconnecting worker does not undo an operator's
+   * change.
+   */
   async applyDeclared(topicId: string, signal: AbortSignal): Promise<void> {
     const [option] = Object.keys(this.#declared)
     if (option === undefined || topicId === this.#appliedTopicId) return

@@ -1,4 +1,4 @@
-/** Converts what a handler has thrown into the error that a dead letter records. */
+/** Converts the value that a handler has thrown into the error that a dead letter records. */
 import { inspect } from 'node:util'
 import { isStratalogError } from '@stratalog/proto'
 import type { JobError } from './job-messages.ts'

@@ -13,7 +13,7 @@ export interface ExecutorContext {
   readonly client: Client
   readonly queue: string
   readonly group: string
-  /** Identifies calls that are made from handlers and hooks: see call-scope.ts. */
+  /** Identifies calls that are made from handlers and hooks; see call-scope.ts. */
   readonly scope: object
 }
 
@@ -23,7 +23,7 @@ export class JobExecutor<T> {
   readonly #onHookFailed: (error: unknown) => void
   readonly #timers = new Set<NodeJS.Timeout>()
 
-  /** @param onHookFailed called with what `onError` has thrown. */
+  /** @param onHookFailed called with the error that `onError` has thrown. */
   constructor(options: ResolvedWorkOptions<T>, context: ExecutorContext, onHookFailed: (error: unknown) => void) {
     this.#options = options
     this.#context = context
@@ -78,7 +78,7 @@ export class JobExecutor<T> {
     if (hookErrors.length > 0) this.#onHookFailed(hookErrors[0])
   }
 
-  /** Leaves no timer that would keep the process alive. */
+  /** Clears the timers, which would keep the process alive. */
   close(): void {
     for (const timer of this.#timers) clearTimeout(timer)
   }
@@ -102,7 +102,7 @@ export class JobExecutor<T> {
     const timer = setTimeout(() => {
       const text = `the handler of job ${job.id} of ${queue} did not finish within ${timeoutMs} ms`
       const error = new StratalogError('HANDLER_TIMED_OUT', text, { topic: queue })
-      // First, so that it wins over whatever the handler does in response to its signal.
+      // Reject first, so that the timeout wins over the handler's reaction to its signal.
       timeout.reject(error)
       abortJob(job, error)
     }, timeoutMs)
@@ -115,7 +115,7 @@ export class JobExecutor<T> {
     }
   }
 
-  /** Errors: what `onError` throws. */
+  /** Errors: any error thrown by `onError`. */
   async #decide(job: Job<T>, error: unknown): Promise<FailureDecision> {
     const { onError } = this.#options
     if (typeof onError !== 'function') return onError
@@ -123,7 +123,7 @@ export class JobExecutor<T> {
     await hookWithin(this.#context.scope, async () => {
       decision = await onError(error, job)
     })?.()
-    // A hook that only logs returns whatever its last call does.
+    // Ignore other return values, because a hook that only logs may return the result of its last call.
     const isMeant = typeof decision === 'string' || (typeof decision === 'object' && decision !== null)
     try {
       return isMeant ? checkedDecision('onError()', decision) : 'retry'

@@ -1,4 +1,4 @@
-/** Jobs as they are shown without being taken: by `peek`, `getJob` and the listings. */
+/** Read-only views of jobs, as returned by `peek`, `getJob` and the listings. */
 import type { Deserialize } from '@stratalog/client'
 import { stratalog } from '@stratalog/proto'
 import type { Job } from './job.ts'
@@ -26,7 +26,7 @@ export interface JobInfo<T> extends PeekedJob<T> {
 /** A schedule, or a delayed job that is not due. */
 export interface ScheduledJob<T> extends Pick<Job<T>, 'value' | 'key' | 'headers'> {
   readonly state: 'scheduled'
-  /** As `put` returned it. */
+  /** The id that `put` returned. */
   readonly id: string
   readonly priority: Priority
   /** The time of its next run, ms since 1970. */

@@ -31,7 +31,7 @@ export class JobLocks {
     this.#held.delete(job)
   }
 
-  /** The broker has taken these jobs back. */
+  /** Marks the locks of jobs that the broker has reclaimed as lost. */
   expire(deliveries: readonly JobDelivery[]): void {
     const names = new Set(deliveries.map(nameOf))
     const lost = [...this.#held].filter(({ delivery }) => names.has(nameOf(delivery)))

@@ -23,7 +23,7 @@ export function idOf({ partition, offset }: JobDelivery): string {
   return `${partition ?? 0}@${offset ?? 0}`
 }
 
-/** Brokers before release 0.3.0 count every delivery. */
+/** Returns the job's attempt number. Brokers before release 0.3.0 count every delivery as an attempt. */
 export function attemptOf({ countedAttempts, delivery }: JobMessage): number {
   return countedAttempts ?? delivery?.attempt ?? 0
 }

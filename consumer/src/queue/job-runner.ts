@@ -46,7 +46,10 @@ export class JobRunner<T> {
   #storingCount = 0
   /** Null without transactions. */
   #series: JobSeries | null = null
-  /** No job starts until the run has started, the transaction has capacity, or the event loop has turned. */
+  /**
+   * Set while no job may start: before the run has started, while the transaction series is full, or until the next
+   * event loop turn.
+   */
   #isSuspended = true
   /** When the first handler of this turn of the event loop started. */
   #turnStartMs: number | null = null
@@ -128,7 +131,7 @@ export class JobRunner<T> {
     this.abort()
   }
 
-  /** Also resolves when the run has ended. */
+  /** Resolves when the condition holds or the run has ended. */
   async #until(condition: () => boolean): Promise<void> {
     while (!condition() && !this.#ending.signal.aborted) await this.#changed.wait()
   }
@@ -198,7 +201,7 @@ export class JobRunner<T> {
       else stored = this.#executor.succeeded(job, result, outputs)
     } catch (error) {
       outputs?.drop()
-      // After the run has ended, the handler has probably just obeyed its signal.
+      // After the run has ended, the error is probably only the handler's reaction to its signal.
       if (!this.#ending.signal.aborted) stored = this.#executor.failed(job, error)
     }
     this.#prefetch.handled(startMs, performance.now())
@@ -206,7 +209,7 @@ export class JobRunner<T> {
     this.#storingCount++
     this.#changed.notify()
     this.#fill()
-    // No further job can join the next transaction.
+    // No further job can join the next transaction, so start it now.
     if (this.#runningCount === 0) outputs?.hurry()
     await stored
     this.#storingCount--

@@ -32,7 +32,9 @@ export interface JobTrace {
 
 const PROCESS = tracingChannel<unknown, JobTrace>('stratalog:consumer:process')
 
-/** Traces jobs that are not sent by a producer. @param send receives the records as subscribers have changed them. */
+/**
+ * Traces jobs that are not sent by a producer. @param send receives the records, including any changes by subscribers.
+ */
 export async function tracePut<Result>(
   records: readonly JobRecord[],
   send: (records: readonly JobRecord[]) => Promise<Result>,

@@ -12,7 +12,7 @@ import { isQueueMissing, type QueueCalls } from './queue-calls.ts'
 import type { QueueSetup, SetupRequest } from './queue-setup.ts'
 import { type RequestOptions, requestJob, resolveRequestOptions } from './request.ts'
 
-/** How often a put follows a queue that is deleted or replaced while it is in flight. */
+/** Maximum retries of a put whose queue is deleted or re-created while the put is in flight. */
 const RECREATIONS_MAX = 3
 const NORMAL_PARTITION = PRIORITIES.indexOf('normal')
 const DEFAULTS = resolvePutOptions({}, 1)
@@ -45,7 +45,7 @@ export class JobWriter<T> {
         this.#checkSupport(options)
         try {
           const ids = await this.#send(records, options)
-          // The producer may have followed the topic to its successor, which is not configured as a queue yet.
+          // The producer may have written to a re-created topic, which is not configured as a queue yet.
           if (!this.#setup.isCurrent) await this.#setup.ensure({ signal }).catch(() => undefined)
           return ids
         } catch (error) {
@@ -57,7 +57,10 @@ export class JobWriter<T> {
     }
   }
 
-  /** Follows the earlier puts of its key. Later ones do not wait for its response, because its handler may be their caller. */
+  /**
+   * Sends a request after the earlier puts of its key. Later puts do not wait for its response, because its handler may
+   * be the one that makes them.
+   */
   async request(value: T, given: RequestOptions): Promise<unknown> {
     const { put, timeoutMs } = resolveRequestOptions(given)
     const record = this.#recordOf(value, put)
@@ -89,7 +92,10 @@ export class JobWriter<T> {
     return { topic, key, value: serializeValue(this.#serde, value, topic), headers }
   }
 
-  /** Records of normal priority are placed later, by {@link #normalPartition}. */
+  /**
+   * Assigns the partition for a job's priority. Jobs of normal priority are assigned later, by {@link
+   * #normalPartition}.
+   */
   #placed(
     records: readonly JobRecord[],
     { key, headers, priority = 'normal' }: ResolvedPutOptions,
@@ -137,19 +143,22 @@ export class JobWriter<T> {
         ]
       })
     }
-    // The producer asks for the partition when it has the topic's current metadata.
+    // The producer calls the partitioner once it has the topic's current metadata.
     this.#producer ??= createProducer(client, { partitioner: () => this.#normalPartition() })
     const acks = await (signal ? this.#producer.sendBatch(placed, { signal }) : this.#producer.sendBatch(placed))
     return acks.map(idOf)
   }
 
-  /** Null = by key, or any. */
+  /** The partition for jobs of normal priority; null = by key, or any partition. */
   #normalPartition(): number | null {
     return this.#setup.hasPriorities ? NORMAL_PARTITION : null
   }
 }
 
-/** Only the producer keeps the order of concurrent puts, and only within a partition. */
+/**
+ * Returns the put's route for KeyOrder. Only the producer keeps the order of concurrent puts, and only within a
+ * partition.
+ */
 function routeOf({ timing, roomTimeoutMs, priority = 'normal' }: ResolvedPutOptions): string | null {
   return timing === null && roomTimeoutMs === null ? priority : null
 }

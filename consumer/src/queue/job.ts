@@ -41,7 +41,7 @@ const RETRY: OptionNames<RetryOptions> = { delayMs: true, error: true }
 const STAGE_BACKOFF: BackoffOptions = { initialMs: 5, maxMs: 500 }
 const PROGRESS_BYTES_MAX = 4096
 
-/** Aborts the job's signal while the worker keeps its lock. Not for applications. */
+/** Internal: aborts the job's signal while the worker keeps its lock. */
 export let abortJob: (job: Job<unknown>, reason: StratalogError) => void
 
 export class Job<T> {

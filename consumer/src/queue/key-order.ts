@@ -54,7 +54,10 @@ export class KeyOrder {
   }
 }
 
-/** Unlike `withAbort` it takes the same number of microtasks with and without a signal, so the puts of a stage resume in order. */
+/**
+ * Waits for `start`. Unlike `withAbort`, it takes the same number of microtasks with and without a signal, so the puts
+ * of a stage resume in order.
+ */
 export function whenStarted(start: Promise<void>, signal: AbortSignal | undefined): Promise<void> {
   return new Promise((resolve, reject) => {
     const stopListening = onAbort(signal, reject)

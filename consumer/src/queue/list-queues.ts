@@ -30,8 +30,8 @@ export interface QueueGroupSummary {
 }
 
 /**
- * The queues that the user may describe, by name, without the topics of their dead letters. Warns (`GROUPS_NOT_LISTED`) if groups may be missing
- * because a coordinator is unavailable.
+ * Lists the queues that the user may describe, sorted by name, excluding dead-letter topics. Warns
+ * (`GROUPS_NOT_LISTED`) if groups may be missing because a coordinator is unavailable.
  *
  * @param source a client, or options for one that lives as long as the call.
  */

@@ -1,4 +1,6 @@
-/** Checks of the kinds of values that several queue methods take. Each throws INVALID_CONFIG, naming the option. */
+/**
+ * Validation of option values that several queue methods share. Each check throws INVALID_CONFIG, naming the option.
+ */
 import { inspect, types } from 'node:util'
 import { invalidOption } from '@stratalog/client'
 import { checkOptions, type OptionNames, type StratalogError } from '@stratalog/proto'
@@ -27,7 +29,7 @@ export function checkedSignal(signal: AbortSignal | undefined): AbortSignal | un
   throw invalidValue('signal', signal, 'an AbortSignal')
 }
 
-/** The signal of a method that has no other option. */
+/** Validates the options of a method whose only option is `signal`, and returns the signal. */
 export function signalOf(method: string, options: QueueCallOptions): AbortSignal | undefined {
   // `ids.map(queue.cancel, queue)` passes the index.
   if (typeof options === 'number') return undefined

@@ -39,7 +39,7 @@ export class PendingResults {
     })
   }
 
-  /** The results for one request, which count as sent from now on. */
+  /** Returns the results for the next request, and marks them as sent. */
   nextRequest(): ResultMessage[] {
     const messages: ResultMessage[] = []
     let bytes = 0
@@ -69,7 +69,7 @@ export class PendingResults {
     }
   }
 
-  /** The stream has ended: unconfirmed results are sent again on the next one. */
+  /** Queues the unconfirmed results for the next stream. Called when a stream has ended. */
   requeue(): void {
     this.#unsent = [...this.#sent.splice(0), ...this.#unsent]
     this.#requestSizes = []

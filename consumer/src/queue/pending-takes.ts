@@ -5,7 +5,7 @@ import type { JobMessage } from './job-messages.ts'
 
 export interface TakeRequest {
   readonly count: number
-  /** By `performance.now()`. */
+  /** The end of the wait, as a `performance.now()` value. */
   readonly untilMs: number
   readonly signal: AbortSignal | undefined
 }
@@ -13,7 +13,7 @@ export interface TakeRequest {
 interface Take extends TakeRequest {
   readonly id: number
   readonly startMs: number
-  /** The caller is gone; the response may still carry jobs. */
+  /** Whether the caller has stopped waiting. The response may still carry jobs. */
   isCancelled: boolean
   readonly resolve: (jobs: readonly JobMessage[]) => void
   readonly reject: (error: StratalogError) => void
@@ -57,7 +57,7 @@ export class PendingTakes {
     return signal === undefined ? taken : taken.finally(stopListening)
   }
 
-  /** The fields for one request, which count as sent from now on. */
+  /** Returns the takes and cancellations for the next request, and marks them as sent. */
   nextRequest(): { readonly takes: stratalog.v1.JobTake.$Properties[]; readonly cancelledTakes: number[] } {
     const nowMs = performance.now()
     const takes = Array.from(this.#unsent, ({ id, count, untilMs }) => {
@@ -81,7 +81,7 @@ export class PendingTakes {
     return !take.isCancelled
   }
 
-  /** The stream has ended: takes that are still awaited are sent again on the next one. */
+  /** Queues the takes that are still awaited for the next stream. Called when a stream has ended. */
   requeue(): void {
     this.#unsentCancellations = []
     for (const take of this.#takes.values()) {
@@ -90,7 +90,7 @@ export class PendingTakes {
     }
   }
 
-  /** The queue did not exist at `checkedMs`: takes whose wait was over by then have no jobs. */
+  /** Resolves takes with no jobs if their wait had expired by `checkedMs`, a time at which the queue did not exist. */
   expire(checkedMs: number): void {
     for (const take of this.#unsent) {
       if (Math.max(take.startMs, take.untilMs) > checkedMs) continue
@@ -100,7 +100,10 @@ export class PendingTakes {
     }
   }
 
-  /** No broker can be reached: fails the takes that began before `startedBeforeMs` and whose wait is over. */
+  /**
+   * Fails the takes that started before `startedBeforeMs` and whose wait has expired. Called while no broker is
+   * reachable.
+   */
   giveUp(startedBeforeMs: number, error: StratalogError): void {
     const nowMs = performance.now()
     for (const take of this.#unsent) {

@@ -14,7 +14,7 @@ import {
 
 export type Priority = 'high' | 'normal' | 'low'
 
-/** By level, which is also the partition of their jobs unless `jobPlacement` decides otherwise. */
+/** Indexed by priority level, which is also the partition of the jobs unless `jobPlacement` decides otherwise. */
 export const PRIORITIES: readonly Priority[] = ['normal', 'high', 'low']
 
 export interface JobBackoff {
@@ -27,7 +27,7 @@ export interface JobBackoff {
 export interface PutOptions {
   /** Jobs of a key are enqueued in the order of the calls, whatever their other options. */
   readonly key?: string
-  /** Workers receive jobs of the highest priority first, and now and then one of the lowest. Default `normal`. */
+  /** Workers receive jobs of the highest priority first, and occasionally one of the lowest. Default `normal`. */
   readonly priority?: Priority
   readonly headers?: JobHeaders
   /** After this time the job goes to the dead letters instead of a worker, ms. */
@@ -38,7 +38,7 @@ export interface PutOptions {
   readonly backoff?: JobBackoff
   /** Enqueues the job after this delay, ms. */
   readonly delayMs?: number
-  /** Enqueues the job at this time: instead of `delayMs`. */
+  /** Enqueues the job at this time. Cannot be combined with `delayMs`. */
   readonly at?: Date
   /** Enqueues the job repeatedly at this interval; 1,000 ms or more. */
   readonly everyMs?: number
@@ -47,13 +47,14 @@ export interface PutOptions {
   /** For `cron`, as in `Europe/Berlin`; default UTC. */
   readonly timeZone?: string
   /**
-   * A job is dropped if one with its id was enqueued in the last five minutes. A delayed job or a schedule replaces the one with its id
-   * that still waits, and `cancel` removes it. Handlers see the id as `job.putId`. 1..255 characters.
+   * A job is dropped if one with its id was enqueued in the last five minutes. A delayed job or a schedule replaces a
+   * pending one with the same id, and `cancel` removes it. Handlers see the id as `job.putId`. 1..255 characters.
    */
   readonly id?: string
   /**
-   * For one job without an id or a time: how long to wait while the queue is full, ms; then QUEUE_FULL, and it was not put. Such a job is
-   * sent once: if its broker fails before it responds, the call fails and the job may have been put. Default: two minutes.
+   * How long to wait while the queue is full, in ms. After that the call fails with QUEUE_FULL and the job is not
+   * enqueued. Only for a single job without an id or a time. Such a job is sent once: if its broker fails before it
+   * responds, the call fails and the job may have been enqueued. Default: two minutes.
    */
   readonly timeoutMs?: number
   readonly signal?: AbortSignal
@@ -62,7 +63,7 @@ export interface PutOptions {
 export interface ResolvedPutOptions {
   readonly key: string | null
   readonly priority: Priority | undefined
-  /** Includes those that carry options. */
+  /** Includes the headers that carry options. */
   readonly headers: JobHeaders
   /** The name of an option that requires feature level 3; null if there is none. */
   readonly gatedOption: string | null

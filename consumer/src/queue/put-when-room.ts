@@ -1,11 +1,14 @@
-/** Puts a job into a queue that may be full, for as long as its caller waits. */
+/** Puts a job, retrying while the queue is full until the caller's timeout. */
 import type { Client, PlainAck } from '@stratalog/client'
 import type { StratalogError } from '@stratalog/proto'
 import { retrying } from '../retrying.ts'
 import { headerMessages } from './job-messages.ts'
 import type { JobRecord } from './job-tracing.ts'
 
-/** Errors: QUEUE_FULL after `timeoutMs`, and then it was not put. The request is not idempotent, so it is repeated only if nothing was written. */
+/**
+ * Errors: QUEUE_FULL after `timeoutMs`, in which case the job is not enqueued. The request is not idempotent, so it is
+ * retried only if nothing was written.
+ */
 export async function putWhenRoom(
   client: Client,
   { topic, partition, key = null, value, headers }: JobRecord,

@@ -157,7 +157,7 @@ export class QueueBacklog<T> {
   }
 }
 
-/** The protocol has -1 for a number that is unknown or absent. */
+/** Converts the protocol's -1, for an unknown or absent number, to null. */
 export function known(value: number | null | undefined): number | null {
   return value === -1 ? null : (value ?? 0)
 }

@@ -86,7 +86,7 @@ export class QueueCalls {
     }
   }
 
-  /** Refuses new operations. Resolves when those in flight have ended. */
+  /** Rejects new operations. Resolves when those in flight have completed. */
   async drain(): Promise<void> {
     this.#isOpen = false
     while (this.#inFlightCount > 0) await this.#changed.wait()
@@ -107,7 +107,7 @@ export function isQueueMissing(error: unknown): boolean {
   return isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION') || isStratalogError(error, 'UNKNOWN_TOPIC_ID')
 }
 
-/** Whether the broker, or the coordinator that it forwards to, is of a release that lacks the method. */
+/** Whether the broker, or the coordinator that it forwards to, runs a release that lacks the method. */
 export function isUnimplemented(error: unknown): boolean {
   if (!isStratalogError(error)) return false
   return (

@@ -11,7 +11,10 @@ export interface QueueOptions<T> {
   readonly lockMs?: number
   /** Default: JSON. */
   readonly serde?: Serde<T>
-  /** Default 1, which keeps all jobs in order. Like the next two, it is applied to an existing queue, or reported as a warning. */
+  /**
+   * Default 1, which keeps all jobs in order. Like `order` and `priorities`, it is applied to an existing queue, or the
+   * difference is reported as a warning.
+   */
   readonly partitionCount?: number
   /** With `key`, a job waits until the earlier jobs of its key are finished. Default `put`. */
   readonly order?: 'put' | 'key'
@@ -26,14 +29,14 @@ export interface QueueOptions<T> {
 }
 
 export interface TakeOptions {
-  /** The most jobs to take; the result is then a list. */
+  /** Maximum number of jobs to take. If set, the result is a list. */
   readonly count?: number
   /** How long to wait for a job; default: until there is one. */
   readonly waitMs?: number
   readonly signal?: AbortSignal
 }
 
-/** The settings of the queue's topic that the application asked for; undefined = no preference. */
+/** The topic settings that the application requested for the queue; undefined = no preference. */
 export interface QueueLayout {
   readonly partitionCount: number | undefined
   readonly order: 'put' | 'key' | undefined
@@ -96,7 +99,7 @@ export function resolveTakeOptions(options: TakeOptions): { readonly count: numb
   }
 }
 
-/** One direction suffices for an object that only puts, or only takes. */
+/** Validates a serde. One direction is enough, because an application may only put or only take. */
 function checkedSerde<T>(serde: Serde<T>): Serde<T> {
   if (typeof serde.serialize === 'function' || typeof serde.deserialize === 'function') return serde
   throw invalidValue('serde', serde, 'an object with serialize(value) and deserialize(bytes)')

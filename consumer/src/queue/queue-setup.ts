@@ -14,7 +14,7 @@ export interface SetupRequest {
   readonly signal: AbortSignal | undefined
   /** How long to retry; default: the client's `requestTimeoutMs`. */
   readonly patienceMs?: number
-  /** `required` asks an existing queue for priorities too, `preferred` only a new one. */
+  /** `required` requests priorities for an existing queue too; `preferred` only for a new one. */
   readonly priorities?: 'required' | 'preferred' | undefined
   /** Whether to query the broker even if the queue is known to exist. */
   readonly isFresh?: boolean
@@ -66,7 +66,7 @@ export class QueueSetup {
     return this.#known()?.configs['queue.order'] === 'key'
   }
 
-  /** Whether the cluster was at feature level 3 when it was last asked. */
+  /** Whether the cluster was at feature level 3 when it was last queried. */
   get hasFeatures(): boolean {
     return this.#featureLevel >= FEATURE_LEVEL
   }
@@ -142,7 +142,7 @@ export class QueueSetup {
     return this.isCurrent
   }
 
-  /** In the background, so that puts continue while the metadata is unavailable. */
+  /** Refreshes the metadata in the background, so that puts continue while it is unavailable. */
   #refreshIfDue(): void {
     const nowMs = performance.now()
     if (nowMs < this.#nextRefreshMs) return

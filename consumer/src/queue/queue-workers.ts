@@ -95,7 +95,7 @@ export class QueueWorkers<T> {
     return client.call(MetadataService.describeTopics, { topics: [this.#queue] }, { signal })
   }
 
-  /** All jobs that are still held are redelivered. */
+  /** Ends all workers immediately. The jobs that they still hold are redelivered. */
   abort(): void {
     for (const runner of this.#runners) runner.abort()
     this.#taker?.stream.close()
@@ -117,7 +117,7 @@ export class QueueWorkers<T> {
     }
   }
 
-  /** Also warns, because progress reports are often not awaited. */
+  /** Like QueueSetup.requireFeature, but also emits a warning, because progress reports are often not awaited. */
   async #requireFeature(feature: string): Promise<void> {
     try {
       await this.#setup.requireFeature(feature, undefined)

@@ -39,7 +39,11 @@ import { QueueWorkers } from './queue-workers.ts'
 import type { RequestOptions } from './request.ts'
 import type { AnyWorkOptions, TransactionalWorkOptions, WorkOptions } from './work-options.ts'
 
-/** @param client stays open when the queue is closed; or options for a client of its own. Errors: INVALID_CONFIG. */
+/**
+ * Creates a queue object. Errors: INVALID_CONFIG.
+ * @param client a shared client, which stays open when the queue is closed, or options for a client that the queue
+ * owns.
+ */
 export function createQueue<T = unknown>(
   client: Client | ClientOptions,
   name: string,
@@ -119,13 +123,16 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
   take(options: TakeOptions & { readonly count: number }): Promise<Job<T>[]>
   take(options: TakeOptions & { readonly waitMs: number }): Promise<Job<T> | null>
   take(options?: TakeOptions): Promise<Job<T>>
-  /** One job, or null if there is none within `waitMs`; with `count` a list. Errors: CANCELLED, CLIENT_CLOSED; authorization errors. */
+  /**
+   * Takes one job, or a list of jobs with `count`. Returns null if no job arrives within `waitMs` and `count` is not
+   * set. Errors: CANCELLED, CLIENT_CLOSED; authorization errors.
+   */
   async take(options: TakeOptions = {}): Promise<Job<T>[] | Job<T> | null> {
     const jobs = await this.#workers.take(options)
     return options.count === undefined ? (jobs[0] ?? null) : jobs
   }
 
-  /** Jobs one by one, until the queue is closed. Each must be ended with `done`, `retry` or `fail`. */
+  /** Yields jobs one at a time until the queue is closed. Each must be ended with `done`, `retry` or `fail`. */
   async *[Symbol.asyncIterator](): AsyncGenerator<Job<T>> {
     if (this.#workers.isStopped) throw queueClosed()
     for (;;) {
@@ -145,7 +152,10 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
     return this.#workers.run(options)
   }
 
-  /** Unlike the other read-only calls it creates a missing queue if the user may, because programs for release 0.2.0 rely on that. */
+  /**
+   * Returns the job counts. Unlike the other read-only calls, it creates a missing queue if the user has permission,
+   * because programs written for release 0.2.0 rely on that.
+   */
   stats(options: QueueCallOptions = {}): Promise<QueueStats> {
     return this.#calls.track(() => this.#backlog.stats(options, (signal) => this.#setup.createIfAllowed(signal)))
   }
@@ -193,7 +203,10 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
     return this.#calls.track(() => this.#backlog.purge(options))
   }
 
-  /** Stops deliveries to all workers of the group; they can finish the jobs that they hold. Requires feature level 3, as do the next three. */
+  /**
+   * Stops deliveries to all workers of the group; they can finish the jobs that they hold. Requires feature level 3, as
+   * do `resume`, `setRateLimit` and `setBindings`.
+   */
   pause(options: QueueCallOptions = {}): Promise<QueueControls> {
     return this.#alter('pause', { paused: true }, options)
   }

@@ -16,7 +16,7 @@ export interface RequestOptions
 
 interface RequestLimits {
   readonly timeoutMs: number
-  /** When `timeoutMs` is over, by `performance.now()`. */
+  /** When `timeoutMs` expires, as a `performance.now()` value. */
   readonly deadlineMs: number
   readonly signal: AbortSignal | undefined
 }
@@ -31,7 +31,7 @@ const REQUEST: OptionNames<RequestOptions> = {
   timeoutMs: true,
 }
 const TIMEOUT_MS: NumberRange = { default: 30_000, min: 1, max: 3_600_000 }
-/** Lets the broker report the timeout first. */
+/** Added to the call's timeout, so that the broker reports the timeout first. */
 const NETWORK_MS = 2000
 /** How long a worker retries its response while brokers fail. */
 const RESPONSE_RETRY_MS = 10_000
@@ -74,7 +74,7 @@ export async function respondTo(client: Client, queue: string, job: Job<unknown>
   if (!replyTo || !correlationId) return
   const response = { queue, replyTo, correlationId, ...contentOf(result, queue) }
   try {
-    // The first response that arrives counts.
+    // Retrying is safe, because only the first response that arrives counts.
     await retrying(RESPONSE_RETRY_MS, undefined, () => client.call(QueuesService.answerJob, response))
   } catch (error) {
     client.options.logger.warn({ queue, job: job.id, err: error }, 'the response to a job did not reach its caller')

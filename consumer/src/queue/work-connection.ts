@@ -24,11 +24,11 @@ export interface WorkConnectionOptions {
   readonly onOpen: (topicId: string) => void
   readonly onResponse: (response: stratalog.v1.WorkResponse) => void
   readonly onLost: () => void
-  /** The queue did not exist at `checkedMs`, by `performance.now()`. */
+  /** Called if the queue did not exist at `checkedMs`, a `performance.now()` value. */
   readonly onMissing: (checkedMs: number) => void
-  /** An attempt has failed, as all have since `sinceMs`; the next one follows. */
+  /** Called after a failed attempt, before the retry. All attempts since `sinceMs` have failed. */
   readonly onOutage: (error: StratalogError, sinceMs: number) => void
-  /** No further attempt is made. */
+  /** Called on a permanent failure, after which no further attempt is made. */
   readonly onFailed: (error: StratalogError) => void
 }
 
@@ -136,12 +136,12 @@ export class WorkConnection {
     else this.#outageSinceMs = null
   }
 
-  /** Leaves a broker that is silent while another one has taken over. */
+  /** Closes the stream if its broker is silent and another broker has become the coordinator. */
   async #check(broker: BrokerAddress): Promise<void> {
     const { client, group } = this.#options
     const stream = this.#stream
     if (client.silentMs(broker) < DOUBT_SILENCE_MS) {
-      // An idle worker receives no response that would show this.
+      // Treat a live connection as recovered, because an idle worker receives no response that would show it.
       this.#recovered()
       return
     }

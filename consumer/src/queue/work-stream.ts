@@ -23,7 +23,7 @@ export interface WorkStreamOptions extends Pick<WorkConnectionOptions, 'client' 
   readonly exclusive: boolean
   /** Jobs that were requested with {@link WorkStream.want}. */
   readonly onJobs: (jobs: readonly JobMessage[]) => void
-  /** The stream is closed, or has failed permanently. */
+  /** Called when the stream is closed or has failed permanently. */
   readonly onEnded: (error: StratalogError) => void
 }
 
@@ -45,7 +45,7 @@ export class WorkStream {
   readonly #unsentWanted = { now: 0, ahead: 0 }
   #topicId: string | null = null
   #isFlushDue = false
-  /** After {@link stop}: jobs may still be in flight. */
+  /** Set after {@link stop} while jobs may still be in flight. */
   #awaitsIdle = false
   #failure: StratalogError | null = null
 
@@ -140,7 +140,7 @@ export class WorkStream {
     while (this.#awaitsIdle || this.#takes.size + this.#results.size > 0) await this.#changed.wait()
   }
 
-  /** The broker redelivers the jobs that this worker still holds. */
+  /** Closes the stream. The broker redelivers the jobs that this worker still holds. */
   close(): void {
     if (this.#failure === null) this.#end(queueClosed())
   }
@@ -158,7 +158,7 @@ export class WorkStream {
     const isUrgent = this.#unsentWanted.now > 0 || this.#takes.hasUnsent
     if (!isUrgent && this.#unsentWanted.ahead + this.#results.unsentCount === 0) return
     if (!this.#connection.isOpen) this.#connection.open()
-    // Further results would only wait in the broker: the next confirmation sends them.
+    // Otherwise the results would only wait in the broker. They are sent after the next confirmation.
     else if (isUrgent || this.#results.requestsInFlight < REQUESTS_IN_FLIGHT_MAX) this.#send(null)
   }
 
@@ -179,7 +179,10 @@ export class WorkStream {
     this.#send({ queue, group, lockMs, exclusive, existingOnly: true })
   }
 
-  /** Results are dropped with their topic, because they would name other jobs in its successor. */
+  /**
+   * Rejects the pending results when the topic changes, because their offsets would refer to other jobs in the
+   * re-created topic.
+   */
   #setTopic(topicId: string | null): void {
     if (topicId === this.#topicId) return
     this.#topicId = topicId

@@ -101,21 +101,21 @@ export function filesMissing(
 /** OFFSET_OUT_OF_RANGE: the source ends before the end of the plan. */
 export function endsBefore(place: TopicPartition, wantedEnd: number, readableEnd: number): StratalogError {
   const name = `${place.topic}-${place.partition}`
-  const message = `${name} is wanted up to ${wantedEnd}, but what is known to be committed ends at ${readableEnd}`
+  const message = `${name} was requested up to offset ${wantedEnd}, but its known committed end is ${readableEnd}`
   return partitionError('OFFSET_OUT_OF_RANGE', place, message, {
     hint: 'The source is older than the plan: read from another replica, or plan from this one.',
     metadata: { reason: 'beyond-end', wantedEnd: String(wantedEnd), visibleEnd: String(readableEnd) },
   })
 }
 
-const PLAN_AGAIN = 'Plan again, and discard what was read by the old plan.'
+const PLAN_AGAIN = 'Plan again, and discard the output of the old plan.'
 
 /** OFFSET_OUT_OF_RANGE: the batch at the start of a split has another leader epoch than in the plan. */
 export function logRewritten(split: ReplaySplit, foundEpoch: number): StratalogError {
   const { topic, partition, startOffset, leaderEpoch } = split
   const message =
-    `offset ${startOffset} of ${topic}-${partition} was written by the leader of epoch ${foundEpoch}; the plan knows ` +
-    `it as of epoch ${leaderEpoch}: the log was truncated and written again, or this is another log`
+    `offset ${startOffset} of ${topic}-${partition} was written by the leader of epoch ${foundEpoch}; the plan expects ` +
+    `epoch ${leaderEpoch}: the log was truncated and written again, or this is another log`
   const metadata = { reason: 'rewritten', plannedEpoch: String(leaderEpoch), foundEpoch: String(foundEpoch) }
   return partitionError('OFFSET_OUT_OF_RANGE', split, message, { hint: PLAN_AGAIN, metadata })
 }

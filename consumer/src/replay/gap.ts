@@ -42,7 +42,7 @@ export class GapCollector {
     this.#onGap = onGap
   }
 
-  /** @param missingCount of the offsets `[startOffset, endOffset)`; there is no gap when it is 0. */
+  /** @param missingCount the number of offsets in `[startOffset, endOffset)` without a record; 0 adds no gap. */
   add(cause: GapCause, startOffset: number, endOffset: number, missingCount: number, detail = ''): void {
     if (missingCount === 0) return
     this.missingCount += missingCount

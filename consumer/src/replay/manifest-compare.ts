@@ -1,4 +1,4 @@
-/** Compares two plans: does the second read other records than the first? */
+/** Compares two plans to find out whether they read different records. */
 import type { ReplayManifest, ReplayPartition, ReplayTopic } from './manifest.ts'
 
 export type ManifestDifference =

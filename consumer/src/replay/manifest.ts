@@ -8,7 +8,7 @@
  */
 
 export const REPLAY_MANIFEST_FORMAT = 'stratalog-replay'
-/** Later versions are refused. */
+/** Manifests of later versions are rejected. */
 export const REPLAY_MANIFEST_VERSION = 1
 
 export interface ReplayManifest {
@@ -44,7 +44,7 @@ export interface ReplayPartition {
   readonly startOffset: number
   /** Equal to `startOffset` for an empty range. */
   readonly endOffset: number
-  /** The leader epochs of the range as far as the plan knows them, which is where splits begin. In order. */
+  /** The leader epochs at the starts of the range's splits, as far as the plan knows them. In offset order. */
   readonly leaderEpochs: readonly ReplayEpoch[]
   /** Approximate size in segment files. */
   readonly bytes: number
@@ -84,7 +84,7 @@ export function splitId(topic: string, partition: number, startOffset: number, e
   return `${topic}/${partition}/${offsetText(startOffset)}-${offsetText(endOffset)}`
 }
 
-/** 20 digits, as in the names of segment files: sorts like the number. */
+/** Pads the offset to 20 digits, as in segment file names, so that it sorts like the number. */
 export function offsetText(offset: number): string {
   return String(offset).padStart(20, '0')
 }

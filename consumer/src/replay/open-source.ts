@@ -7,7 +7,8 @@ import type { ReplaySource, ReplaySourceSpec } from './source.ts'
 /**
  * The caller disposes of the source. Nothing is connected or read before it is used.
  *
- * @param access for a secured cluster, as a spec has no secrets, or for a broker in this process.
+ * @param access the secrets for a secured cluster, which a spec does not contain, or the transport of an in-process
+ * broker.
  */
 export function openReplaySource(
   spec: ReplaySourceSpec,

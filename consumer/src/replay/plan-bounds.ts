@@ -22,10 +22,10 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   w: 604_800_000,
 }
 
-/** @param nowMs from which `ago` is subtracted. Errors: INVALID_REQUEST naming the field. */
+/** @param nowMs the time from which `ago` is subtracted. Errors: INVALID_REQUEST naming the field. */
 export function checkBound(bound: ReplayBound, field: string, nowMs: number): CheckedBound {
   if (bound === 'earliest' || bound === 'latest') return { kind: bound }
-  // With two of the names, the bound would be ambiguous.
+  // A bound with more than one property would be ambiguous.
   if (typeof bound === 'object' && onlyNameOf(bound) !== null) {
     if ('offset' in bound) {
       const offset = checkedOffset(bound.offset, `${field}.offset`)
@@ -62,7 +62,7 @@ export function boundText(bound: ReplayBound): string {
   return `group ${bound.group}`
 }
 
-/** Errors: INVALID_REQUEST when `from` is after `to` whatever the log holds. */
+/** Errors: INVALID_REQUEST if `from` is after `to` regardless of the log's content. */
 export function checkOrder(from: CheckedBound, to: CheckedBound, places: readonly TopicPartition[]): void {
   if (from.kind === 'timestamp' && to.kind === 'timestamp' && from.timestampMs > to.timestampMs) {
     throw invalidField('from', `from (${iso(from.timestampMs)}) is after to (${iso(to.timestampMs)})`)

@@ -131,7 +131,7 @@ describe('the bounds of a replay', () => {
     await refused({ to: { timestamp: Number.NaN } }, /to.timestamp is NaN/)
     await refused({ from: { ago: 'a week' } }, /from is "a week"; it must be a number and/)
     await refused({ from: { group: '' } }, /must name a group/)
-    await refused({ to: { group: 'g' } }, /it has committed nothing in t-1/)
+    await refused({ to: { group: 'g' } }, /has no committed offset in t-1/)
     await refused({ from: 'somewhere' as 'latest' }, /from is "somewhere"/)
     await refused({ topics: [] }, /topics is empty/)
     await refused({ topics: ['t', 't'] }, /names t twice/)

@@ -129,7 +129,7 @@ function rangeOf(
 ): RangeOfPartition {
   if (end === null) {
     const name = `${place.topic}-${place.partition}`
-    throw invalidField('to', `to is what a group has committed, and it has committed nothing in ${name}`)
+    throw invalidField('to', `to refers to a group that has no committed offset in ${name}`)
   }
   const startOffset = withinLog('from', place, start ?? bounds.logStartOffset, bounds, onOutOfRange)
   const endOffset = withinLog('to', place, end, bounds, onOutOfRange)

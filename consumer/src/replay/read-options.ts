@@ -1,4 +1,4 @@
-/** The options of `readSplit`, and what it counts. */
+/** The options and statistics of `readSplit`. */
 import type { NumberRange } from '@stratalog/client'
 import type { OptionNames } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
@@ -53,7 +53,7 @@ export const REPLAY_FILTER_NAMES: OptionNames<ReplayFilter> = {
 }
 
 export interface ReadStats {
-  /** Records passed on; counted when all records of their batch have been read. */
+  /** Records delivered to the reader. They are counted once their whole batch has been read. */
   readonly recordCount: number
   readonly filteredCount: number
   /** Includes empty batches. */

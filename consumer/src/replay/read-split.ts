@@ -114,7 +114,7 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
     for (const { position, header } of chunk.batches) {
       if (header.lastOffset < stats.position) continue
       if (header.baseOffset >= endOffset) break
-      // The log has no gaps between batches: a broker leaves out only control batches.
+      // The log has no gaps between batches, so any skipped offsets are control batches that the broker omitted.
       this.#skipTo('control', header.baseOffset)
       this.#checkEpoch(header)
       stats.batchCount++
@@ -135,7 +135,7 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
     stats.position = end
   }
 
-  /** The batch, or null if no record of it can be wanted. Moves to its end in either case. */
+  /** Returns the batch, or null if none of its records can match. Advances to its end in either case. */
   #batch(chunk: SourceChunk, position: number, header: BatchHeader): ReplayBatch | null {
     const stats = this.#stats
     const fromOffset = stats.position
@@ -219,7 +219,8 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
 function isOutsideTime(header: BatchHeader, filter: ReplayFilter | null): boolean {
   const { fromTimestampMs, toTimestampMs } = filter ?? {}
   if (fromTimestampMs !== undefined && header.maxTimestamp < fromTimestampMs) return true
-  // A producer's timestamps need not ascend within a batch, so its first one is no lower bound. A leader's are all equal.
+  // Producer timestamps need not ascend within a batch, so the first is not a lower bound. Log append timestamps are
+  // all equal.
   const least = header.timestampType === 'append' ? header.maxTimestamp : null
   return toTimestampMs !== undefined && least !== null && least >= toTimestampMs
 }

@@ -44,7 +44,7 @@ export class ReplayBatch implements Iterable<LogRecord> {
   readonly topic: string
   readonly partition: number
   readonly leaderEpoch: number
-  /** First offset of the batch that belongs to the split and was asked for. */
+  /** First offset of the batch that is within the split and the requested range. */
   readonly baseOffset: number
   /** Last offset of the batch that belongs to the split (inclusive). */
   readonly lastOffset: number

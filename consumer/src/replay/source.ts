@@ -70,7 +70,7 @@ export interface SourceCallOptions {
 /** Consecutive complete batches, as stored. The reader owns the bytes; the source does not reuse them. */
 export interface SourceChunk {
   readonly bytes: Buffer
-  /** Whole batches with a valid CRC, in order; the first may begin before the offset asked for. May be empty. */
+  /** Complete batches with a valid CRC, in order. The first may start before the requested offset. May be empty. */
   readonly batches: readonly BatchView[]
   /** End offset of the chunk, including batches that were left out. Never goes back. */
   readonly nextOffset: number
@@ -98,9 +98,9 @@ export interface ReplaySource extends AsyncDisposable {
   clusterId(options?: SourceCallOptions): Promise<string | null>
   /** Errors: UNKNOWN_TOPIC_OR_PARTITION. */
   topic(name: string, options?: SourceCallOptions): Promise<SourceTopic>
-  /** In the order of the partitions, as of one moment as far as possible. */
+  /** Returns the bounds in the order of `partitions`, as close to a single point in time as possible. */
   bounds(partitions: readonly TopicPartition[], options?: SourceCallOptions): Promise<SourceBounds[]>
-  /** The first offset whose record has this timestamp (ms) or a later one, in the order asked; `null` for none. */
+  /** Returns, for each query in order, the first offset with this timestamp (ms) or a later one; `null` for none. */
   offsetsForTime(
     questions: readonly (TopicPartition & { readonly timestampMs: number })[],
     options?: SourceCallOptions,

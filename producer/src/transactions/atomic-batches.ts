@@ -25,14 +25,14 @@ interface Lane {
 interface Attempt {
   /** `null` = the batch is written. */
   readonly failure: StratalogError | null
-  /** Whether the batch may be written although there is a failure. */
+  /** Whether the batch may have been written despite the failure. */
   readonly isUncertain: boolean
   readonly ends: readonly WrittenEnd[]
 }
 
 /** Maximum number of producer ids to try for a batch when the partition rejects them. */
 const ATTEMPTS_MAX = 5
-/** Partitions whose sequences are remembered; a producer id with more of them is not used again. */
+/** Maximum partitions whose sequence numbers are tracked per producer id. An id that exceeds it is not reused. */
 const PARTITIONS_MAX = 10_000
 
 export interface AtomicBatchesOptions {

@@ -107,7 +107,7 @@ export class BatchWriter {
     return this.#failure
   }
 
-  /** Whether a batch that has failed may have been written. */
+  /** Whether a failed batch may nevertheless have been written. */
   get isUncertain(): boolean {
     return this.#isUncertain
   }
@@ -124,7 +124,7 @@ export class BatchWriter {
 
   /**
    * Sends complete batches, those of a partition in their order.
-   * @param startedMs when the time to deliver them began, ms since 1970.
+   * @param startedMs the start of their delivery timeout, in ms since 1970.
    * @param isUncertain whether an earlier writer with the same identity may have written them.
    */
   write(batches: readonly EncodedBatch[], startedMs: number, isUncertain = false): void {
@@ -135,7 +135,7 @@ export class BatchWriter {
     this.#context.sender.wake()
   }
 
-  /** Sends a record with others that come at about the same time. */
+  /** Adds a record to its partition's open batch, which it shares with records appended at about the same time. */
   append({ topic, partition }: TopicPartition, record: PreparedRecord, batchBytesMax: number): void {
     const queue = this.#accumulator.queue(topic, partition)
     this.#accumulator.append(queue, record, record.recordBytes, batchBytesMax, record.takenMs)
@@ -150,7 +150,7 @@ export class BatchWriter {
     if (this.#failure !== null) throw this.#failure
   }
 
-  /** To be called when all is written. */
+  /** Unregisters the writer. Must be called once everything is written. */
   end(): void {
     this.#context.queues.delete(this.#accumulator)
   }

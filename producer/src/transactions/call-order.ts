@@ -28,7 +28,7 @@ export class CallOrder {
     return error
   }
 
-  /** Takes a record once those before it are taken. */
+  /** Runs `take`, which accepts a record, once all earlier records are accepted or rejected. */
   takeLater(take: () => Promise<void>): Promise<void> {
     this.#waitingCount++
     const taken = this.#lastTaken.then(take)

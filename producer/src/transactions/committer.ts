@@ -58,13 +58,16 @@ interface Aborted {
 const ATTEMPTS_MAX = 10
 /** Added to the delivery timeout, so that the batches' more specific errors come first. */
 const DEADLINE_GRACE_MS = 1_000
-/** The least time to wait for an outcome, however long the batches took. */
+/** Minimum time to wait for the outcome, however long the batches took. */
 const END_TIMEOUT_MS_MIN = 5_000
 /** How long an abort is retried. The cluster aborts the transaction anyway after its timeout. */
 const ABORT_TIMEOUT_MS = 10_000
 /** Maximum aborts in flight. Further ones are left to the cluster. */
 const ABORTS_MAX = 1_000
-/** Coordinators remember an outcome for an hour after the last transaction of its producer id. */
+/**
+ * How long a coordinator is trusted to remember an outcome: half of the hour for which it keeps it after the producer
+ * id's last transaction.
+ */
 const OUTCOME_KEPT_MS = 1_800_000
 
 export class Committer {
@@ -129,7 +132,7 @@ export class Committer {
     }
   }
 
-  /** Aborts it in the background. @param groupIds of groups at which offsets may be staged. */
+  /** Aborts a transaction in the background. @param groupIds the groups in which offsets may be staged. */
   abort(writer: BatchWriter, identity: TransactionIdentity, groupIds: readonly string[], reason: StratalogError): void {
     const { identities, endings, logger } = this.#options
     writer.stop(reason)
@@ -148,7 +151,7 @@ export class Committer {
     this.#aborts.add(aborting)
   }
 
-  /** @returns `null` when it is committed. */
+  /** Waits for the writes, stages the offsets and commits. @returns `null` if the transaction was committed. */
   async #finish(
     writer: BatchWriter,
     identity: TransactionIdentity,
@@ -229,7 +232,7 @@ export class Committer {
     return code === 'TRANSACTION_ABORTED' || (code === 'UNKNOWN_PRODUCER_ID' && isRemembered)
   }
 
-  /** A signal that is also aborted when the time to write a transaction is over. */
+  /** Returns a signal that aborts with `outer`, or when the delivery timeout expires. */
   #withDeadline(outer: AbortSignal): { readonly signal: AbortSignal; readonly stop: () => void } {
     const { writers, config } = this.#options
     const ending = new AbortController()
@@ -246,7 +249,7 @@ export class Committer {
   }
 }
 
-/** The bytes of the last attempt may still be on their way to a socket. */
+/** Copies a batch for a retry, because the bytes of the last attempt may still be queued for a socket. */
 function copyOf(batch: EncodedBatch): EncodedBatch {
   return { ...batch, bytes: Buffer.from(batch.bytes) }
 }

@@ -37,7 +37,7 @@ export interface EndAnswer {
 }
 
 export interface CoordinatorCalls {
-  /** Up to `count` identities, at least one. */
+  /** Requests up to `count` identities; returns at least one. */
   readonly init: (count: number, timeoutMs: number) => Promise<readonly TransactionIdentity[]>
   /**
    * Ends transactions and returns one result for each, in order. @param coordinatorId the broker to call; `null` = any.

@@ -104,7 +104,7 @@ export class EndRequests {
     })
   }
 
-  /** Stops waiting for all responses. */
+  /** Settles all pending requests with `error`, as uncertain. */
   close(error: StratalogError): void {
     this.#closed = error
     for (const { settle } of [...this.#pending]) settle({ error, next: null, isUncertain: true })

@@ -12,7 +12,7 @@ interface HeldBatch extends TopicPartition {
 
 export class HeldRecords {
   readonly #pool: BuilderPool
-  /** In the order in which they were begun. */
+  /** In order of creation. */
   #batches: HeldBatch[] = []
   /** The last batch of each partition. */
   readonly #open = new Map<string, HeldBatch>()

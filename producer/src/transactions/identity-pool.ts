@@ -13,7 +13,7 @@ import type { CoordinatorCalls, TransactionIdentity } from './coordinator-calls.
 
 /** Maximum identities per request. */
 const INIT_COUNT_MAX = 100
-/** Coordinators forget identities that are idle for an hour. */
+/** Idle identities older than this are discarded, because coordinators expire them after an hour. */
 const IDLE_MS_MAX = 1_800_000
 /** Maximum idle identities per timeout value; further ones are dropped. */
 const IDLE_COUNT_MAX = 1_000
@@ -36,7 +36,7 @@ interface Waiter {
 /** The identities for one timeout value. */
 interface Shelf {
   readonly timeoutMs: number
-  /** The longest idle first. */
+  /** Longest idle first. */
   readonly idle: IdleIdentity[]
   waiters: Waiter[]
   isAsking: boolean
@@ -112,7 +112,7 @@ export class IdentityPool {
     return shelf
   }
 
-  /** Transactions that begin in the same turn of the event loop share a call. */
+  /** Requests identities for the waiters. Transactions that begin in the same event loop turn share a call. */
   #ask(shelf: Shelf): void {
     if (shelf.isAsking || shelf.waiters.length === 0) return
     shelf.isAsking = true

@@ -131,7 +131,7 @@ export class InputOutputs<K, V> implements Outputs<K, V> {
     })
   }
 
-  /** @param prepared may be overwritten for later records. */
+  /** @param prepared is copied, because it may be overwritten for later records. */
   #takeSafely(topicName: string, prepared: PreparedRecord): Promise<void> {
     try {
       const record = copyOf(prepared)

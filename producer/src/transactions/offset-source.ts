@@ -4,19 +4,19 @@ import type { TransactionId } from '@stratalog/client'
 /** A subscription of `consumer.subscribe`. `Items` are the records, batches and offsets that it can commit. */
 export interface OffsetSource<Items = never> {
   /**
-   * The offsets to commit now, as `commit` of the subscription would; `null` = there are none.
+   * Returns the offsets that the subscription's `commit` would commit now; `null` if there are none.
    * Errors: PARTITION_NOT_OWNED, INVALID_CONFIG, INVALID_REQUEST.
    */
   readonly transactionOffsets: (items?: Items) => TransactionOffsets | null
 }
 
-/** A job of `queue.take` or `queue.run`. */
+/** A job from `queue.take` or `queue.run`. */
 export interface JobSource {
   /** Errors: JOB_ENDED. */
   readonly transactionJob: () => TransactionOffsets
 }
 
-/** Offsets of a group, or jobs that it has completed. */
+/** The offsets of a group, or the jobs that it has completed, for a transaction to commit. */
 export interface TransactionOffsets {
   readonly groupId: string
   /**

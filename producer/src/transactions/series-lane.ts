@@ -49,7 +49,7 @@ export class SeriesLane<Input extends LaneInput> {
     return this.#finishedCount - before
   }
 
-  /** The first one that is ready. */
+  /** Returns the first ready input. */
   peek(): Input | undefined {
     return this.readyCount > 0 ? this.#inputs[this.#takenCount] : undefined
   }

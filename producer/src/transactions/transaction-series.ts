@@ -218,18 +218,18 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
     cancel()
   }
 
-  /** Called by inputs. */
+  /** Creates the output buffer for one handler attempt. Called by Input. */
   newOutputs(): InputOutputs<K, V> {
     return new InputOutputs(this.#outputsContext)
   }
 
-  /** Called by inputs. */
+  /** Starts the next transaction without waiting for the interval. Called by Input. */
   hurry(): void {
     this.#isAwaited = true
     this.#plan()
   }
 
-  /** Called by inputs. */
+  /** Marks an input as finished, or drops it if its lane can no longer commit it. Called by Input. */
   finished(input: Input<K, V, Item>): void {
     const { lane } = input
     if (!lane.accepts(input)) {
@@ -241,7 +241,7 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
     this.#plan()
   }
 
-  /** Called by inputs. */
+  /** Drops an input and the later inputs of its lane. Called by Input. */
   left(input: Input<K, V, Item>): void {
     this.#drop([input, ...input.lane.endAt(input.number)])
   }
@@ -362,14 +362,14 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
 
   #onFailure(inputs: readonly Input<K, V, Item>[], error: StratalogError): void {
     const { port, onRetry } = this.#context
-    const kind = this.#givenUp.signal.aborted ? 'given-up' : kindOf(error)
-    const refused = kind === 'refused' && inputs.length === 1 ? inputs[0]! : null
+    const kind = this.#givenUp.signal.aborted ? 'abandoned' : kindOf(error)
+    const refused = kind === 'rejected' && inputs.length === 1 ? inputs[0]! : null
     if (refused !== null) refused.state = 'open'
     if (kind === 'fatal') this.#options.onFailed(error)
     this.#drop([...new Set(inputs.map(({ lane }) => lane))].flatMap((lane) => lane.returned()))
-    if (kind === 'fatal' || kind === 'given-up') this.#dropAll()
+    if (kind === 'fatal' || kind === 'abandoned') this.#dropAll()
     else if (refused !== null) this.#options.onRefused(refused.item, error)
-    else if (kind === 'refused') this.#inputCountMax = Math.ceil(inputs.length / 2)
+    else if (kind === 'rejected') this.#inputCountMax = Math.ceil(inputs.length / 2)
     else if (inputs.some(({ isFinished }) => isFinished)) {
       this.#failureCount++
       this.#earliestMs = port.now() + backoffDelayMs(this.#failureCount, BACKOFF, port.random)
@@ -378,11 +378,11 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
   }
 }
 
-/** `passing`: the same inputs can be retried. `refused`: the cluster rejects some of their records. */
-function kindOf(error: StratalogError): 'passing' | 'refused' | 'fatal' {
+/** `transient`: the same inputs can be retried. `rejected`: the cluster rejects some of their records. */
+function kindOf(error: StratalogError): 'transient' | 'rejected' | 'fatal' {
   if (error instanceof TransactionOutcomeError || error.code === 'CLIENT_CLOSED') return 'fatal'
-  if (error.retriable || PASSING_ERRORS.has(error.code)) return 'passing'
-  return error.topic === null ? 'fatal' : 'refused'
+  if (error.retriable || PASSING_ERRORS.has(error.code)) return 'transient'
+  return error.topic === null ? 'fatal' : 'rejected'
 }
 
 /** Whether the client is closed, so that no further request is possible. */

@@ -228,7 +228,7 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
     }
   }
 
-  /** @param record may be overwritten for later records. */
+  /** @param record is copied if it must wait, because it may be overwritten for later records. */
   #append(topicName: string, record: PreparedRecord): Promise<void> {
     const isLate = this.#calls.isWaiting || this.#flow !== null
     const topic = isLate ? undefined : this.#context.topics.peek(topicName)

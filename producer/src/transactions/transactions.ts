@@ -48,7 +48,7 @@ export interface TransactionOptions {
 const OPTIONS: OptionNames<TransactionOptions> = { timeoutMs: true, signal: true, visible: true }
 const TIMEOUT_MS: NumberRange = { default: 10_000, min: 100, max: 86_400_000 }
 
-/** Parts of the producer. */
+/** The components that transactions share with their producer. */
 export interface TransactionsOptions<K, V> {
   readonly topics: Pick<MetadataCache, 'peek' | 'topic'>
   readonly calls: CoordinatorCalls
@@ -101,7 +101,7 @@ export class Transactions<K, V> {
     this.#context = { ...options, writers, identities, committer, openSeries, visibleEnds }
   }
 
-  /** Errors: what `work` throws; INVALID_CONFIG; see Producer.transaction. */
+  /** Errors: any error thrown by `work`; INVALID_CONFIG; see Producer.transaction. */
   async run<T>(work: (tx: Transaction<K, V>) => T | Promise<T>, options: TransactionOptions): Promise<T> {
     if (typeof work !== 'function') {
       throw new StratalogError('INVALID_REQUEST', `transaction takes a function first, not ${typeof work}`)
@@ -151,7 +151,7 @@ export class Transactions<K, V> {
     }
   }
 
-  /** Resolves when no transaction runs and none is being aborted. Never rejects. */
+  /** Resolves when no transaction is running or being aborted. Never rejects. */
   async idle(): Promise<void> {
     await Promise.allSettled(this.#running.values())
     await this.#context.committer.idle()

@@ -22,11 +22,11 @@ export interface VisibilityOptions {
   readonly signal: AbortSignal
 }
 
-/** Markers take about a millisecond. Older transactions that are open may take long. */
+/** Starts short, because markers take about a millisecond, and grows, because older open transactions may take long. */
 const BACKOFF: BackoffOptions = { initialMs: 2, maxMs: 250 }
 const NOT_KNOWN = -1
 
-/** Never rejects. */
+/** Resolves when all the records are visible, or when the signal is aborted. Never rejects. */
 export async function untilVisible(ends: readonly WrittenEnd[], options: VisibilityOptions): Promise<void> {
   const { visibleEnds, port, signal } = options
   let due = ends

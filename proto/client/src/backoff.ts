@@ -27,11 +27,11 @@ export function backoffDelayMs(failureCount: number, options: BackoffOptions, ra
   return Math.round(ceilingMs * (0.5 + 0.5 * random()))
 }
 
-/** During an election. */
+/** Backoff while an election may be in progress. */
 const ELECTION_BACKOFF: BackoffOptions = { initialMs: 25, maxMs: 250 }
 /** Number of attempts with the election backoff; they take a few seconds. */
 const ELECTION_ATTEMPTS = 20
-/** After those attempts, when the broker probably needs a manual restart. */
+/** Backoff after those attempts, when the broker probably needs a manual restart. */
 const OUTAGE_BACKOFF: BackoffOptions = { initialMs: 500, maxMs: 1_000 }
 
 /**

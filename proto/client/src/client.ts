@@ -44,7 +44,7 @@ import { type ClientOptions, type ResolvedClientOptions, resolveClientOptions } 
 import { warnOfPlainLogin } from './security/plain-login.ts'
 import { type TopicMetadata, toTopicMetadata } from './topic-metadata.ts'
 
-/** Tracing channel of calls, for OpenTelemetry and others. Its context also has `result` or `error` at the end. */
+/** Tracing channel for calls, for OpenTelemetry and similar tools. The context gains `result` or `error` at the end. */
 const CALL_TRACING = tracingChannel<'stratalog:client:call', { path: string; request: unknown }>(
   'stratalog:client:call',
 )
@@ -108,7 +108,7 @@ export class Client implements AsyncDisposable, RpcCaller {
   readonly #brokerList: BrokerList
   readonly #pool: ConnectionPool
   readonly #closing = new AbortController()
-  /** Closes the producers that share this client. */
+  /** The close functions of the producers that share this client. */
   readonly #closeFirst = new Set<(options: CloseOptions) => Promise<void>>()
   readonly #streams = new Set<Pick<BrokerStream<unknown, unknown>, 'fail'>>()
   /**
@@ -203,12 +203,12 @@ export class Client implements AsyncDisposable, RpcCaller {
     return stream
   }
 
-  /** Opens the data connection for which a broker has given a ticket on a fetch stream; the caller closes it. */
+  /** Opens a data connection with a ticket that the broker issued on a fetch stream. The caller closes it. */
   openData(broker: BrokerAddress, ticket: Uint8Array, handlers: DataHandlers): DataConnection {
     return new DataConnection(broker, ticket, this.options, handlers)
   }
 
-  /** The same for a produce stream, whose owner writes to the socket. */
+  /** Like {@link openData}, but for a produce stream, whose owner writes to the socket. */
   openDataSocket(broker: BrokerAddress, ticket: Uint8Array): Socket {
     return connectData(broker, ticket, this.options)
   }
@@ -368,7 +368,7 @@ export class Client implements AsyncDisposable, RpcCaller {
 
 function mayTryAnother({ error: { code, metadata }, sent }: CallFailure, isRepeatable: boolean): boolean {
   if (!sent) return CONNECT_ERRORS.has(code) || code === 'BROKER_NOT_TRUSTED'
-  // A broker with stale metadata has refused the call before it began.
+  // A broker with stale metadata rejected the call without executing it.
   if (code === 'BROKER_NOT_AVAILABLE' && metadata['reason'] === 'METADATA_STALE') return true
   // NOT_CONTROLLER: the broker did nothing, because it is not the controller.
   return code === 'NOT_CONTROLLER' || (isRepeatable && (code === 'NETWORK_EXCEPTION' || code === 'SHUTTING_DOWN'))

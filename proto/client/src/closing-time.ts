@@ -19,7 +19,7 @@ const CLOSE_OPTIONS: OptionNames<CloseOptions> = { timeoutMs: true }
 export interface ClosingTimeParts {
   /** Time since a broker last responded, in ms; 0 while they respond. */
   readonly silentMs: () => number
-  /** Called once when the time is up, unless `end` came first. */
+  /** Called once when the time limit expires, unless `end` was called first. */
   readonly onOver: () => void
 }
 

@@ -8,7 +8,7 @@
 
 /** Event loop turns needed to turn a socket's bytes into a response. */
 const READING_TURNS = 3
-/** A timer that is this late shows that the process was paused. */
+/** A timer that fires this late indicates a process pause. */
 const PAUSE_MS = 100
 /** A deadline that fires late is extended once, by at most this long. */
 const GRACE_MS_MAX = 1_000
@@ -25,7 +25,10 @@ export function afterReading(callback: () => void): () => void {
   return () => clearImmediate(immediate)
 }
 
-/** Calls back once when `ms` are over and what arrived until then has been read. Returns a function that cancels it. */
+/**
+ * Calls back once, after `ms` have elapsed and the data that arrived by then has been read. Returns a function that
+ * cancels it.
+ */
 export function startDeadline(ms: number, onOver: () => void): () => void {
   let cancelReading = (): void => {}
   const read = (): void => {

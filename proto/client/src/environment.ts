@@ -39,7 +39,7 @@ export function accessFromEnvironment(environment: Environment): ClusterAccess {
   }
 }
 
-/** The value is PEM text, or the path of a file with it. */
+/** Returns the variable's PEM text. Its value is either the text itself or the path of a file that contains it. */
 function pemOf(variable: string, environment: Environment): string | undefined {
   const value = environment[variable]
   return !value || value === SYSTEM || value.includes('-----BEGIN') ? value : textOf(variable, value)

@@ -40,9 +40,9 @@ export interface GroupStall extends TopicPartition {
 }
 
 export interface GroupProgress extends Omit<GroupTopicLag, 'topic'> {
-  /** By name. */
+  /** Sorted by topic name. */
   readonly topics: readonly GroupTopicLag[]
-  /** The longest first. */
+  /** Longest stall first. */
   readonly stalls: readonly GroupStall[]
   /** The time when the last member left, in ms since 1970; `null` if the group has members or never had any. */
   readonly emptySinceMs: number | null
@@ -163,9 +163,9 @@ export interface OffsetToCommit extends TopicPartition {
   readonly leaderEpoch?: number | undefined
   /** Free text, at most 4,096 characters. */
   readonly metadata?: string | undefined
-  /** 16 bytes; default: whatever topic has that name. */
+  /** 16 bytes; default: the topic that currently has that name. */
   readonly topicId?: Uint8Array | undefined
-  /** For members only, which resend it until they are past the records; see the schema. */
+  /** Set only by members, which resend it until they have processed past the records; see groups.proto. */
   readonly interruption?: Interruption | undefined
 }
 
@@ -187,11 +187,11 @@ export interface CommittedOffset extends TopicPartition {
 export interface TopicPartitionsSelection {
   readonly topic: string
   readonly partitions: readonly number[]
-  /** 16 bytes; default: whatever topic has that name. */
+  /** 16 bytes; default: the topic that currently has that name. */
   readonly topicId?: Uint8Array | undefined
 }
 
-/** A caller that is a member of the group: if it was fenced, the call fails. */
+/** Identifies the caller as a member of the group. The call fails if the member was fenced. */
 export interface GroupMemberIdentity {
   readonly memberId: string
   /** Epoch of its last heartbeat. */

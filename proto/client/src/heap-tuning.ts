@@ -12,7 +12,7 @@ import { keepFreedMemory } from '@stratalog/proto'
 import { setV8Flags } from '@stratalog/proto/v8-flags'
 
 const YOUNG_GENERATION_MIB = 8
-/** After a full collection the heap may grow to what is left times (1 + percent / 100). */
+/** After a full collection, the heap may grow to its live size times (1 + percent / 100). */
 const HEAP_GROWING_PERCENT = 200
 
 /** Must be called at process start. */

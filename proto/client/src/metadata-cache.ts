@@ -29,7 +29,7 @@ export interface LeaderWait {
 }
 
 export interface DescribeOptions {
-  /** Default: all of the topics. */
+  /** The partitions to describe. Default: all partitions of the topics. */
   readonly partitions?: readonly number[]
   readonly wait?: LeaderWait
 }
@@ -74,7 +74,7 @@ export class MetadataCache {
     return this.#brokers
   }
 
-  /** The topic, without a call; undefined when it is not known. */
+  /** Returns the cached topic; undefined if it is not cached. */
   peek(topic: string): TopicMetadata | undefined {
     return this.#topics.get(topic)
   }
@@ -84,7 +84,7 @@ export class MetadataCache {
     return this.#errors.get(topic) ?? null
   }
 
-  /** The partition's leader, without a call; `null` when it is not known. */
+  /** Returns the partition's cached leader; `null` if it is unknown. */
   peekLeader(topic: string, partition: number): BrokerAddress | null {
     return this.#topics.get(topic)?.partitions[partition]?.leader ?? null
   }
@@ -100,7 +100,10 @@ export class MetadataCache {
     throw this.#errors.get(name) ?? new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', undefined, { topic: name })
   }
 
-  /** Describes the topic if need be. Errors: UNKNOWN_TOPIC_OR_PARTITION, LEADER_NOT_AVAILABLE, network errors. */
+  /**
+   * Returns the partition's leader, describing the topic if necessary. Errors: UNKNOWN_TOPIC_OR_PARTITION,
+   * LEADER_NOT_AVAILABLE, network errors.
+   */
   async leader(
     topic: string,
     partition: number,
@@ -204,7 +207,7 @@ export class MetadataCache {
     return () => this.#listeners.delete(listener)
   }
 
-  /** Ends calls that are running with CLIENT_CLOSED. */
+  /** Fails the calls in flight with CLIENT_CLOSED. */
   close(): void {
     this.#closing.abort(new StratalogError('CLIENT_CLOSED'))
     this.#listeners.clear()
@@ -227,7 +230,7 @@ export class MetadataCache {
     try {
       const names = [...wanted.keys()]
       const [some] = wanted.values()
-      // A call has the same partitions for all of its topics.
+      // A request has one partition list for all its topics, so it can select partitions only for a single topic.
       const partitions = names.length === 1 && some ? [...some] : []
       this.#apply(names, await this.#describe(names, signal, { partitions }), partitions.length > 0)
       this.#failureCount = 0
@@ -275,7 +278,10 @@ function withLaterLeaders(known: TopicMetadata, answer: TopicMetadata): TopicMet
   return { ...known, partitions }
 }
 
-/** The new response, but with the known leaders where those have a higher epoch, and with added partitions that it does not know yet. */
+/**
+ * Returns the fresh metadata, but keeps known leaders with a higher epoch and known partitions that it does not include
+ * yet.
+ */
 function newerLeaders(known: TopicMetadata | undefined, fresh: TopicMetadata): TopicMetadata {
   if (known === undefined || !known.topicId.equals(fresh.topicId)) return fresh
   const described = fresh.partitions.map((entry) => newerLeader(known.partitions[entry.partition], entry))

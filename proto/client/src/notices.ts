@@ -26,7 +26,7 @@ export interface Notice {
   readonly details?: object
 }
 
-/** Subjects that are remembered; beyond it the oldest may be reported again. */
+/** Maximum subjects to remember. Beyond it, the oldest is forgotten and may be reported again. */
 const SUBJECTS_MAX = 1_000
 
 export class Notices {
@@ -38,18 +38,22 @@ export class Notices {
     this.#logger = logger
   }
 
-  /** Whether the application gave a logger. */
+  /** Whether the application has configured a logger. */
   get hasLogger(): boolean {
     return this.#logger !== SILENT_LOGGER
   }
 
-  /** Reports it, even if it was reported before. Without a logger Node prints it, unless `--no-warnings` is set. */
+  /**
+   * Reports the notice, even if it was reported before. Without a logger, Node prints it unless `--no-warnings` is set.
+   */
   report({ code, message, hint, details = {} }: Notice): void {
     if (this.hasLogger) this.#logger.warn({ code, hint, ...details }, message)
     else process.emitWarning(message, { type: 'StratalogWarning', code, detail: hint })
   }
 
-  /** Reports it unless the last notice about this subject had the same message. @returns whether it was reported. */
+  /**
+   * Reports the notice unless the last one about this subject had the same message. @returns whether it was reported.
+   */
   reportOnce(subject: string, notice: Notice): boolean {
     if (this.#reported.get(subject) === notice.message) return false
     this.#reported.delete(subject)
@@ -60,7 +64,7 @@ export class Notices {
     return true
   }
 
-  /** The problem is over, which is logged if the problem was reported. */
+  /** Marks the subject's problem as resolved, and logs `message` if the problem was reported. */
   settle(subject: string, message: string, details: object = {}): void {
     if (this.#reported.delete(subject)) this.#logger.info(details, message)
   }

@@ -8,7 +8,7 @@ export interface NumberRange {
   readonly max: number
 }
 
-/** The value or the default. Errors: INVALID_CONFIG. */
+/** Returns the validated value, or the default. Errors: INVALID_CONFIG. */
 export function checkedInteger(name: string, value: number | undefined, range: NumberRange): number {
   if (value === undefined) return range.default
   if (!Number.isInteger(value) || value < range.min || value > range.max) {
@@ -27,7 +27,7 @@ export function checkedIntegers<Name extends string>(
   return Object.fromEntries(values) as Record<Name, number>
 }
 
-/** The value or `fallback`. Errors: INVALID_CONFIG. */
+/** Returns the validated value, or `fallback`. Errors: INVALID_CONFIG. */
 export function checkedChoice<T extends string>(
   name: string,
   value: T | undefined,

@@ -67,7 +67,7 @@ const OPTIONS: OptionNames<ClientOptions> = {
   transport: true,
 }
 
-/** Names that other clients use. */
+/** Option names of other client libraries, for "did you mean" hints. */
 const SYNONYMS = {
   bootstrap: ['brokers', 'bootstrapServers', 'bootstrapBrokers', 'servers', 'hosts', 'address'],
   tls: ['ssl', 'ca', 'cert', 'key'],
@@ -111,7 +111,7 @@ export interface ResolvedClientOptions {
 const MIB = 1024 * 1024
 const RANGES = {
   connectTimeoutMs: { default: 10_000, min: 1, max: 600_000 },
-  // Pings are a second and a round trip apart.
+  // The minimum must exceed the ping interval, which is a second plus a round trip.
   silenceTimeoutMs: { default: 10_000, min: 3_000, max: 600_000 },
   requestTimeoutMs: { default: 30_000, min: 1, max: 3_600_000 },
   receiveMessageBytesMax: { default: 64 * MIB, min: MIB, max: 1024 * MIB },

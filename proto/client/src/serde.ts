@@ -8,7 +8,7 @@ export interface Serialize<T> {
 
 /** May throw: the error is then SERIALIZATION_FAILED, with topic, partition and offset. */
 export interface Deserialize<T> {
-  /** @param bytes a view on the batch: copy it to keep it beyond the record. */
+  /** @param bytes a view of the batch's memory. Copy it to keep it longer than the record. */
   readonly deserialize: (bytes: Buffer, topic: string) => T
 }
 

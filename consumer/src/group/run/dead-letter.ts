@@ -153,7 +153,7 @@ export class DeadLetterTopics {
       'retention.bytes': String(FOR_EVER),
       'max.message.bytes': String(MESSAGE_BYTES_MAX),
     }
-    // Counts of 0 stand for the broker's defaults.
+    // A count of 0 selects the broker's default.
     return { name, partitionCount, replicationFactor, configs }
   }
 

@@ -110,7 +110,7 @@ export function isEnd(error: unknown): boolean {
   return error instanceof Error && error.name === 'AbortError'
 }
 
-/** Asks the application for a policy. Errors: INVALID_CONFIG; HANDLER_FAILED when `decision` throws. */
+/** Calls the application's `onError` function for a policy. Errors: INVALID_CONFIG; HANDLER_FAILED if it throws. */
 export async function decide<K, V>(
   decision: ErrorDecision<K, V>,
   error: unknown,

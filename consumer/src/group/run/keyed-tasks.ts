@@ -38,7 +38,7 @@ export class KeyedTasks<T> {
     this.#startReady()
   }
 
-  /** Removes tasks that have not begun. */
+  /** Removes and returns the matching tasks that have not started. */
   remove(isMeant: (task: T) => boolean): T[] {
     const dropped: T[] = []
     for (const queue of new Set([...this.#byKey.values(), ...this.#ready])) {

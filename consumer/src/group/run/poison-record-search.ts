@@ -130,7 +130,7 @@ export class PoisonRecordSearch<Task extends SearchedTask> {
     this.#windowPartition = null
     this.#isRunning = false
     this.#changed.notify()
-    // So that the commits no longer name records that are being handled.
+    // Commit again, so that the stored offsets no longer mark records as being handled.
     this.#options.commitProcessed()
   }
 
@@ -159,7 +159,7 @@ export class PoisonRecordSearch<Task extends SearchedTask> {
     const first = window[0]!.record.offset
     partition.interruption = { count, endOffset: window.at(-1)!.record.offset + 1, underWay: true }
     const former = this.#windowPartition === partition ? null : this.#windowPartition
-    // Set before the wait, as records that arrive meanwhile must not overtake the window.
+    // Set before awaiting, so that records that arrive meanwhile do not overtake the window.
     this.#windowPartition = partition
     await commitWindowStart(partition, first, former)
     await Promise.all(window.map((task) => work(task, first === foundOffset ? count : 0)))

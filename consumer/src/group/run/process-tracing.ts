@@ -7,7 +7,7 @@ import { isTraced } from '@stratalog/client'
 import type { ConsumerRecord } from '../../consumer-record.ts'
 import type { HandlerContext, RecordHandler } from './run-options.ts'
 
-/** The same object in every event of an attempt. */
+/** The tracing context. All events of an attempt share the same object. */
 export interface ProcessTrace {
   readonly group: string
   readonly record: ConsumerRecord<unknown, unknown>

@@ -27,7 +27,7 @@ import { callHandler } from './process-tracing.ts'
 import { openRecordSeries, type RecordOutputs, type RecordSeries } from './record-series.ts'
 import type { ResolvedRunOptions } from './run-options.ts'
 
-/** Timeout of the commit that records which records are starting. If it fails, they are handled anyway. */
+/** Timeout of the commit that marks a window of records as being handled. If it fails, they are handled anyway. */
 const WINDOW_COMMIT_TIMEOUT_MS = 5_000
 
 interface Task<K, V> {
@@ -105,7 +105,8 @@ export class RecordRunner<K, V> {
     const source = this.#sourceFor({ track: (state, item) => this.#track(state, item as ConsumerRecord<K, V>) })
     const records = new RecordIterator<K, V>(source, { signal: this.#stopping.signal })
     await Promise.race([this.#handleAll(records), abandoned.done])
-    // While such handlers run, the iterator has not been advanced, so check whether an error ended the subscription.
+    // Abandoned handlers may still be running, so the iterator was not advanced. Check whether an error ended the
+    // subscription.
     await records.next().catch((error: unknown) => this.#stop(error))
     this.#stopping.abort()
     for (const stop of stopListening) stop()
@@ -154,7 +155,7 @@ export class RecordRunner<K, V> {
     })
   }
 
-  /** Waits while too many outputs wait for their transaction, unless the run ends. */
+  /** Waits while too many outputs are waiting for their transaction, unless the run ends. */
   async #outputRoom(series: RecordSeries<Task<K, V>>): Promise<void> {
     const { signal } = this.#stopping
     while (series.isFull && !signal.aborted) await withAbort(series.changed(), signal).catch(() => {})
@@ -243,7 +244,7 @@ export class RecordRunner<K, V> {
     }
   }
 
-  /** Applies the policy. @returns true after the wait for another attempt, false when there is none. Never rejects. */
+  /** Applies the error policy. Never rejects. @returns true, after the backoff, if the record is to be retried. */
   async #afterFailure(task: Task<K, V>, error: unknown, attempt: number): Promise<boolean> {
     const { record, partition, entry } = task
     const { onError } = this.#run

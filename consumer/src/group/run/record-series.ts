@@ -5,7 +5,7 @@ import { type HandledRecord, offsetsBehind } from '../transaction-offsets.ts'
 import type { TransactionSource } from './run-options.ts'
 
 export type RecordSeries<Task> = TransactionSeries<unknown, unknown, Task>
-/** The record's part in its series. */
+/** A record's input in its transaction series. */
 export type RecordOutputs = SeriesInput<unknown, unknown>
 
 /** Errors: CLIENT_CLOSED of the producer. */

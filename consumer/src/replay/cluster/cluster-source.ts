@@ -57,7 +57,7 @@ export function clusterSource(client: Client, options: ClusterSourceOptions = {}
     clusterId: async (call = {}) => (await client.admin.describeCluster(call)).clusterId || null,
     async topic(name, call = {}) {
       const [topic] = await client.admin.describeTopics([name], call)
-      invariant(topic !== undefined, 'an answer for every topic')
+      invariant(topic !== undefined, 'every topic has a result')
       const partitions = topic.partitions.map(({ partition }) => partition)
       return { topic: name, topicId: topic.topicId.toString('hex'), partitions }
     },
@@ -77,7 +77,7 @@ export function clusterSource(client: Client, options: ClusterSourceOptions = {}
       const hosts = await hostsOf(client, range, call)
       if (range.startOffset >= range.endOffset) return { points: [], hosts }
       const [answer] = await client.admin.planSplits([{ ...range, targetBytes }], call)
-      invariant(answer !== undefined, 'an answer for every query')
+      invariant(answer !== undefined, 'every query has a result')
       if (answer.error !== null) throw answer.error
       const points = answer.splits.map(({ startOffset, bytes, leaderEpoch }) => {
         return { offset: startOffset, bytes, leaderEpoch }

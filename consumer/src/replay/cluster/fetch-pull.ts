@@ -13,12 +13,12 @@ type FetchData = stratalog.v1.FetchData.$Properties
 
 /** A broker that sends heartbeats but no data for this many stall timeouts has a replica that is stuck. */
 const STUCK_FACTOR = 4
-/** How often the clock is checked in a stall timeout. */
+/** Number of stall checks per stall timeout. */
 const WATCH_FACTOR = 10
 /** Approximate sizes of requests, which bound the bytes waiting to be sent. */
 const START_BYTES = 160
 const CREDIT_BYTES = 24
-/** The stream reads one partition, under this number. */
+/** The fetch handle of the stream's only partition. */
 const HANDLE = 1
 
 export interface ClusterReadOptions {
@@ -26,7 +26,9 @@ export interface ClusterReadOptions {
   readonly isolation: Isolation
   /** How long attempts may keep failing before the last error is final, in ms. */
   readonly retryTimeoutMs: number
-  /** Brokers send heartbeats every few seconds: after this time without a message, ms, the connection counts as dead. */
+  /**
+   * Time without a message after which the connection counts as dead, in ms. Brokers send heartbeats every few seconds.
+   */
   readonly stallTimeoutMs: number
 }
 
@@ -42,7 +44,7 @@ export interface PulledData {
   readonly nextOffset: number
 }
 
-/** The range in order, until its end. Errors: those of the broker; STALLED. */
+/** Yields the data of the range in order, until its end. Errors: those of the broker; STALLED. */
 export async function* pull(client: Client, options: PullOptions): AsyncGenerator<PulledData, void, undefined> {
   const { split } = options
   const inbox = new Inbox(options)

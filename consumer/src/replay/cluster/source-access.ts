@@ -17,11 +17,11 @@ export interface SourceAccess {
 }
 
 interface Question {
-  readonly askedBy: string
+  readonly requestId: string
 }
 
 interface Answer {
-  readonly answerTo: string
+  readonly responseTo: string
   readonly credentials: Credentials | null
   readonly problem: string
 }
@@ -41,16 +41,16 @@ function openAccess(client: Client): SourceAccess {
   if (login === null) return { tls: tls?.options ?? null, loginChannel: null }
   const loginChannel = `stratalog-login-${randomUUID()}`
   const channel = new BroadcastChannel(loginChannel)
-  const answer = async (answerTo: string): Promise<Answer> => {
+  const answer = async (responseTo: string): Promise<Answer> => {
     try {
-      return { answerTo, credentials: await login.credentials(), problem: '' }
+      return { responseTo, credentials: await login.credentials(), problem: '' }
     } catch (error) {
-      return { answerTo, credentials: null, problem: messageOf(error) }
+      return { responseTo, credentials: null, problem: messageOf(error) }
     }
   }
   channel.onmessage = (event: unknown) => {
-    const { askedBy } = (event as { readonly data: Partial<Question> }).data
-    if (askedBy !== undefined) void answer(askedBy).then((message) => channel.postMessage(message))
+    const { requestId } = (event as { readonly data: Partial<Question> }).data
+    if (requestId !== undefined) void answer(requestId).then((message) => channel.postMessage(message))
   }
   channel.unref()
   client.closeFirst(async () => channel.close())
@@ -71,15 +71,15 @@ export function clientOptionsFrom({
 
 function askForLogin(name: string): Promise<Credentials> {
   const channel = new BroadcastChannel(name)
-  const askedBy = randomUUID()
+  const requestId = randomUUID()
   return new Promise((resolve, reject) => {
     channel.onmessage = (event: unknown) => {
-      const { answerTo, credentials, problem } = (event as { readonly data: Partial<Answer> }).data
-      if (answerTo !== askedBy) return
+      const { responseTo, credentials, problem } = (event as { readonly data: Partial<Answer> }).data
+      if (responseTo !== requestId) return
       channel.close()
       if (credentials) resolve(credentials)
       else reject(new Error(problem))
     }
-    channel.postMessage({ askedBy } satisfies Question)
+    channel.postMessage({ requestId } satisfies Question)
   })
 }

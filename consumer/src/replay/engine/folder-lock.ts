@@ -80,7 +80,10 @@ function inUse(folder: string, { pid, host }: LockOwner): StratalogError {
   })
 }
 
-/** Field 22 of /proc/PID/stat: ticks since the machine started. The name before it, in brackets, may hold anything. */
+/**
+ * Returns the process's start time in ticks since boot: field 22 of /proc/PID/stat. The process name before it, in
+ * parentheses, may contain any character.
+ */
 function startTimeOf(pid: number): string | null {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')

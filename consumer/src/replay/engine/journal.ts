@@ -50,7 +50,7 @@ export class Journal {
     this.#fd = withOutputErrors(path, () => files.openForAppend(path))
   }
 
-  /** @param folder exists. */
+  /** Creates the journal in `folder`, which must exist. */
   static create(files: OutputFiles, folder: string, header: JournalHeader): Journal {
     const path = `${folder}/${CHECKPOINT_FILE}`
     withOutputErrors(path, () =>
@@ -69,7 +69,7 @@ export class Journal {
     return { journal, header, entries }
   }
 
-  /** After a failure the journal takes no more lines. */
+  /** Appends a line. After a failed write, every later call throws. */
   append(entry: JournalEntry): void {
     if (this.#failure !== null) throw this.#failure
     try {
@@ -90,7 +90,7 @@ export class Journal {
 
 export interface ReplayCheckpoint {
   readonly manifest: ReplayManifest
-  /** The option `request` that the replay was begun with. */
+  /** The `request` option with which the replay was started. */
   readonly request: Readonly<Record<string, unknown>>
   readonly startedAtMs: number
   readonly doneSplitIds: readonly string[]
@@ -109,7 +109,7 @@ export function readCheckpoint(folder: string, files: OutputFiles = NODE_OUTPUT_
   return { manifest, request, startedAtMs, doneSplitIds: entries.map(({ splitId }) => splitId) }
 }
 
-/** `wholeBytes`: the file without an incomplete last line. */
+/** Reads the journal. `wholeBytes` is the file's size without an incomplete last line. */
 function readJournal(
   files: OutputFiles,
   folder: string,
@@ -142,7 +142,7 @@ function checkedHeader(path: string, line: unknown): JournalHeader {
   if (header?.format !== FORMAT) throw damaged(path, 'it is not a replay checkpoint')
   if (header.version !== VERSION) throw damaged(path, `it has version ${header.version}, this one reads ${VERSION}`)
   const { manifest, asked, startedAtMs } = header
-  // Applications may make a plan by hand, so its id and ranges are not checked as parseManifest does.
+  // Applications may build a plan themselves, so its id and ranges are not validated as in parseManifest.
   const isWhole =
     isJsonObject(manifest) && Array.isArray(manifest.splits) && isJsonObject(asked) && Number.isSafeInteger(startedAtMs)
   if (!isWhole) throw damaged(path, 'its first line is incomplete')

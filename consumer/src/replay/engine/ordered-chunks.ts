@@ -7,7 +7,7 @@ import type { ReplaySplit } from '../manifest.ts'
 import type { SplitResult } from './thread-messages.ts'
 
 export interface ChunkConsumer {
-  /** The next chunk comes when the promise is resolved. */
+  /** Takes a chunk. The next one is delivered after the returned promise resolves. */
   take(split: ReplaySplit, bytes: Buffer): void | Promise<void>
   /** Called after the last chunk of a split. */
   finish(split: ReplaySplit, result: SplitResult): void | Promise<void>

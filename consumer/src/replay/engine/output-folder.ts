@@ -140,7 +140,7 @@ export function checkSameReplay(
   const now = JSON.parse(JSON.stringify(asked)) as Readonly<Record<string, unknown>>
   for (const name of new Set([...Object.keys(then), ...Object.keys(now)])) {
     if (isDeepStrictEqual(then[name], now[name])) continue
-    // With the same plan, an empty request means: the same records, however they were chosen at first.
+    // With the same plan, an empty request selects the same records, however they were originally selected.
     if (name === 'request' && isDeepStrictEqual(now[name], {})) continue
     throw mismatch(
       `${name} was ${JSON.stringify(then[name]) ?? 'not given'}, and is ${JSON.stringify(now[name]) ?? 'not given'}`,

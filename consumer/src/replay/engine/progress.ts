@@ -13,7 +13,7 @@ export interface ReplayProgress extends SplitCounts {
   readonly doneSplitCount: number
   /** `doneOffsetCount` of `plannedOffsetCount`, 0..1. */
   readonly share: number
-  /** Over the last seconds. */
+  /** Averaged over the last few seconds. */
   readonly recordsPerSecond: number
   readonly bytesPerSecond: number
   /** null until a rate is known. */
@@ -51,7 +51,7 @@ export class ProgressMeter {
     this.#active.set(splitId, { counts, position })
   }
 
-  /** A split was finished, by this run or an earlier one. */
+  /** Records a finished split, of this run or an earlier one. */
   done(splitId: string, counts: SplitCounts): void {
     const split = this.#splits.get(splitId)
     this.#active.delete(splitId)

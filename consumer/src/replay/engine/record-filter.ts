@@ -59,7 +59,7 @@ const WHERE = /^\s*([^\s=!<>~]+)\s*(<=|>=|!=|=|<|>|~)\s*(.*?)\s*$/s
 
 /**
  * A condition as text: `FIELD=VALUE`, or with != < <= > >= or ~ (a regular expression). FIELD may name an inner field, `a.b`.
- * VALUE is parsed as JSON if it is (`5`, `true`, `null`, `"5"`), else it is text.
+ * VALUE is parsed as JSON if it is valid JSON (`5`, `true`, `null`, `"5"`), and is text otherwise.
  *
  * Errors: INVALID_REQUEST.
  */

@@ -127,7 +127,7 @@ function checkSink(sink: ReplaySink): void {
   if (sink?.kind === 'files') checkOptions('a sink of files', sink, FILE_SINK)
   else if (sink?.kind === 'text') checkOptions('a sink of text', sink, TEXT_SINK)
   else if (sink?.kind === 'module') checkOptions('a sink of a module', sink, MODULE_SINK)
-  // A sink of records is an object of the application, which may have other members.
+  // A `records` sink is an application object that may have other members, so its names are not checked.
   else if (sink?.kind !== 'records') {
     throw invalidOption('sink', sink, "an object whose kind is 'files', 'text', 'records' or 'module'")
   }

@@ -28,7 +28,7 @@ const RECORDS_MAX = 131_072
 /** Maximum bytes of values in the sample. */
 const BYTES_MAX = 32 * 1024 * 1024
 const PREFETCH_BYTES = 256 * 1024
-/** How many of ten values must be alike to decide the columns. */
+/** How many values out of ten must be of one kind to determine the column mode. */
 const MAJORITY_OF_TEN = 9
 /** Tab, line feed, form feed, carriage return, escape. */
 const TEXT_CONTROLS = [0x09, 0x0a, 0x0c, 0x0d, 0x1b]
@@ -53,7 +53,7 @@ export async function resolveForm(
   const form = (schema: OutputSchema): FileForm => ({
     format,
     compression,
-    // Without chosen fields NDJSON has the value as it is: there are no columns to check.
+    // Without chosen fields, NDJSON contains the value unchanged, so there are no columns to check.
     schema: format === 'ndjson' && fields === undefined ? schema : checkSchema(schema),
     ...(spreadsheet ? { spreadsheet } : {}),
   })

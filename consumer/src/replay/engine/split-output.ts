@@ -26,9 +26,9 @@ export interface FinishedOutput {
 
 /** Exactly one of `finish` and `discard` is called. */
 export interface SplitOutput {
-  /** Records in the output; null = as many as the reader passed on. */
+  /** Number of records in the output; null = the reader's count applies. */
   readonly recordCount: number | null
-  /** Records that the output does not hold in full. */
+  /** Number of records that the output does not contain in full. */
   readonly rejectedCount: number
   /** Takes the records of a batch. If it returns a promise, the next batch must wait for it. Errors: OUTPUT_FAILED. */
   take(batch: ReplayBatch): Promise<void> | null
@@ -126,7 +126,7 @@ export class ChunkOutput implements SplitOutput {
 
 /** The handler that an application module creates for a split. */
 export interface SplitHandler {
-  /** The next batch comes when the promise is resolved. */
+  /** Handles a batch. The next one is delivered after the returned promise resolves. */
   batch(batch: ReplayBatch): void | Promise<void>
   /** Called at the end of the split, to make it durable. The split is finished when the promise is resolved. */
   close(): void | Promise<void>
@@ -166,16 +166,16 @@ export class ChunkCredit implements ByteTarget {
     this.#send(new Uint8Array(bytes))
   }
 
-  /** null = more can be sent; otherwise resolves when the main thread has taken enough. */
+  /** Returns null if more can be sent, or else a promise that resolves when the main thread has taken enough. */
   room(): Promise<void> | null {
     if (this.#outstandingBytes <= this.#bytesMax || this.#isReleased) return null
-    invariant(this.#waiter === null, 'one split at a time waits for room')
+    invariant(this.#waiter === null, 'only one split at a time waits for credit')
     return new Promise((resolve) => {
       this.#waiter = resolve
     })
   }
 
-  /** Lifts the limit: the main thread takes no more chunks, and the split that waits must end. */
+  /** Lifts the limit, so that a waiting split can end after the main thread has stopped taking chunks. */
   release(): void {
     this.#isReleased = true
     this.#waiter?.()

@@ -67,7 +67,7 @@ class WorkerThread implements SplitThread {
   }
 }
 
-/** Messages arrive in order and asynchronously, as from a thread. */
+/** Runs a worker in the main thread. Messages arrive in order and asynchronously, as from a worker thread. */
 class MainThread implements SplitThread {
   readonly #worker: Promise<SplitWorker | null>
 

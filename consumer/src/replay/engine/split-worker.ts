@@ -119,7 +119,7 @@ export class SplitWorker {
   /** Stops the current split and closes the source. */
   async stop(): Promise<void> {
     this.#stopping.abort(new StratalogError('CANCELLED', 'the replay was stopped'))
-    // The main thread takes no more chunks: a split that waits for it must end.
+    // The main thread takes no more chunks, so unblock a split that is waiting for credit.
     this.#credit.release()
     await this.#running
     await this.#source[Symbol.asyncDispose]()
@@ -174,7 +174,7 @@ export class SplitWorker {
       const { recordCount } = reader.stats
       const waiting = output.take(batch)
       if (waiting !== null) await waiting
-      // A batch is counted when it is read to its end, which a module of the application may not do.
+      // A batch is counted only when it is read to its end, which an application module might not do.
       if (output.recordCount === null && reader.stats.recordCount === recordCount) batch.forEach(() => {})
       if (this.#limiter !== null) await this.#limiter.pace(batch.sizeBytes, signal)
       throwIfAborted(signal)

@@ -1,4 +1,4 @@
-/** The result of a replay; `_summary.json` holds it, too. Plain JSON. */
+/** The result of a replay, which is also written to `_summary.json`. Plain JSON. */
 import type { ReplayGap } from '../gap.ts'
 import type { ReplayManifest } from '../manifest.ts'
 import { absentInAll } from '../sinks/field-path.ts'

@@ -45,7 +45,7 @@ export interface SplitCounts {
   readonly readBytes: number
 }
 
-/** A finished split. Plain JSON: it is a line of the checkpoint. */
+/** A finished split. Plain JSON, because it is stored as a line of the checkpoint. */
 export interface SplitResult extends SplitCounts {
   readonly splitId: string
   readonly gaps: readonly ReplayGap[]

@@ -8,7 +8,7 @@ const port = parentPort
 invariant(port !== null, 'this file runs in a worker thread')
 
 const send = (message: FromWorker): void => {
-  // Chunks are large: their memory is handed over instead of copied.
+  // Chunks are large, so their memory is transferred instead of copied.
   port.postMessage(message, message.type === 'chunk' ? [message.bytes.buffer as ArrayBuffer] : [])
 }
 

@@ -17,7 +17,10 @@ import {
 
 export interface PoolListeners {
   progress(splitId: string, counts: SplitCounts, position: number): void
-  /** The bytes of a split come in order. `taken` must be called when they are processed: the worker waits for it. */
+  /**
+   * Receives a split's bytes in order. `taken` must be called once they are processed, because the worker waits for
+   * that credit.
+   */
   chunk(splitId: string, bytes: Buffer, taken: () => void): void
   done(result: SplitResult): void
 }

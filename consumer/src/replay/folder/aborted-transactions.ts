@@ -24,7 +24,9 @@ export class AbortedInFolder {
     this.#endOffset = endOffset
   }
 
-  /** The batches that belong to no aborted transaction. Reads nothing while there are no transactions. */
+  /**
+   * Returns the batches that are not part of an aborted transaction. Reads no file until a transactional batch appears.
+   */
   async without(bytes: Buffer, batches: readonly BatchView[]): Promise<readonly BatchView[]> {
     if (!batches.some(({ header }) => header.transactional && !header.control)) return batches
     this.#aborted ??= this.#find()

@@ -110,7 +110,7 @@ export class DataFolder {
       const message = `${this.path} holds no partition ${partition} of ${topic}`
       throw partitionError('UNKNOWN_TOPIC_OR_PARTITION', place, message)
     }
-    // A broker writes the id before the first segment, and may have written both since the first look.
+    // A broker writes the id before the first segment, and may have written both since the first read.
     const lateId = await readTopicId(directory)
     if (lateId !== null) return { topic, partition, directory, topicId: lateId }
     throw partitionError('STORAGE_ERROR', place, `${directory} has no partition.metadata that names its topic`, {

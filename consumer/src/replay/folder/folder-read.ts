@@ -21,7 +21,7 @@ import { scanSegment } from './segment-scan.ts'
 const KIB = 1024
 const CHUNK_BYTES_MAX = 1024 * KIB
 const CHUNK_BYTES_MIN = 32 * KIB
-/** How often a listed file may be missing when it is opened: each time, retention may have run in between. */
+/** Maximum attempts to open a listed file. Retention may delete it between the listing and the open. */
 const ATTEMPTS_MAX = 10
 
 export async function* readFolder(
@@ -95,11 +95,11 @@ async function checkTopic(folder: DataFolder, split: ReplaySplit): Promise<Found
 
 interface SegmentRange {
   readonly segment: SegmentFile
-  /** Later batches of the segment are not wanted. */
+  /** The end of the range to read (exclusive). */
   readonly endOffset: number
-  /** Start of the next segment: this one should have every offset below it. */
+  /** Base offset of the next segment. This segment should contain every offset below it. */
   readonly nextBase: number
-  /** Epoch of the last batch before. */
+  /** Epoch of the last batch before this segment. */
   readonly leastEpoch: number
 }
 
@@ -139,7 +139,7 @@ async function* readSegment(
       epochAt: known,
     }
     for await (const step of scanSegment(file, scan)) {
-      if (step.kind === 'damage') {
+      if (step.kind === 'corruption') {
         damage = step
         break
       }

@@ -52,7 +52,7 @@ export async function headerAt(file: FileHandle, position: number): Promise<Batc
   return bytesRead < buffer.length ? null : headerOrNull(buffer, 0)
 }
 
-/** The file at its present size, for the functions that search it after corruption. */
+/** Returns a view of the file at its current size, for the functions that search it after corruption. */
 export async function segmentBytes(file: FileHandle): Promise<SegmentBytes> {
   const { size } = await file.stat()
   return {

@@ -30,7 +30,10 @@ import {
 import { scanSegment } from './segment-scan.ts'
 
 const SCAN_BYTES = 1024 * 1024
-/** How often the files are listed again because the checkpoint has changed: a broker writes one for each new or deleted file. */
+/**
+ * Maximum attempts to list the files while the checkpoint keeps changing. A broker writes one for each new or deleted
+ * file.
+ */
 const ATTEMPTS_MAX = 10
 
 /** A partition's files at one moment. */
@@ -98,7 +101,7 @@ function isLastFileMissing(checkpoint: LogCheckpoint | null, segments: readonly 
   return active !== undefined && !segments.some(({ baseOffset }) => baseOffset >= active)
 }
 
-/** Without the control batches at the end, which readers do not see. */
+/** Returns the bounds without the control batches at the end, which readers do not see. */
 export async function visibleBounds(state: PartitionState): Promise<SourceBounds> {
   const { logStartOffset, committedEnd, segments } = state
   let visibleEnd = committedEnd
@@ -178,12 +181,16 @@ async function cleanEnd(segments: readonly SegmentFile[], endOffset: number): Pr
   return found ?? endOffset
 }
 
-/** The end of the last segment without a torn write. It lies beyond any corruption, so that reading reports that. */
+/**
+ * Returns the end of the last segment, excluding a torn write. The end lies beyond any corruption, so that reading
+ * reports it.
+ */
 async function validEnd(segments: readonly SegmentFile[]): Promise<number> {
   const last = segments.at(-1)
   if (last === undefined) return 0
   const found = await withFile(last, async (file) => {
-    // Before the scan: a batch that a running broker completes meanwhile must not look like a corrupt one.
+    // Fix the file size before the scan, so that a batch that a running broker completes meanwhile does not look
+    // corrupt.
     const bytes = await segmentBytes(file)
     let position = await floorPosition(file, last, Number.MAX_SAFE_INTEGER)
     let end = (position === 0 ? null : await headerAt(file, position))?.baseOffset ?? last.baseOffset
@@ -212,7 +219,7 @@ async function validEnd(segments: readonly SegmentFile[]): Promise<number> {
 }
 
 function committedEndUnknown(folder: DataFolder, place: FoundPartition): StratalogError {
-  const message = `${folder.path} does not say how far ${place.topic}-${place.partition} is committed`
+  const message = `${folder.path} does not record how far ${place.topic}-${place.partition} is committed`
   return partitionError('OFFSET_NOT_AVAILABLE', place, message, {
     hint:
       'A running broker records it once a second: copy that file, too, or start the broker once. To read to ' +

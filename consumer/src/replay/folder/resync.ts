@@ -34,7 +34,7 @@ export async function resync(
   return next === null ? null : { position: next.position, offset: next.header.baseOffset }
 }
 
-/** Whether the next batch, or the end of the file, comes where the header says. */
+/** Whether the next batch, or the end of the file's offsets, follows at the position that the header implies. */
 async function isFollowed(file: FileHandle, { position, header }: PlacedHeader, endOffset: number): Promise<boolean> {
   const end = header.lastOffset + 1
   return end === endOffset || (await headerAt(file, position + header.sizeBytes))?.baseOffset === end

@@ -19,7 +19,7 @@ export type ScanStep =
       readonly leaderEpoch: number
     }
   /** The batch of `offset`, which should be at `position`, is corrupt or missing. The scan ends. */
-  | { readonly kind: 'damage'; readonly position: number; readonly offset: number; readonly reason: string }
+  | { readonly kind: 'corruption'; readonly position: number; readonly offset: number; readonly reason: string }
 
 export interface ScanOptions {
   readonly position: number
@@ -63,7 +63,7 @@ export async function* scanSegment(file: FileHandle, options: ScanOptions): Asyn
       }
       if (fault !== null) {
         const offset = place.expectedOffset ?? 0
-        yield { kind: 'damage', position: place.position, offset, reason: fault }
+        yield { kind: 'corruption', position: place.position, offset, reason: fault }
       }
       if (isOver) return
     }
@@ -72,7 +72,7 @@ export async function* scanSegment(file: FileHandle, options: ScanOptions): Asyn
   }
 }
 
-/** `neededBytes`: what the next batch needs; 0 = the scan is over. */
+/** The result of `takeBatches`. `neededBytes` is the size to read for the next batch; 0 = the scan is complete. */
 interface Taken {
   readonly batches: readonly BatchView[]
   readonly wholeBytes: number
@@ -97,7 +97,7 @@ function takeBatches(buffer: Buffer, isFileEnd: boolean, place: Place, options: 
     if (header === null) return stop(RECORD_BATCH_OVERHEAD_BYTES)
     if (typeof header === 'string') return stop(0, header)
     const { baseOffset, sizeBytes } = header
-    // Checked before the size is trusted, for which memory is allocated.
+    // Validate the header first, because its size determines how much memory is allocated.
     const known = options.leastEpoch === null ? null : options.epochAt(baseOffset)
     const leastEpoch = options.leastEpoch === null ? Number.NEGATIVE_INFINITY : place.leastEpoch
     const fault = placeFault(buffer, at, place.expectedOffset ?? baseOffset, leastEpoch)
@@ -115,7 +115,7 @@ function takeBatches(buffer: Buffer, isFileEnd: boolean, place: Place, options: 
   }
   return stop(0)
 }
-/** A new buffer each time, as the reader keeps it. */
+/** Reads into a new buffer each time, because the reader keeps it. */
 async function readAt(
   file: FileHandle,
   position: number,

@@ -1,6 +1,6 @@
 /**
- * Finds the first record at or after a timestamp in a directory. The checkpoint shows which segments are too old, and the time index where
- * to begin in the others; only the batches themselves decide.
+ * Finds the first record at or after a timestamp in a directory. The checkpoint rules out segments that are too old,
+ * and the time index gives a starting point in the others. The result is always determined from the batches themselves.
  */
 import type { FileHandle } from 'node:fs/promises'
 import { isStratalogError } from '@stratalog/proto'
@@ -20,8 +20,8 @@ interface Place {
 }
 
 /**
- * null when no record below the committed end is that late. A missing file may have had such a record unless its largest timestamp is
- * known to be earlier: then the result is the start of the missing range.
+ * Returns null if no record below the committed end has such a timestamp. A missing file may have contained one, unless
+ * its largest timestamp is known to be earlier; in that case the result is the start of the missing range.
  */
 export async function offsetForTime(state: PartitionState, timestampMs: number): Promise<number | null> {
   const newest = new Map(state.checkpoint?.sealed.map(({ baseOffset, maxTimestamp }) => [baseOffset, maxTimestamp]))
@@ -53,8 +53,9 @@ async function firstPresent(
 }
 
 /**
- * The times of a corrupt batch are unknown. If the records after it are late enough, it may hold the wanted record, and the result
- * lies within it: reading then reports the corruption, whether the result is the start or the end of a range.
+ * The timestamps of a corrupt batch are unknown. If the records after it are late enough, it may contain the record, so
+ * the result lies within it. Reading then reports the corruption, whether the result is the start or the end of a
+ * range.
  *
  * @param endOffset of the committed part of the segment (exclusive).
  */
@@ -65,7 +66,7 @@ async function searchSegment(
   timestampMs: number,
 ): Promise<number | null> {
   let place: Place | null = await searchStart(file, segment, timestampMs)
-  /** An offset in the corruption that no record has followed yet. */
+  /** An offset within corrupt data that no valid record has followed yet. */
   let inCorruption: number | null = null
   while (place !== null) {
     const scan = scanSegment(file, {
@@ -78,7 +79,7 @@ async function searchSegment(
     })
     place = null
     for await (const step of scan) {
-      if (step.kind === 'damage') {
+      if (step.kind === 'corruption') {
         place = await resync(file, step.position, step.offset, endOffset)
         const corruptEnd = place?.offset ?? endOffset
         if (corruptEnd <= logStartOffset) continue

@@ -1,8 +1,8 @@
 /**
  * Writes an Arrow IPC stream (`.arrows`) with the package flechette: the schema, then one record batch at a time.
  *
- * The package encodes whole tables. Each record batch is encoded as a table of its own, of which all but the first lose their
- * schema message, and all lose their end-of-stream mark, which `finish` writes once.
+ * The package encodes only whole tables, so each record batch is encoded as its own table. The schema message is
+ * stripped from all but the first, and the end-of-stream marker from all; `finish` writes that marker once.
  */
 import { invariant, type TopicPartition } from '@stratalog/proto'
 import { nodeZstd } from '@stratalog/proto/records'
@@ -65,7 +65,7 @@ class ArrowWriter implements RowGroupWriter {
   writeRows(cells: readonly (readonly Cell[])[]): void {
     const codec = this.#codec === 'zstd' ? { codec: this.#arrow.CompressionType.ZSTD } : {}
     const encoded = this.#arrow.tableToIPC(this.#table(cells), { format: 'stream', ...codec })
-    invariant(encoded !== null, 'without a sink the bytes come back')
+    invariant(encoded !== null, 'tableToIPC returns the bytes when it has no sink')
     const bytes = Buffer.from(encoded)
     const end = bytes.length - END_OF_STREAM.length
     invariant(bytes.subarray(end).equals(END_OF_STREAM), 'an Arrow stream ends with its mark')

@@ -48,7 +48,7 @@ export class ColumnarEncoder implements RecordEncoder {
     for (let index = 0; index < row.length; index++) {
       const cell = row[index] ?? null
       this.#bytes += CELL_BYTES + (typeof cell === 'string' || Buffer.isBuffer(cell) ? cell.length : 0)
-      // A copy: a view would keep the whole batch in memory.
+      // Copy the cell, because a view would keep the whole batch in memory.
       this.#cells[index]!.push(Buffer.isBuffer(cell) ? Buffer.from(cell) : cell)
     }
     this.#rowCount++

@@ -8,8 +8,8 @@ import { StratalogError } from '@stratalog/proto'
 import type { TimePrecision } from './instant.ts'
 
 /**
- * `string` holds any value: a text as it is, anything else as its JSON text; `json` holds the JSON text of any value; `timestamp`
- * holds RFC 3339 times and ms since 1970; `int64` is exact.
+ * `string` holds any value: text unchanged, anything else as JSON text. `json` holds the JSON text of any value.
+ * `timestamp` holds RFC 3339 times and ms since 1970. `int64` is exact.
  */
 export type ColumnType = 'boolean' | 'int32' | 'int64' | 'double' | 'string' | 'json' | 'binary' | 'timestamp'
 
@@ -122,8 +122,8 @@ export function checkSchema(schema: OutputSchema): OutputSchema {
 const FIELD = /\s*(?:("(?:[^"\\]|\\.)*")|((?!")[^,:]*?))\s*(?::\s*([^,]*?)\s*)?(?:,|$)/y
 
 /**
- * A schema as text: `name:type,name:type`, such as `id:int64,user.name,at:timestamp(6)`. The default type is `string`. A name with a comma, a
- * colon or outer spaces stands in double quotes, as in JSON. Errors: INVALID_CONFIG.
+ * Parses a schema given as `name:type,name:type`, such as `id:int64,user.name,at:timestamp(6)`. The default type is
+ * `string`. A name with a comma, a colon or outer spaces must be in double quotes, as in JSON. Errors: INVALID_CONFIG.
  */
 export function parseFields(text: string): Column[] {
   const fields: Column[] = []

@@ -6,7 +6,7 @@ interface RawNumber {
   readonly rawJSON: string
 }
 
-/** Newer than the types that we compile with. */
+/** The JSON source text access API, which is newer than the type definitions that we compile with. */
 interface ExactJson {
   rawJSON(text: string): RawNumber
   isRawJSON(value: unknown): boolean
@@ -87,7 +87,7 @@ export function isJsonObject(value: unknown): value is Readonly<Record<string, u
   return typeof value === 'object' && value !== null && !Array.isArray(value) && keptNumber(value) === null
 }
 
-/** The value of a field; undefined for what every object inherits, such as `toString`. */
+/** Returns the value of a field; undefined for inherited properties such as `toString`. */
 export function ownField(object: Readonly<Record<string, unknown>>, name: string): unknown {
   const value = object[name]
   if (value === undefined || (name in Object.prototype && !Object.hasOwn(object, name))) return undefined

@@ -14,7 +14,7 @@ export type Cell = number | bigint | boolean | string | Buffer | FineInstant | n
 /** Starts a cell with binary data, in base64: a `data:` URL (RFC 2397). */
 const BASE64_MARK = 'data:application/octet-stream;base64,'
 const MARK_BYTES = Buffer.from(BASE64_MARK)
-/** All supported runtimes have it; the types that we compile with do not. */
+/** `isWellFormed` exists in all supported runtimes, but not in the type definitions that we compile with. */
 interface UnicodeText {
   isWellFormed(): boolean
 }
@@ -48,7 +48,7 @@ export function whyUnfit({ type, precision }: Column, value: unknown): string {
   return `${text.length > 60 ? `${text.slice(0, 57)}...` : text}, the column is ${type}${precision === undefined ? '' : `(${precision})`}`
 }
 
-/** A lone surrogate, which JSON can write as an escape, has no UTF-8. */
+/** Returns undefined for a string with a lone surrogate, which JSON can escape but UTF-8 cannot encode. */
 function stringCell(value: unknown): string | undefined {
   if (typeof value !== 'string') return JSON.stringify(value)
   return (value as unknown as UnicodeText).isWellFormed() ? value : undefined
@@ -75,8 +75,8 @@ export function fitsTextColumn(bytes: Buffer): boolean {
 }
 
 /**
- * A key or value in a column of text: the bytes themselves where they are text, else `data:` and base64. A text that starts like
- * such a cell is written in base64, too, so that the mark always means base64.
+ * Returns the cell for a key or value in a text column: the bytes themselves if they are text, otherwise a base64
+ * `data:` URL. Text that starts like such a URL is encoded too, so that the prefix always means base64.
  */
 export function textCell(bytes: Buffer): Buffer | string {
   if (fitsTextColumn(bytes) && !bytes.subarray(0, MARK_BYTES.length).equals(MARK_BYTES)) return bytes

@@ -4,8 +4,9 @@ import { isJsonObject, ownField } from './exact-json.ts'
 const INDEX = /^\d+$/
 
 /**
- * The value at a path; undefined where there is none. A number selects an item of a list. Where the names lead nowhere, several of
- * them may stand for one key that contains dots: `tags.http.method` also finds `{"tags":{"http.method":"GET"}}`.
+ * Returns the value at a path; undefined if there is none. A number selects a list item. If the path does not resolve,
+ * several names may be joined into one key that contains dots: `tags.http.method` also finds
+ * `{"tags":{"http.method":"GET"}}`.
  */
 export function fieldAt(value: unknown, path: readonly string[], start = 0): unknown {
   let name = path[start]
@@ -19,7 +20,7 @@ export function fieldAt(value: unknown, path: readonly string[], start = 0): unk
   }
 }
 
-/** Reads a chosen field: the top-level key of exactly this name, or else the path that the name spells. */
+/** Returns a reader for a chosen field: the top-level key with exactly this name, or else the name as a dotted path. */
 export function fieldReader(name: string): (object: Readonly<Record<string, unknown>>) => unknown {
   const path = name.split('.')
   return (object) => {
@@ -28,7 +29,9 @@ export function fieldReader(name: string): (object: Readonly<Record<string, unkn
   }
 }
 
-/** The fields that are absent in every list. Undefined lists are of readers that examined no record. */
+/**
+ * Returns the fields that are absent in every list. Undefined lists, from readers that examined no record, are ignored.
+ */
 export function absentInAll(lists: readonly (readonly string[] | undefined)[]): string[] {
   const [first = [], ...others] = lists.filter((list) => list !== undefined)
   return first.filter((name) => others.every((list) => list.includes(name)))

@@ -12,7 +12,7 @@ export type FileFormat = 'ndjson' | 'csv' | 'parquet' | 'arrow'
 /** See {@link COMPRESSIONS} for what each format allows. */
 export type FileCompression = 'none' | 'gzip' | 'zstd' | 'snappy'
 
-/** The first is the default. */
+/** The compressions that each format allows. The first is the default. */
 export const COMPRESSIONS: Readonly<Record<FileFormat, readonly FileCompression[]>> = {
   ndjson: ['none', 'gzip', 'zstd'],
   csv: ['none', 'gzip', 'zstd'],
@@ -27,7 +27,7 @@ const COLUMN_MODES: Readonly<Record<FileFormat, readonly ColumnsMode[]>> = {
   arrow: ['raw', 'text', 'json'],
 }
 
-/** Plain JSON: it is part of the checkpoint. */
+/** The format, compression and schema of an output. Plain JSON, because it is stored in the checkpoint. */
 export interface FileForm {
   readonly format: FileFormat
   readonly compression: FileCompression

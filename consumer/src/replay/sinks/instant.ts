@@ -14,7 +14,7 @@ export interface FineInstant {
 /** A number is ms since 1970. */
 export type Instant = number | FineInstant
 
-/** A day, or a time with a zone. Without a zone it would mean another instant on another machine. */
+/** A date, or a time with a zone. A time without a zone would be a different instant on another machine. */
 const INSTANT =
   /^(\d{4}-\d{2}-\d{2})(?:[T ](\d{2}:\d{2})(?:(:\d{2})(?:[.,](\d+))?)? ?(?:Z|([+-]\d{2})(?::?(\d{2}))?))?$/i
 /** Latest time that a Date can write in ISO 8601. */

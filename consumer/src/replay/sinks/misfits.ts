@@ -37,7 +37,7 @@ export class MisfitLog {
     this.#place = { topic, partition }
   }
 
-  /** At most 100 by name, and one for the other fields of each reason. */
+  /** The entries: at most 100 named fields, plus one entry per reason for all other fields. */
   get all(): readonly Misfit[] {
     return [...this.#found.values()]
   }
@@ -61,7 +61,7 @@ export function mergeMisfits(lists: Iterable<readonly Misfit[]>): Misfit[] {
   return [...merged.values()]
 }
 
-/** @param first makes the entry; its `field` is null where too many are counted by name. */
+/** @param first creates the entry. Its `field` is null once the limit of named fields is reached. */
 function addTo(
   found: Map<string, Misfit>,
   reason: MisfitReason,

@@ -66,7 +66,7 @@ class RowGroups implements RowGroupWriter {
       name: column.name,
       data: parquetCells(column, cells[index]!),
     }))
-    // The target is synchronous: the promise is resolved already.
+    // The target is synchronous, so the promise is already resolved.
     void this.#writer.write({ columnData, rowGroupSize: rowCount })
   }
 }

@@ -38,7 +38,7 @@ export class ChunkBuffer {
     this.#target = target
   }
 
-  /** The chunk, with room for `bytes` contiguous bytes from `position` on. */
+  /** Returns the chunk, with space for `bytes` contiguous bytes from `position` on. */
   room(bytes: number): Buffer {
     if (bytes > this.#chunk.length - this.position) {
       this.flush()

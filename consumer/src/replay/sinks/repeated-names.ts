@@ -1,4 +1,7 @@
-/** Finds names that an object has more than once: `JSON.parse` keeps only the last value, and the others would be lost. */
+/**
+ * Finds duplicate member names in JSON objects, whose earlier values would be lost because `JSON.parse` keeps only the
+ * last.
+ */
 import { type JsonMember, jsonMembers } from '@stratalog/proto'
 import { isJsonObject, parseVerbatim } from './exact-json.ts'
 
@@ -7,8 +10,8 @@ const QUOTE = 0x22
 const SPACE = 0x20
 
 /**
- * All members whose name the object has more than once, or whose value contains an object with such a name; null for none, which is
- * decided quickly.
+ * Returns all members whose name is duplicated, or whose value contains an object with a duplicate name. Returns null,
+ * by a fast check, if there are none.
  *
  * @param bytes the JSON text of an object.
  * @param parsed the same object.
@@ -30,7 +33,9 @@ function repeatsInside(text: string): boolean {
   return memberCount(text) !== nameCount(parseVerbatim(text))
 }
 
-/** The number of members of all objects in a JSON text, or more, as text inside a string may look like a member. */
+/**
+ * An upper bound on the number of members of all objects in a JSON text; text inside a string may look like a member.
+ */
 function memberCountMax(bytes: Buffer): number {
   let count = 0
   for (let index = 1; index < bytes.length; index++) {

@@ -18,12 +18,12 @@ type Rest = Map<string, readonly string[]>
 
 type JsonObject = Readonly<Record<string, unknown>>
 
-/** Parsing and writing JSON are recursive: deep values overflow the stack. */
-const TOO_DEEP = 'the value has lists or objects in more levels than can be read'
+/** Parsing and writing JSON are recursive, so deeply nested values overflow the stack. */
+const TOO_DEEP = 'the value is nested too deeply to be parsed'
 
 export class RowShaper {
   readonly columns: readonly Column[]
-  /** The cells of the last record; used again for the next. */
+  /** The cells of the last record; reused for the next one. */
   readonly row: Cell[]
   readonly misfits: MisfitLog
   readonly #schema: OutputSchema
@@ -38,7 +38,7 @@ export class RowShaper {
   /** Fields of the last record without a column; the map is reused for the next record. */
   readonly #rest: Rest = new Map()
 
-  /** @param precision of timestamp columns that have none; undefined = they keep all digits. */
+  /** @param precision the precision of timestamp columns that specify none; undefined = keep all digits. */
   constructor(schema: OutputSchema, place: TopicPartition, precision?: TimePrecision) {
     this.#schema = schema
     this.#partition = place.partition

@@ -47,7 +47,7 @@ function typeOf(value: unknown): ColumnType {
   if (typeof value === 'boolean') return 'boolean'
   const number = typeof value === 'number' ? value : keptNumber(value)
   if (number === null) return 'json'
-  // A number that was written with a point or an exponent is no integer.
+  // A number that was written with a decimal point or an exponent is not treated as an integer.
   if (typeof number === 'number' ? Number.isSafeInteger(number) : /^-?\d+$/.test(number)) {
     return int64Of(number) === null ? 'string' : 'int64'
   }

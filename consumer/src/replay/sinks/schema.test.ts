@@ -207,7 +207,7 @@ test('a value with more levels than the stack holds is kept as text', () => {
   const value = `{"a":${'['.repeat(50_000)}${']'.repeat(50_000)}}`
   assert.equal(shaper.shape(record({ value })), null)
   assert.deepEqual(shaper.row.slice(5), [JSON.stringify(value), null])
-  assert.match(shaper.misfits.all[0]?.detail ?? '', /more levels/)
+  assert.match(shaper.misfits.all[0]?.detail ?? '', /nested too deeply/)
 })
 
 test('what every object inherits is no field', () => {

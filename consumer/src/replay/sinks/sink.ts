@@ -43,7 +43,7 @@ export interface FileSink extends FormOptions {
 /** Text (NDJSON or CSV) in order within each partition. */
 export interface TextSink extends FormOptions {
   readonly kind: 'text'
-  /** More bytes come when the promise is resolved. */
+  /** Receives the next bytes. The next call waits for the returned promise. */
   write(bytes: Buffer): void | Promise<void>
 }
 

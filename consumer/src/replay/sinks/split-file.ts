@@ -1,5 +1,6 @@
 /**
- * Writes the file of one split under a temporary name, syncs it, then renames it: a file with its final name is complete.
+ * Writes the file of one split under a temporary name, syncs it and renames it, so that a file with its final name is
+ * always complete.
  */
 import { createHash, type Hash, randomBytes } from 'node:crypto'
 import { dirname } from 'node:path'
@@ -67,7 +68,7 @@ export class SplitFile implements ByteTarget {
       this.#close()
       this.#files.remove(this.#temporaryPath)
     } catch {
-      // A resume removes what is left.
+      // A resumed run removes the leftover file.
     }
   }
 

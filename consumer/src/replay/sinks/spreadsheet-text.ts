@@ -3,14 +3,14 @@
  * front makes them text, as when a person types it.
  */
 
-/** Without it Excel takes UTF-8 for the local code page. */
+/** Without it, Excel decodes the file with the local code page instead of UTF-8. */
 export const BYTE_ORDER_MARK = '\ufeff'
 
-/** Starts a formula; also in the wide forms of East Asian keyboards. */
+/** Matches text that starts a formula, including the full-width characters of East Asian keyboards. */
 const FORMULA = /^[\s\ufeff]*[=+\-@\uff1d\uff0b\uff0d\uff20]|^[\t\r]/
 /** A number that is shown as it is written. */
 const PLAIN_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/
-/** Taken for a number, and shown without its zeros, sign or exponent. */
+/** Matches text that a spreadsheet would parse as a number and show without its zeros, sign or exponent. */
 const CHANGED_NUMBER = /^[+-]?(?:0\d+|\d+(?:\.\d*)?[eE][+-]?\d+|\d*\.\d*0|\.\d+)$/
 /** Digits of a number that a spreadsheet keeps. */
 const DIGITS_MAX = 15
@@ -20,7 +20,7 @@ export function spreadsheetText(text: string): string {
   return FORMULA.test(text) || CHANGED_NUMBER.test(text) ? `'${text}` : text
 }
 
-/** Still a number, unless it has more digits than a spreadsheet keeps. */
+/** Formats a number, with an apostrophe only if it has more digits than a spreadsheet keeps. */
 export function spreadsheetNumber(value: number | bigint | boolean): string {
   const text = String(value)
   return typeof value !== 'boolean' && Number.isInteger(Number(value)) && hasManyDigits(text) ? `'${text}` : text

@@ -46,7 +46,7 @@ export class StreamCompressor implements ByteTarget {
     })
   }
 
-  /** null = more can be written; otherwise resolves when the thread pool has caught up. */
+  /** Returns null if more can be written, or else a promise that resolves when the thread pool has caught up. */
   room(): Promise<void> | null {
     this.#check()
     if (this.#backlogBytes <= BACKLOG_BYTES_MAX) return null

@@ -27,7 +27,10 @@ export interface CopiedRecord {
   readonly timestamp?: number
 }
 
-/** The part of a producer that the copy uses; `createProducer` of @stratalog/producer makes one. Idempotent, with `acks` of all. */
+/**
+ * The producer methods that the copy uses; see `createProducer` of @stratalog/producer. The producer must be
+ * idempotent, with `acks: 'all'`.
+ */
 export interface CopyProducer {
   close?(): Promise<void>
   /** Writes records in order and resolves when all are acknowledged. */
@@ -85,8 +88,8 @@ class TopicCopy implements RecordSink {
   /** End offset of what is acknowledged, by partition of the destination. */
   readonly #ends = new Map<number, number>()
   /**
-   * Records that an earlier run wrote after its last finished split, by partition of the destination: 4-byte fingerprints, the first
-   * record last.
+   * 4-byte fingerprints of the records that an earlier run wrote after its last finished split, by destination
+   * partition, in reverse order.
    */
   readonly #present = new Map<number, number[]>()
   #partitionCount = 0

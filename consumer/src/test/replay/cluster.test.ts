@@ -140,7 +140,7 @@ describe('a reader of a split', () => {
     world.broker.startFault = () => new StratalogError('OFFSET_NOT_AVAILABLE')
     await assert.rejects(read(world.source({ retryTimeoutMs: 300 }), splitOf(0, 200)), {
       code: 'OFFSET_OUT_OF_RANGE',
-      message: /is wanted up to 200, but what is known to be committed ends at 0/,
+      message: /was requested up to offset 200, but its known committed end is 0/,
     })
   })
 })

@@ -33,7 +33,7 @@ test('a compacted topic is read with its offsets, whole and cut into splits, fro
       ({ records }) => records.length,
       (error: unknown) => {
         // The broker has not noted the last records yet.
-        assert.match(String(error), /does not say how far|is known to be committed/)
+        assert.match(String(error), /does not record how far|known committed end/)
         return UPDATES
       },
     )

@@ -186,7 +186,7 @@ describe('what a folder does not vouch for', () => {
     await folder.finish(null)
     await assert.rejects(planReplay(folderSource(folder.dataDir), TOPICS), {
       code: 'OFFSET_NOT_AVAILABLE',
-      message: /does not say how far t-0 is committed/,
+      message: /does not record how far t-0 is committed/,
       hint: /unsafeToLogEnd/,
     })
     const source = folderSource(folder.dataDir, { unsafeToLogEnd: true })
@@ -202,7 +202,7 @@ describe('what a folder does not vouch for', () => {
     await writeFile(join(folder.dataDir, 'committed-offset-checkpoint'), noteOf(mark))
     await assert.rejects(readAll(folderSource(folder.dataDir), manifest), {
       code: 'OFFSET_OUT_OF_RANGE',
-      message: /wanted up to 303, but what is known to be committed ends at 100/,
+      message: /requested up to offset 303, but its known committed end is 100/,
     })
     await writeFile(join(folder.dataDir, 'committed-offset-checkpoint'), '0\n1\nt x 0')
     await assert.rejects(readAll(folderSource(folder.dataDir), manifest), { code: 'STORAGE_ERROR' })
@@ -222,7 +222,7 @@ describe('a copy that is younger than the note of another one before it', () => 
     assert.equal((await readAll(source, shorter)).records.length, 290)
     await assert.rejects(readAll(source, manifest), {
       code: 'OFFSET_OUT_OF_RANGE',
-      message: /is known to be committed ends at 293/,
+      message: /known committed end is 293/,
     })
     await writeFile(join(folder.directory, 'log-checkpoint'), checkpoint({ flushedEndOffset: folder.endOffset }))
     await assert.rejects(readAll(source, manifest), { code: 'CORRUPT_MESSAGE', message: /the file ends before it/ })
@@ -269,7 +269,7 @@ describe('a topic that is not the one planned', () => {
     })
     await assert.rejects(read(source, { ...split!, leaderEpoch: 7 }), {
       code: 'OFFSET_OUT_OF_RANGE',
-      message: /written by the leader of epoch 2; the plan knows it as of epoch 7/,
+      message: /written by the leader of epoch 2; the plan expects epoch 7/,
     })
     await rm(folder.directory, { recursive: true })
     await assert.rejects(read(source, split!), { code: 'UNKNOWN_TOPIC_OR_PARTITION' })

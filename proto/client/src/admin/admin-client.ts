@@ -228,7 +228,9 @@ export class AdminClient {
     })
   }
 
-  /** Deletes the oldest records on all replicas. Errors: OFFSET_OUT_OF_RANGE beyond the visible end; as above. */
+  /**
+   * Deletes the oldest records on all replicas. Errors: OFFSET_OUT_OF_RANGE beyond the visible end; UNKNOWN_TOPIC_ID.
+   */
   async deleteRecords(deletion: RecordDeletion, options: CallOptions = {}): Promise<RecordDeletionResult> {
     checkRequest('deleteRecords', deletion)
     const { topic, partition, beforeOffset, topicId, validateOnly = false } = deletion

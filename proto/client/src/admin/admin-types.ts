@@ -105,7 +105,7 @@ export interface SplitQuery extends TopicPartition {
   readonly targetBytes?: number | undefined
 }
 
-/** Begins and ends at batch boundaries, except at the start and end of the range. */
+/** An offset range that begins and ends at batch boundaries, except at the start and end of the queried range. */
 export interface PartitionSplit {
   readonly startOffset: number
   readonly endOffset: number
@@ -221,7 +221,7 @@ export interface FeatureLevelChange {
 /** A replica, as the leader sees it. */
 export interface ReplicaDescription {
   readonly brokerId: number
-  /** 0 for the broker's first replica of the partition; one more for each that was lost and rebuilt. */
+  /** 0 for the broker's first replica of the partition; incremented each time the replica is lost and rebuilt. */
   readonly generation: number
   /** A learner is still catching up and does not vote yet. A missing replica should exist but does not. */
   readonly role: 'leader' | 'voter' | 'learner' | 'missing'

@@ -44,7 +44,7 @@ export interface BrokerBalance {
 }
 
 export interface BalancePlan {
-  /** The first 1,000, in their order. */
+  /** The first 1,000 steps, in order. */
   readonly steps: readonly BalanceStep[]
   readonly stepCount: number
   /** Total bytes to copy between brokers. */

@@ -177,7 +177,7 @@ function nameOr<Name extends string>(
   return nameOfCode(codes, code) ?? (`unknown-${code}` as Name)
 }
 
-/** On the wire an empty name is the default, which here is null. */
+/** Converts an entity to its message. The default entity is null in this API and an empty name on the wire. */
 function entityMessage(entity: QuotaEntity): stratalog.v1.QuotaEntity.$Properties {
   const { user, clientId, ip } = entity
   for (const [name, value] of Object.entries(entity)) {

@@ -54,7 +54,7 @@ export function callAnyBroker<T>(
       isDone = true
       clearTimeout(timer)
       stopListening()
-      // Only if needed, because creating an error costs more than the rest, and most calls use one broker.
+      // Abort only if needed, because creating an error is expensive and most calls use a single broker.
       if (runningCount > 0) losing.abort(new StratalogError('CANCELLED', 'another broker has responded'))
       resolve(broker === undefined ? outcome : { ...outcome, broker })
     }
@@ -80,7 +80,7 @@ export function callAnyBroker<T>(
         finish(outcome, broker)
         return
       }
-      // CANCELLED without the signal: `mayBegin` refused the attempt, which is no failure of the call.
+      // CANCELLED without an aborted signal means that `mayBegin` declined the attempt. The call has not failed.
       if (outcome.error.code !== 'CANCELLED' || signal.aborted) {
         failure = outcome
         if (!outcome.sent) notReached.set(broker, outcome.error)
@@ -99,7 +99,10 @@ export function callAnyBroker<T>(
   })
 }
 
-/** Names each broker with its reason, as any of them may be the one that was meant. */
+/**
+ * Builds an error that lists every broker with its failure, because any of them may be the one that the user expected
+ * to reach.
+ */
 function noneReached(errors: ReadonlyMap<BrokerAddress, StratalogError>, last: CallFailure): CallFailure {
   if (errors.size < 2) return last
   const reasons = Array.from(errors, ([broker, { cause, message }]) => {

@@ -44,7 +44,7 @@ export interface StreamOptions {
 export interface WriteListeners {
   /** Called when the message is passed to the socket; not called if the stream ends first. */
   readonly onWritten?: () => void
-  /** Gets the buffer that the message was copied into, which `freeFrame` may free later. */
+  /** Receives the buffer that the message was copied into, which `freeFrame` may free later. */
   readonly onFramed?: (frame: Uint8Array) => void
 }
 
@@ -66,7 +66,7 @@ export class BrokerStream<RequestIn, ResponseOut> {
   readonly #onClose: () => void
   #call: CallStream<GivenMessage<RequestIn>, ResponseOut> | null = null
   #channel: CallChannel | null = null
-  /** Messages written before the connection was ready; bounded by callers that heed `write`. */
+  /** Messages written before the connection was ready. Bounded as long as callers respect the result of `write`. */
   #early: GivenMessage<RequestIn>[] = []
   #stopRenewing: (() => void) | null = null
   #unwrittenBytes = 0

@@ -38,7 +38,10 @@ const CLOSED_AFTER_HANDSHAKE_HINT =
 const UNREACHABLE_HINT =
   'Check that the brokers are running, that the addresses are correct (option bootstrap, or STRATALOG_BOOTSTRAP), and whether they require TLS (option tls).'
 
-/** A broker gives no reason when it refuses a client certificate that TLS itself has accepted. */
+/**
+ * A connection that closed right after the TLS handshake. A broker does this, without reporting a reason, when it
+ * rejects a client certificate that TLS itself accepted.
+ */
 export class ClosedAfterHandshakeError extends Error {
   constructor(cause: Error) {
     super(`the connection ended after the TLS handshake: ${cause.message}`, { cause })

@@ -23,7 +23,7 @@ import { type Committer, type Coordinator, type FindCoordinator, GroupCommitCall
 import { callWithRole } from './role-call.ts'
 import type { RpcCaller } from './rpc-caller.ts'
 
-/** Groups whose coordinators are remembered; beyond it the oldest entry is dropped. */
+/** Maximum groups whose coordinators are cached. Beyond it, the oldest entry is dropped. */
 const GROUPS_MAX = 1_000
 
 /** Errors after which the coordinator must be looked up; the call did nothing. */
@@ -67,7 +67,7 @@ export class GroupCaller {
   readonly #coordinators = new Map<string, Coordinator>()
   /** Brokers that have been found as coordinators, by id. */
   readonly #brokers = new Map<number | null, BrokerAddress>()
-  /** Group id to broker id, of the groups that were listed last. */
+  /** Coordinator id by group id, from the last `listGroups` response. */
   #listed = new Map<string, number>()
 
   constructor(client: RpcCaller, random: () => number = Math.random) {
@@ -82,7 +82,9 @@ export class GroupCaller {
     return this.#coordinators.get(groupId)?.broker ?? null
   }
 
-  /** The next calls for these groups need no look-up when the coordinator's address is known. */
+  /**
+   * Caches the coordinator ids of a group listing, so that later calls need no lookup if the broker's address is known.
+   */
   useListing(groups: readonly { readonly groupId: string; readonly coordinatorId: number }[]): void {
     this.#listed = new Map(groups.map(({ groupId, coordinatorId }) => [groupId, coordinatorId]))
   }
@@ -193,7 +195,7 @@ export class GroupCaller {
     )
   }
 
-  /** @returns the coordinator that the error names, or `null`. */
+  /** Drops the cached coordinator, and caches the one that the error names. @returns that coordinator, or `null`. */
   #forget(groupId: string, { leader }: StratalogError): BrokerAddress | null {
     const partition = this.#coordinators.get(groupId)?.partition ?? null
     this.#coordinators.delete(groupId)

@@ -33,7 +33,7 @@ export interface Coordinator {
 /** Looks up a group's coordinator. */
 export type FindCoordinator = (groupId: string, options: CallOptions) => Promise<Coordinator>
 
-/** A client whose groups commit. */
+/** A client that commits offsets for its groups. */
 export interface Committer {
   readonly client: RpcCaller
   /** See access-key.ts. */
@@ -64,7 +64,7 @@ interface Lane {
   patience: NodeJS.Timeout | null
 }
 
-/** Estimated bytes of the commits of one call; a larger one goes alone. */
+/** Maximum estimated size of the commits in one call. A larger commit is sent alone. */
 const CALL_BYTES_MAX = 256 * 1024
 /** Estimated size of an offset, excluding its strings. */
 const OFFSET_BYTES = 64

@@ -27,8 +27,8 @@ interface PartitionRecords {
 /**
  * One acknowledgement for each record, in the order of the request.
  *
- * Errors: those of the topic's metadata; the first one when every leader failed. If only some failed, it is in the
- * acknowledgements.
+ * Errors: those of fetching the topic's metadata; the first call's error if the calls to all leaders failed. If only
+ * some failed, their errors are in the acknowledgements.
  */
 export async function producePlain(
   client: RpcCaller,
@@ -69,7 +69,9 @@ export async function producePlain(
   return acks
 }
 
-/** Only null is a tombstone: a missing value must not become one. Errors: INVALID_RECORD, INVALID_CONFIG. */
+/**
+ * Validates a record. Only null is a tombstone, so a missing value is rejected. Errors: INVALID_RECORD, INVALID_CONFIG.
+ */
 function checkRecord(topic: string, record: PlainRecord): void {
   checkRequest('a record of produceRecords', record)
   for (const header of record.headers ?? []) checkRequest('a header of produceRecords', header)

@@ -23,7 +23,7 @@ export interface RoleCall<T> {
   readonly attempt: (signal: AbortSignal) => Promise<T>
   /** Queries other brokers for the current holder of the role; null if there is none. */
   readonly findHolder: (signal: AbortSignal) => Promise<BrokerAddress | null>
-  /** Time since anything came from the broker, ms. */
+  /** Time since any data arrived from the broker, in ms. */
   readonly silentMs: (broker: BrokerAddress) => number
   readonly signal: AbortSignal | undefined
 }

@@ -22,6 +22,6 @@ export interface RpcCaller {
     request: RequestIn,
     options?: ClientCallOptions,
   ): Promise<ResponseOut>
-  /** Time since anything came from the broker on any connection, ms; 0 when there is no connection. */
+  /** Time since any data arrived from the broker on any connection, in ms; 0 if there is no connection. */
   silentMs(broker: BrokerAddress): number
 }

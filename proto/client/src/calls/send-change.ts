@@ -13,7 +13,7 @@ import type { ClientCallOptions, RpcCaller } from './rpc-caller.ts'
 
 /** Errors after which it is unknown whether the change was made. */
 const LOST_ANSWERS: ReadonlySet<string> = new Set(['NETWORK_EXCEPTION', 'SHUTTING_DOWN'])
-/** May follow a lost response while the only known broker restarts. */
+/** The error that may follow a lost response while the only known broker restarts. */
 const RESTARTING = 'BROKER_NOT_AVAILABLE'
 
 /** Sends an idempotent change. Errors: those of Client.call. */

@@ -4,7 +4,7 @@
  */
 import type { MetadataCache } from '../metadata-cache.ts'
 
-/** A client that closes sooner than this needs no list. */
+/** Delay of the first refresh, which a short-lived client does not need, and of a retry. */
 const SOON_MS = 200
 const EVERY_MS = 5 * 60_000
 

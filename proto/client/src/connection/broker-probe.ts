@@ -43,7 +43,8 @@ export function probeBroker(
       finish(isUnexplained ? new ClosedAfterHandshakeError(error) : error)
     }
     socket.on('error', fail)
-    // Not earlier: a socket that tries several addresses changes its handle until then, which TLS would not notice.
+    // Start TLS only after connecting. A socket that tries several addresses changes its handle until then, which TLS
+    // would not notice.
     socket.once('connect', () => {
       const carrier = tls === null ? socket : tls.start(socket, address.host)
       if (carrier !== socket) carrier.on('error', fail)

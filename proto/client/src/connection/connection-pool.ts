@@ -1,8 +1,8 @@
 /**
  * All channels of one client, by broker address and purpose.
  *
- * Bound: brokers of the cluster times four purposes, each with the connections of a ConnectionSet. If a broker moves to another address, the entry of the old one
- * stays, idle, until the client is closed.
+ * Bound: one ConnectionSet for each broker and each of the four purposes. If a broker moves to another address, the
+ * entry for the old address stays idle until the client is closed.
  */
 
 import { HealthService, StratalogError } from '@stratalog/proto'

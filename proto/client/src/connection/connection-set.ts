@@ -9,10 +9,10 @@ import type { BrokerConnection } from './connection.ts'
 
 /** Share of a connection's streams that stays free for short calls and re-authentication. */
 const FREE_SHARE = 0.25
-/** With the broker's default limit this is 12,288 long-lived calls. Further ones wait for a stream. */
+/** With the broker's default stream limit, this allows 12,288 long-lived calls. Further ones wait for a stream. */
 export const CONNECTION_COUNT_MAX = 64
 
-/** A stream of a connection, for one call. */
+/** An HTTP/2 stream that is reserved on a connection for one call. */
 export interface Reservation {
   /** Errors: those of {@link BrokerConnection.ready}. */
   readonly connection: Promise<BrokerConnection>

@@ -29,14 +29,15 @@ export class ConnectionWatch {
     this.#options = options
     this.#onDoubt = onDoubt
     const { silenceTimeoutMs, requestTimeoutMs } = options
-    // A small connection may be silent for as long as a call may take.
+    // A small-message connection may be silent for as long as a call may take.
     const smallLineMs = Math.max(silenceTimeoutMs, requestTimeoutMs)
     this.#lines = new SilenceDetector({ brokerMs: silenceTimeoutMs, smallLineMs })
   }
 
   /** Watches a socket until it closes. @param isSmall whether it carries small messages only. */
   add(address: BrokerAddress, socket: Socket, isSmall: boolean): void {
-    // `bytesRead` is right although HTTP/2 reads the socket's handle by itself: the handle counts.
+    // `bytesRead` is accurate although HTTP/2 reads from the socket's handle directly, because the handle does the
+    // counting.
     const receivedBytes = (): number => socket.bytesRead
     const line: WatchedSocket = { address, broker: formatAddress(address), socket, isSmall, receivedBytes }
     this.#lines.add(line)

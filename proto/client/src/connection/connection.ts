@@ -71,7 +71,7 @@ export class BrokerConnection {
   /** A channel and the metadata of one call on it. Errors: also SASL_AUTHENTICATION_FAILED. */
   async forCall(): Promise<{ readonly client: CallChannel; readonly metadata: Metadata }> {
     const { login } = this.#options
-    // First, as the channel may close while a token is fetched.
+    // Fetch the credentials first, because the channel may close while a token is being fetched.
     const metadata = login === null ? new Metadata() : await login.metadata()
     return { client: await this.ready(), metadata }
   }
@@ -81,7 +81,7 @@ export class BrokerConnection {
     return this.#reauthentication?.track(metadata) ?? NOTHING
   }
 
-  /** Bytes received on the present channel, pings and unfinished messages included. */
+  /** Bytes received on the current channel, including pings and partial messages. */
   get receivedBytes(): number {
     return this.#socket?.bytesRead ?? 0
   }
@@ -108,7 +108,7 @@ export class BrokerConnection {
     this.discard(channel)
   }
 
-  /** An attempt that is running ends with CLIENT_CLOSED. */
+  /** Closes the channel. A connection attempt in progress fails with CLIENT_CLOSED. */
   close(): void {
     this.#closing.abort(new StratalogError('CLIENT_CLOSED'))
     this.#reauthentication?.close()

@@ -83,7 +83,7 @@ export class DataConnection {
     return this.#isOver
   }
 
-  /** Passes responses on from now on. */
+  /** Delivers the buffered responses, and from now on delivers responses as they arrive. */
   begin(): void {
     const early = this.#early ?? []
     this.#early = null

@@ -1,15 +1,15 @@
 /**
  * The buffers into which grpc-js copies each message: 5 bytes of prefix and the message, outside of V8's heap.
  *
- * Streams of bulk data allocate so much of it that V8 collects garbage for hardly any other reason (two fifths of a
- * producer's time at 1 KiB records). So the owner of a stream may free a frame that is certainly not needed any more.
+ * Bulk streams allocate so many of them that they cause nearly all garbage collections (two fifths of a producer's CPU
+ * time with 1 KiB records). The owner of a stream may therefore free a frame that is certainly no longer needed.
  *
- * This relies on grpc-js calling `copy(frame, 5)` of what a serialiser returned and using nothing else of it, as does
- * GatheredMessage in proto. The exact version of grpc-js is pinned, and a test frees frames of a real connection.
+ * This relies on grpc-js using only `copy(frame, 5)` of the object that a serializer returns, as does GatheredMessage
+ * in proto. The exact version of grpc-js is pinned, and a test frees frames of a real connection.
  */
 import { freeMemory } from '@stratalog/proto'
 
-/** Smaller frames may share memory with other buffers, and are not worth it. */
+/** Smaller frames may share memory with other buffers, and freeing them would gain little. */
 const FREED_BYTES_MIN = 64 * 1024
 
 /** Wraps a serialised message. @param onFramed gets the frame as soon as the message is copied into it. */

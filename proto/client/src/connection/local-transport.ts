@@ -54,7 +54,7 @@ export function checkLocalTransport(
   others: Readonly<Record<'bootstrap' | 'tls', unknown>>,
 ): void {
   if (typeof (transport as LocalTransport | null)?.openChannel !== 'function') {
-    throw new StratalogError('INVALID_CONFIG', 'option transport is not that of a broker in this process', {
+    throw new StratalogError('INVALID_CONFIG', 'option transport is not the transport of an in-process broker', {
       hint: 'Pass the options from embed() of stratalog/embed, or use the option bootstrap for brokers in other processes.',
       metadata: { field: 'transport' },
     })
@@ -63,7 +63,7 @@ export function checkLocalTransport(
     if (value === undefined) continue
     throw new StratalogError(
       'INVALID_CONFIG',
-      `option ${name} is for brokers in other processes, transport for one in this`,
+      `option ${name} is for brokers in other processes and cannot be combined with option transport`,
       {
         hint: `Leave one of them out.`,
         metadata: { field: name },

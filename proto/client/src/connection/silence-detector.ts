@@ -6,8 +6,8 @@
  * any connection to a broker therefore count for all of them, and a connection for small messages is requested if there
  * is none. Only then does silence mean that the broker or the link is down.
  *
- * Silence is counted in ticks, each capped at twice the normal interval, so that a paused process does not blame the
- * broker for what it could not receive.
+ * Silence is counted in ticks, each capped at twice the normal interval, so that a process pause does not count as
+ * broker silence.
  */
 
 /** How often to call `tick`, ms. */
@@ -43,7 +43,7 @@ interface State {
   silentMs: number
 }
 
-/** A broker that is silent for this time is tried on another connection, and again after each further period. */
+/** A broker that is silent for this long is probed on another connection, and again after each further period. */
 const DOUBT_MS = 1_000
 
 export class SilenceDetector<Line extends WatchedConnection> {
@@ -78,7 +78,7 @@ export class SilenceDetector<Line extends WatchedConnection> {
     if (this.#brokers.has(broker)) this.#brokers.set(broker, 0)
   }
 
-  /** Time since anything came from the broker on any connection, ms; 0 when there is none. */
+  /** Time since any data arrived from the broker on any connection, in ms; 0 if there is no connection. */
   silentMs(broker: string): number {
     return this.#brokers.get(broker) ?? 0
   }

@@ -30,7 +30,7 @@ export type Credentials = PasswordLogin | TokenLogin
 /** Called whenever new credentials are needed. It must retry transient failures itself. */
 export type CredentialsProvider = () => Credentials | Promise<Credentials>
 
-/** Times are by `performance.now()`. */
+/** The authorization header for calls. Times are `performance.now()` values. */
 interface Header {
   readonly metadata: Metadata
   renewAtMs: number
@@ -72,7 +72,7 @@ export class ClientLogin {
     return typeof this.#auth === 'function' ? await this.#auth() : this.#auth
   }
 
-  /** Metadata for one call. Errors: SASL_AUTHENTICATION_FAILED if the function failed. */
+  /** Returns the metadata for one call. Errors: SASL_AUTHENTICATION_FAILED if the credentials provider failed. */
   metadata(): Metadata | Promise<Metadata> {
     const header = this.#header
     const nowMs = performance.now()

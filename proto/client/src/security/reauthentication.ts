@@ -40,7 +40,7 @@ export class Reauthentication {
     clearTimeout(this.#timer)
   }
 
-  /** An earlier timer stays. */
+  /** Schedules the next re-authentication, unless an earlier one is already scheduled. */
   #scheduleAt(atMs: number): void {
     const nowMs = performance.now()
     const delayMs = Math.max(INTERVAL_MS_MIN, Math.min(atMs - nowMs, INTERVAL_MS_MAX))

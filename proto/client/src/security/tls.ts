@@ -11,7 +11,7 @@ import {
 import { checkOptions, messageOf, type OptionNames, StratalogError } from '@stratalog/proto'
 import { type BrokerAddress, formatAddress } from '../connection/address.ts'
 
-/** Text in PEM form, or the bytes of such a file; several count as one. */
+/** PEM text, or the bytes of a PEM file. The elements of an array are used together. */
 export type Pem = string | Uint8Array | readonly (string | Uint8Array)[]
 
 export interface TlsOptions {
@@ -36,7 +36,7 @@ const DISTRUST: readonly [RegExp, string][] = [
 const REFUSAL = /^ERR_SSL_.*ALERT_.*(CERT|UNKNOWN_CA|ACCESS_DENIED)/
 
 export class ClientTls {
-  /** As given, for the threads of a replay. */
+  /** The original options, for replay worker threads. */
   readonly #options: TlsOptions
   readonly #context: SecureContext
 
@@ -70,7 +70,7 @@ export class ClientTls {
     return connect({ socket, host: name, ...nameToSend(name), secureContext: this.#context, ALPNProtocols: ['h2'] })
   }
 
-  /** Connects, for a protocol that is known by its first bytes. */
+  /** Connects without ALPN, for a protocol that the broker detects from its first bytes. */
   connect(options: ConnectionOptions & { readonly host: string }): TLSSocket {
     const name = this.#options.serverName ?? options.host
     return connect({

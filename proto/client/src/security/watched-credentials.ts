@@ -1,6 +1,6 @@
 /**
- * Credentials that give access to the socket of each connection. grpc-js 1.14.7 keeps it private, but it is needed to
- * count received bytes and to drop what waits to be sent.
+ * Channel credentials that expose the socket of each connection. grpc-js 1.14.7 keeps the socket private, but it is
+ * needed to count received bytes and to drop unsent data.
  *
  * grpc-js passes every connected socket to the connector of the channel's credentials, which adds TLS or, as here,
  * uses the socket as it is. That is a method of its public class; the version is pinned, and a test relies on it.
@@ -36,7 +36,7 @@ export function watchedCredentials(
 
 function secured(socket: TLSSocket): Promise<{ readonly socket: TLSSocket; readonly secure: true }> {
   return new Promise((resolve, reject) => {
-    // The listeners stay: grpc-js adds its own only later.
+    // The listeners are not removed, because grpc-js adds its own only later.
     socket.on('error', reject)
     socket.once('close', () => reject(new Error('the connection was closed during the TLS handshake')))
     socket.once('secureConnect', () => resolve({ socket, secure: true }))
