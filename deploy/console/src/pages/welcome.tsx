@@ -1,4 +1,4 @@
-/** A cluster without topics: three steps to the first records. */
+/** The page for a cluster without topics, with the steps to create one and to write and read records. */
 
 import { openCreateTopic } from '../actions/topic-actions.tsx'
 import { mayCreateTopics } from '../api/session.ts'
@@ -25,8 +25,8 @@ export function Welcome({ brokerCount }: { readonly brokerCount: number }) {
         </li>
         <li>
           <h2>Write records</h2>
-          <p>Each line becomes a record. It is acknowledged when most of its replicas have it on disk.</p>
-          <Shell words={['produce', 'access', '--file', '/var/log/syslog']} />
+          <p>Each line becomes a record. It is acknowledged when a majority of its replicas have it on disk.</p>
+          <Shell input="hello" words={['produce', 'access']} />
         </li>
         <li>
           <h2>Read them</h2>

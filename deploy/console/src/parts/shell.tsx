@@ -1,9 +1,17 @@
 /** Shows the CLI command that is equivalent to a page, with this cluster's address. */
+import { shellWord } from '@stratalog/proto/terminal-text'
 import { bootstrapOf, useCluster } from '../api/cluster.ts'
 import { commandLine } from '../format/command-line.ts'
 import { Command } from './basics.tsx'
 
-export function Shell({ words }: { readonly words: readonly (string | number | false)[] }) {
+interface ShellProps {
+  readonly words: readonly (string | number | false)[]
+  /** A line to pipe into the command with `echo`. */
+  readonly input?: string
+}
+
+export function Shell({ words, input }: ShellProps) {
   const { data } = useCluster()
-  return <Command text={commandLine(words, bootstrapOf(data.value))} />
+  const command = commandLine(words, bootstrapOf(data.value))
+  return <Command text={input === undefined ? command : `echo ${shellWord(input)} | ${command}`} />
 }
