@@ -27,7 +27,7 @@ const [major, minor] = process.versions.node.split('.').map(Number)
 const newEnough = major > 22 || (major === 22 && minor >= 18)
 
 if (main === undefined || !existsSync(main)) {
-  stop('this checkout is not built', 'run: npm start (sets everything up) or npx pnpm build')
+  stop('this checkout is not built', 'run: npm start (sets everything up) or npm run build')
 } else if (newEnough && !fromSource) {
   await import(pathToFileURL(main).href)
 } else {
@@ -41,7 +41,7 @@ function packagedNode() {
     const manifest = createRequire(import.meta.url).resolve(`node-${platform}-${process.arch}/package.json`)
     return join(dirname(manifest), 'bin', platform === 'win' ? 'node.exe' : 'node')
   } catch {
-    stop(`Node ${process.versions.node} is too old`, 'install Node 22.18 or later, better 24')
+    stop(`Node ${process.versions.node} is too old`, 'install Node 22.18 or later (24 recommended)')
     return null
   }
 }

@@ -87,14 +87,15 @@ function ofLimits(hosts: readonly BrokerHost[]): Finding[] {
   })
   if (found.length > 0 || hosts.length === 0) return found
   const least = Math.min(...hosts.map(({ openFilesMax }) => openFilesMax || Number.POSITIVE_INFINITY))
-  return [finding('ok', 'limits', Number.isFinite(least) ? `every broker may open ${least} files or more` : 'threads')]
+  const threads = `every broker has at least ${THREAD_POOL_MIN} threads for file I/O; no open file limit is reported`
+  return [finding('ok', 'limits', Number.isFinite(least) ? `every broker may open ${least} files or more` : threads)]
 }
 
 function ofCertificates(hosts: readonly BrokerHost[], nowMs: number): Finding[] {
   const all = hosts.flatMap(({ brokerId, certificates }) => certificates.map((each) => ({ brokerId, ...each })))
-  if (all.length === 0) return [finding('ok', 'certificates', 'no broker uses any')]
+  if (all.length === 0) return [finding('ok', 'certificates', 'no broker uses a certificate')]
   // Certificates that expire soon are already among the cluster's problems.
   if (all.some(({ expiresAtMs }) => expiresAtMs - nowMs < EXPIRY_DAYS * DAY_MS)) return []
   const next = new Date(Math.min(...all.map(({ expiresAtMs }) => expiresAtMs))).toISOString().slice(0, 10)
-  return [finding('ok', 'certificates', `the next expires on ${next}`)]
+  return [finding('ok', 'certificates', `the earliest expiry is on ${next}`)]
 }

@@ -1,4 +1,4 @@
-/** Finds topics whose Kafka settings ask for something that the brokers do not do. */
+/** Finds topics with Kafka settings that have no effect in Stratalog. */
 import { type AdminClient, type BrokerDescription, isStratalogError, type TopicMetadata } from '@stratalog/client'
 import { counted } from '../output/quantity.ts'
 import { type Finding, finding } from './finding.ts'
@@ -47,7 +47,7 @@ export async function checkSettings(admin: AdminClient, brokers: readonly Broker
   }
 }
 
-/** One warning for each kind of setting. @param defaults by the key of the topic config. */
+/** Returns one warning for each kind of setting. @param defaults the brokers' topic defaults, by topic config key. */
 export function unmetSettings(topics: readonly Topic[], defaults: ReadonlyMap<string, string>): Finding[] {
   return UNMET_SETTINGS.flatMap(({ key, isUnmet, what, consequence }) => {
     const affected = topics.filter((topic) => isUnmet(topic.configs[key] ?? defaults.get(key) ?? '', topic))

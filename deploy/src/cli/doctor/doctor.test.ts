@@ -64,7 +64,7 @@ test('limit and certificate findings include a fix', () => {
   assert.deepEqual(statesOf(few), ['clocks ok', 'limits problem', 'limits warning', 'certificates ok'])
   assert.deepEqual(statesOf(hostFindings([hostOf(1, { threadPoolSize: 4 })])).slice(1, 2), ['limits warning'])
   const certificates = [{ setting: 'tls.cert.file', expiresAtMs: NOW_MS + 90 * DAY_MS }]
-  assert.match(hostFindings([hostOf(1, { certificates })]).at(-1)!.text, /^the next expires on 2027-/)
+  assert.match(hostFindings([hostOf(1, { certificates })]).at(-1)!.text, /^the earliest expiry is on 2027-/)
 })
 
 test('what an older broker does not tell is unknown, with its release', () => {

@@ -1,6 +1,6 @@
 /** The result of one `stratalog doctor` check. */
 
-/** The worst first. */
+/** Sorted by severity, worst first. */
 export const FINDING_STATES = ['problem', 'warning', 'unknown', 'note', 'ok'] as const
 export type FindingState = (typeof FINDING_STATES)[number]
 

@@ -26,7 +26,7 @@ function headerOf(name: string, sizeBytes: number, atMs: number): Buffer {
   header.write(octal(0, 7), 116)
   header.write(octal(sizeBytes, 11), 124)
   header.write(octal(Math.floor(atMs / 1000), 11), 136)
-  // The checksum counts itself as spaces.
+  // The checksum is computed with its own field set to spaces.
   header.write(' '.repeat(8), 148)
   header.write('0', 156)
   header.write('ustar\0' + '00', 257)
