@@ -92,7 +92,7 @@ function parseField([name, type, ...words], parent) {
     else if (word === 'tag') field.tag = Number(words.shift())
     else if (word === 'default') field.default = words.shift()
     else if (word === 'ignorable') field.isIgnorable = true
-    else throw new Error(`${name}: what is ${word}?`)
+    else throw new Error(`${name}: unknown keyword ${word}`)
   }
   return field
 }

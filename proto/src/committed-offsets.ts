@@ -33,11 +33,11 @@ const LINE = /^(\S+) ([0-9a-f]{32}) (\d{1,10}) (\d{1,16}) (\d{1,16})$/
 /** Returns the line without its line break. */
 export function encodeCommittedOffsetsLine(offsets: CommittedOffsets): string {
   const { topic, topicId, partition, logStartOffset, committedEnd } = offsets
-  invariant(logStartOffset <= committedEnd, 'a log begins where it ends, at the latest')
+  invariant(logStartOffset <= committedEnd, 'the log start offset must not exceed the committed end')
   return `${topic} ${topicId} ${partition} ${logStartOffset} ${committedEnd}`
 }
 
-/** @param lines of {@link encodeCommittedOffsetsLine}. */
+/** @param lines the results of {@link encodeCommittedOffsetsLine}. */
 export function encodeCommittedOffsets(lines: Iterable<string>): Buffer {
   const all = [...lines]
   return Buffer.from([VERSION, String(all.length), ...all, ''].join('\n'))

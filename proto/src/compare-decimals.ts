@@ -3,7 +3,7 @@
 /** -0.5e3 is { sign: -1, digits: '5', exponent: 3 }: 0.5 times ten to the exponent. */
 interface Decimal {
   readonly sign: -1 | 0 | 1
-  /** Without zeros at its ends; empty for zero. */
+  /** The significant digits, without leading or trailing zeros; empty for zero. */
   readonly digits: string
   readonly exponent: number
 }

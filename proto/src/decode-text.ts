@@ -1,8 +1,7 @@
 /**
- * The text of a file that a person edited: UTF-8, or UTF-16 with a byte order mark, as some editors save it. The mark
- * is removed.
+ * Decodes a hand-edited file: UTF-8, or UTF-16 with a byte order mark, as some editors save it. The mark is removed.
  *
- * Errors: RangeError for other bytes, with what to do.
+ * Errors: RangeError with a hint for any other encoding.
  */
 export function decodeText(bytes: Uint8Array): string {
   const [first, second] = bytes

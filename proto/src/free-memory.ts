@@ -1,6 +1,6 @@
 /** Buffer memory: frees it without waiting for the garbage collector, and retains freed memory for reuse. */
 
-/** In ES2024; the workspace compiles for ES2023. */
+/** `transfer` is part of ES2024, but the workspace compiles for ES2023. */
 interface TransferableBuffer extends ArrayBuffer {
   transfer?(newByteLength: number): ArrayBuffer
 }
@@ -10,7 +10,7 @@ export function freeMemory(buffer: ArrayBufferLike): void {
   if (buffer instanceof ArrayBuffer) (buffer as TransferableBuffer).transfer?.(0)
 }
 
-/** Just below the largest block that raises glibc's threshold, with its header. */
+/** With its malloc header, just below the largest block that raises glibc's threshold. */
 const FREED_BLOCK_BYTES = 32 * 1024 * 1024 - 64 * 1024
 
 /**

@@ -15,7 +15,7 @@ export type Offset = Branded<'Offset'>
 export type LeaderEpoch = Branded<'LeaderEpoch'>
 /** A broker of the cluster: int32 >= 0. */
 export type BrokerId = Branded<'BrokerId'>
-/** An idempotent producer: int64 >= 0, given out by the controller, never reused. */
+/** An idempotent producer: int64 >= 0, assigned by the controller, never reused. */
 export type ProducerId = Branded<'ProducerId'>
 
 /** Throws InvariantError for anything but a safe integer >= 0. */

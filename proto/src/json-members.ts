@@ -1,4 +1,7 @@
-/** The members of JSON objects and lists as texts, with everything that `JSON.parse` would lose, such as digits. Pure. */
+/**
+ * Splits JSON objects and arrays into the source text of their members, which keeps what `JSON.parse` would lose, such
+ * as digits. Pure.
+ */
 
 /** Names may repeat. */
 export interface JsonMember {
@@ -15,7 +18,7 @@ const CURLY_OPEN = 0x7b
 const CURLY_CLOSE = 0x7d
 const SPACE = 0x20
 
-/** In order. @param text an object that `JSON.parse` accepts: it is not checked again. */
+/** Returns the members in order. @param text an object that `JSON.parse` accepts; it is not validated again. */
 export function jsonMembers(text: string): JsonMember[] {
   const members: JsonMember[] = []
   let at = skipSpace(text, text.indexOf('{') + 1)
@@ -45,14 +48,14 @@ export function jsonItems(text: string): string[] {
   return items
 }
 
-/** White space in JSON is at most a space; no token is that small. */
+/** In valid JSON, every character up to U+0020 between tokens is white space. */
 function skipSpace(text: string, from: number): number {
   let at = from
   while (text.charCodeAt(at) <= SPACE) at++
   return at
 }
 
-/** @param start of its opening quote. @returns the position after the closing one. */
+/** @param start the position of the opening quote. @returns the position after the closing one. */
 function stringEnd(text: string, start: number): number {
   let quote = text.indexOf('"', start + 1)
   while (isEscaped(text, quote)) quote = text.indexOf('"', quote + 1)

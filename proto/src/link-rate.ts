@@ -16,7 +16,7 @@
 export interface UnderWay {
   readonly bytes: number
   readonly sentMs: number
-  /** Total delivered when the message was sent, and when that last grew. */
+  /** The total bytes delivered when the message was sent, and the time of the last delivery before that. */
   readonly deliveredBytes: number
   readonly deliveredMs: number
   /** Whether the bound was reached with this message. */
@@ -83,7 +83,7 @@ export class LineRate {
     return this.#underWayBytes < this.boundBytes
   }
 
-  /** How long the bytes in flight may take, ms. */
+  /** The expected time to deliver the bytes in flight, in ms. */
   get expectedMs(): number {
     return this.#underWayBytes / (this.bytesPerMs ?? UNKNOWN_RATE)
   }

@@ -1,4 +1,4 @@
-/** Finds the name that was probably meant by an unknown one. */
+/** Suggests the closest known name for a misspelled one. */
 
 /** The candidate with the fewest edits to `name`, or null when all differ by more than a third of their letters. */
 export function nearestName(name: string, candidates: readonly string[]): string | null {
@@ -14,7 +14,10 @@ export function nearestName(name: string, candidates: readonly string[]): string
   return best !== null && bestDistance <= best.length / 3 ? best : null
 }
 
-/** Letters to add, remove, replace or exchange with their neighbour; keeps three rows of the table at a time. */
+/**
+ * Counts insertions, deletions, substitutions and transpositions of adjacent letters. Keeps three rows of the table at
+ * a time.
+ */
 function editDistance(a: string, b: string): number {
   let before: readonly number[] = []
   let row: readonly number[] = Array.from({ length: b.length + 1 }, (_, i) => i)

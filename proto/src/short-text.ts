@@ -6,12 +6,12 @@
  * reason.
  */
 
-/** Halves of surrogate pairs have no UTF-8, and decoders of other languages refuse the whole message. */
+/** Lone surrogates cannot be encoded in UTF-8, and decoders in other languages would reject the whole message. */
 const LONE_SURROGATES = /\p{Surrogate}/gu
 
 const MARK_LENGTH_MAX = 45
 
-/** Also valid for UTF-8. @param lengthMax in characters, 60 or more. */
+/** Truncates the text and replaces lone surrogates. @param lengthMax in characters, 60 or more. */
 export function shortText(text: string, lengthMax: number): string {
   if (text.length <= lengthMax) return wellFormedText(text)
   const keptLength = Math.max(0, lengthMax - MARK_LENGTH_MAX)

@@ -67,7 +67,7 @@ export class StratalogError extends Error {
   }
 
   static override [Symbol.hasInstance](value: unknown): boolean {
-    // biome-ignore lint/complexity/noThisInStatic: a subclass inherits this, and asks for itself
+    // biome-ignore lint/complexity/noThisInStatic: subclasses inherit this method, and `this` is then the subclass
     if (this !== StratalogError) return Function.prototype[Symbol.hasInstance].call(this, value)
     return typeof value === 'object' && value !== null && BRAND in value
   }

@@ -1,2 +1,2 @@
-/** The release of this code. All packages have the same; a test compares it with their package.json. */
+/** The release version, shared by all packages. A test compares it with each package.json. */
 export const VERSION = '0.3.0'

@@ -1,4 +1,4 @@
-/** Messages of the Kafka protocol: an {@link Api} for each request, and what encodes and decodes them. */
+/** Messages of the Kafka protocol: an {@link Api} for each request, and their encoders and decoders. */
 export { KAFKA_ERRORS, type KafkaErrorName, kafkaErrorName, RETRIABLE_ERRORS } from './error-codes.ts'
 export * from './generated/apis.ts'
 export {

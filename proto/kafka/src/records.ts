@@ -1,2 +1,2 @@
-/** Messages that Kafka keeps in records: of the consumer protocol, control records, and its coordinators' topics. */
+/** Messages that Kafka stores in records: the consumer protocol, control records, and the coordinators' topics. */
 export * from './generated/records.ts'

@@ -14,6 +14,6 @@ export interface FuzzTarget {
   readonly repair?: (input: Buffer) => Buffer
   /** The target's relative cost: with 10, it gets a tenth of the inputs. Default 1. */
   readonly weight?: number
-  /** Ends what `parse` has started. */
+  /** Releases the resources that `parse` has created. */
   readonly close?: () => Promise<void>
 }

@@ -1,4 +1,7 @@
-/** `@stratalog/proto/fuzzing`: parsers of this package for `npm run fuzz`, and how packages describe theirs. */
+/**
+ * `@stratalog/proto/fuzzing`: this package's fuzz targets for `npm run fuzz`, and the type that all packages use for
+ * theirs.
+ */
 import { decodeCommittedOffsets, encodeCommittedOffsets, encodeCommittedOffsetsLine } from '../committed-offsets.ts'
 import { decodeStatusDetails, encodeStatusDetails } from '../rpc/error-detail.ts'
 import { StratalogError } from '../stratalog-error.ts'

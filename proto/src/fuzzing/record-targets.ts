@@ -1,4 +1,4 @@
-/** Record batches and the codecs of their records. */
+/** Fuzz targets for record batches and their compression codecs. */
 
 import { Compression, type CompressionName } from '../record-batch/codec.ts'
 import type { BlockCodec } from '../record-batch/compression/block-codec.ts'
@@ -104,13 +104,12 @@ function codecTarget(name: string, codec: () => BlockCodec, other: () => BlockCo
     parse: (input) => {
       const expanded = Buffer.from(codec().decompressSync(input, EXPANDED_BYTES_MAX))
       if (expanded.length > EXPANDED_BYTES_MAX) throw new Error(`${expanded.length} bytes are beyond the limit`)
-      if (!expandsTo(other(), input, expanded)) throw new Error('another implementation does not expand it to the same')
+      if (!expandsTo(other(), input, expanded)) throw new Error('the other implementation decompresses it differently')
     },
     isRefusal,
   }
 }
 
-/** See the file's header. */
 export const recordTargets: readonly FuzzTarget[] = [
   { name: 'records/batch', samples: sampleBatches, parse: parseBatch, isRefusal, repair: repairBatch },
   codecTarget(

@@ -42,7 +42,7 @@ type Inflate = (input: Buffer, options: { readonly info: true }) => Promise<Zlib
 const inflateWithInfo = promisify(inflateRaw) as unknown as Inflate
 const gunzipWithInfo = promisify(gunzip) as unknown as Inflate
 
-/** @param section has been decompressed without an error, to `expandedBytes`. Errors: CORRUPT_MESSAGE. */
+/** @param section must have decompressed without an error, to `expandedBytes` bytes. Errors: CORRUPT_MESSAGE. */
 export async function checkClientFraming(
   codec: CompressionName,
   section: Buffer,
@@ -54,7 +54,7 @@ export async function checkClientFraming(
 }
 
 async function checkGzip(section: Buffer, expandedBytes: number): Promise<void> {
-  // The usual section is recognised without inflating it again: a size that occurs only once ends the only member.
+  // Fast path without inflating again: if the uncompressed size occurs only in the final trailer, there is one member.
   const size = Buffer.alloc(4)
   size.writeUInt32LE(expandedBytes)
   const start = gzipHeaderEnd(section)

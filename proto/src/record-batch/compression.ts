@@ -1,7 +1,8 @@
 /**
- * Compresses and expands the records of a batch in any codec, in Kafka's framing of each.
+ * Compresses and decompresses the records of a batch, in Kafka's framing for each codec.
  *
- * Invariant: expanding never yields more than `maxBytes`, and malformed input is CORRUPT_MESSAGE with every library.
+ * Invariant: decompression never yields more than `maxBytes`, and malformed input is CORRUPT_MESSAGE with every
+ * library.
  * The asynchronous functions work in the thread pool.
  */
 
@@ -12,7 +13,7 @@ import { nativeSnappyCodec, snappyCodec } from './compression/snappy-codec.ts'
 import { gzipCodec, zstdCodec } from './compression/zlib-codecs.ts'
 import { crc32cIsNative } from './crc32c.ts'
 
-/** Default limit of what the records of a batch may expand to. */
+/** Default limit on the decompressed size of a batch's records. */
 export const DECOMPRESSED_BYTES_MAX: number = 256 * 1024 * 1024
 
 const CODECS: { readonly [Name in Exclude<CompressionName, 'none'>]: () => BlockCodec } = {
@@ -48,7 +49,7 @@ export async function compress(codec: CompressionName, input: Buffer, level?: nu
   return codec === 'none' ? input : CODECS[codec]().compress(input, level)
 }
 
-/** Expands to at most `maxBytes` (inclusive). Errors: CORRUPT_MESSAGE. `none` gives `input`. */
+/** Decompresses to at most `maxBytes` (inclusive). Errors: CORRUPT_MESSAGE. `none` returns `input`. */
 export function decompressSync(
   codec: CompressionName,
   input: Buffer,

@@ -33,7 +33,7 @@ export interface Voters {
   readonly nextLearnerIds?: readonly number[]
   /** Whether the leader ends joint consensus by itself. Default false. */
   readonly autoLeave?: boolean
-  /** Bytes of the proposer, returned unchanged. Default none. */
+  /** Opaque bytes from the proposer, returned unchanged. Default none. */
   readonly context?: Uint8Array | null
 }
 
@@ -45,7 +45,7 @@ export interface RecordsDeleted {
   readonly batchOffset: number
 }
 
-/** Other types are given by number only. */
+/** A decoded control record. Other types are identified only by their number. */
 export type ControlRecord =
   | ({ readonly kind: 'leader-change' } & Required<LeaderChange>)
   | ({ readonly kind: 'voters' } & Required<Voters>)
@@ -126,7 +126,7 @@ function controlBatch(type: number, value: Buffer, timestamp: number): Buffer {
   return builder.buildSync({ control: true })
 }
 
-/** Directory id, endpoints and versions, which Kafka keeps of a voter, stay empty. */
+/** Kafka's other voter fields (directory id, endpoints and versions) are left empty. */
 function writeVoter(writer: FlexibleWriter, voterId: number): void {
   writer.int32(voterId)
   writer.bytes(Buffer.alloc(DIRECTORY_ID_BYTES))

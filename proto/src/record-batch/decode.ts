@@ -7,7 +7,7 @@ import { RECORD_BATCH_OVERHEAD_BYTES } from './layout.ts'
 import { RecordReader } from './record-reader.ts'
 
 export interface DecodeOptions {
-  /** Limit of what compressed records may expand to (inclusive); more is CORRUPT_MESSAGE. Default 256 MiB. */
+  /** Limit on the decompressed size of the records (inclusive); more is CORRUPT_MESSAGE. Default 256 MiB. */
   readonly maxDecompressedBytes?: number
 }
 

@@ -1,4 +1,7 @@
-/** A batch without records, as compaction leaves one: it stands for offsets that have none. */
+/**
+ * Encodes a batch without records, like those that compaction leaves. It covers a range of offsets that have no
+ * records.
+ */
 import { invariant } from '../invariant.ts'
 import { writeInt64 } from './int64.ts'
 import * as layout from './layout.ts'

@@ -31,10 +31,10 @@ interface Kept {
 }
 
 /**
- * The batch at `position` without the records that `keep` refuses; null when it refuses none.
+ * Returns the batch at `position` without the records that `keep` rejects; null if it rejects none.
  *
  * @param keep called once with every record, in order; the view is valid during the call.
- * Errors: CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE. Expands and compresses on the calling thread.
+ * Errors: CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE. Decompresses and compresses on the calling thread.
  */
 export function filterBatch(
   buffer: Buffer,
@@ -79,7 +79,7 @@ function assemble(buffer: Buffer, position: number, header: BatchHeader, section
   for (let index = 0; index < kept.bounds.length; index += 2) {
     at += section.copy(plain, at, kept.bounds[index], kept.bounds[index + 1])
   }
-  invariant(at === kept.sizeBytes, 'every record that stays is copied once')
+  invariant(at === kept.sizeBytes, 'every remaining record must be copied exactly once')
   const records = kept.count === 0 ? plain : compressSync(header.codec, plain)
   const filtered = Buffer.allocUnsafeSlow(layout.RECORD_BATCH_OVERHEAD_BYTES + records.length)
   buffer.copy(filtered, 0, position, position + layout.RECORD_BATCH_OVERHEAD_BYTES)

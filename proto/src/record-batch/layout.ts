@@ -21,7 +21,7 @@ export const RECORD_BATCH_MAGIC = 2
 export const BATCH_BYTES_MAX: number = 256 * 1024 * 1024
 /** No timestamp. It is not turned into null, as batches of other clients carry it. */
 export const NO_TIMESTAMP = -1
-/** Until a leader stamps the batch. */
+/** The leader epoch of a batch that no leader has stamped yet. */
 export const NO_LEADER_EPOCH = -1
 
 export const BASE_OFFSET_POSITION = 0

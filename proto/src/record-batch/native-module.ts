@@ -14,7 +14,7 @@ export function loadNative<Module>(packageName: string): Module | null {
   }
 }
 
-/** Calls `make` once, when first needed: a compression package takes 2 MB. */
+/** Calls `make` once, on first use, because loading a compression package takes 2 MB. */
 export function onFirstCall<Value>(make: () => Value): () => Value {
   let made: { readonly value: Value } | null = null
   return () => {

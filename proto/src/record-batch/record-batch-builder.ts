@@ -22,9 +22,9 @@ export interface BuilderOptions {
   readonly codec?: CompressionName | undefined
   /** gzip 0..9, zstd up to 22; default the codec's own. */
   readonly compressionLevel?: number | undefined
-  /** First size of the slab, which is doubled as needed. Default 16 KiB. */
+  /** Initial size of the slab, which is doubled as needed. Default 16 KiB. */
   readonly initialBytes?: number | undefined
-  /** Returns memory for the builder to keep; null = allocate it. For callers that can use the memory of batches again. */
+  /** Supplies a slab that the builder then owns, or null to have one allocated. For callers that pool batch memory. */
   readonly takeSlab?: ((bytesMin: number) => Buffer | null) | undefined
 }
 
@@ -37,7 +37,7 @@ export interface BuildOptions extends Partial<ProducerStamp> {
 const INITIAL_BYTES = 16 * 1024
 const EMPTY = Buffer.alloc(0)
 
-/** For one user at a time. */
+/** Not safe for concurrent use. */
 export class RecordBatchBuilder {
   readonly #codec: CompressionName
   readonly #level: number | undefined
@@ -57,7 +57,7 @@ export class RecordBatchBuilder {
     this.#takeSlab = options.takeSlab ?? (() => null)
   }
 
-  /** Uncompressed, header included: exact for codec `none`. */
+  /** The uncompressed size, including the header. It is the exact batch size for codec `none`. */
   get sizeBytes(): number {
     return this.#size
   }
@@ -80,7 +80,7 @@ export class RecordBatchBuilder {
     const slab = this.#seal()
     if (this.#codec === 'none') return this.#finishPlain(slab, options)
     const records = slab.subarray(layout.RECORD_BATCH_OVERHEAD_BYTES, this.#size)
-    // The header is made before the await: the builder may be reset while the compression runs.
+    // The header is built before the await, because the builder may be reset while the compression runs.
     const header = this.#header(options)
     const batch = join(header, await compress(this.#codec, records, this.#level))
     if (this.#slab === EMPTY) this.#slab = slab
@@ -130,7 +130,7 @@ export class RecordBatchBuilder {
     return slab
   }
 
-  /** A view of the slab, or a copy if the view would keep twice its memory alive; then the slab is used again. */
+  /** Returns a view of the slab. If the batch fills less than half of it, returns a copy and reuses the slab. */
   #finishPlain(slab: Buffer, options: BuildOptions): Buffer {
     const fits = this.#size * 2 >= slab.length
     const batch = fits ? slab.subarray(0, this.#size) : Buffer.allocUnsafeSlow(this.#size)
@@ -175,7 +175,7 @@ export class RecordBatchBuilder {
     invariant(needed <= layout.BATCH_BYTES_MAX, () => `batch of ${needed} bytes is over ${layout.BATCH_BYTES_MAX}`)
     const slab =
       this.#takeSlab(needed) ?? Buffer.allocUnsafeSlow(Math.max(needed, this.#slab.length * 2, this.#initialBytes))
-    invariant(slab.length >= needed, 'a slab is at least as large as was asked for')
+    invariant(slab.length >= needed, 'takeSlab returned a slab smaller than requested')
     if (this.#count > 0)
       this.#slab.copy(slab, layout.RECORD_BATCH_OVERHEAD_BYTES, layout.RECORD_BATCH_OVERHEAD_BYTES, this.#size)
     this.#slab = slab

@@ -31,7 +31,7 @@ export class RecordCheck {
   readonly #needsKeys: boolean
   readonly #earliestMs: number
   readonly #latestMs: number
-  /** With the length prefix. */
+  /** The largest valid record, including its length prefix. */
   readonly #encodedBytesMax: number
   readonly #faultCountMax: number
   readonly #faults: RecordFault[] = []
@@ -39,7 +39,7 @@ export class RecordCheck {
   #maxTimestamp = NO_TIMESTAMP
   #isFinished = false
 
-  /** @param records an unused reader, for the check alone. */
+  /** @param records a fresh reader, which the check consumes. */
   constructor(records: RecordReader, options: RecordCheckOptions = {}) {
     const { recordBytesMax = Number.POSITIVE_INFINITY } = options
     this.#records = records
@@ -60,7 +60,7 @@ export class RecordCheck {
     return this.#faults
   }
 
-  /** ms or -1. Final once {@link run} has returned true. */
+  /** The largest timestamp in ms, or -1. Final once {@link run} has returned true. */
   get maxTimestamp(): number {
     return this.#maxTimestamp
   }

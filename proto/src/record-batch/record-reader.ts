@@ -1,5 +1,5 @@
 /**
- * Reads the records of one batch, in order, without copying them. For one pass and one user.
+ * Reads the records of one batch, in order, without copying them. A reader supports one pass by one caller.
  *
  * Invariant: every record lies inside the section; offsets increase strictly within the batch's range; the records end
  * exactly where the section does and are as many as the header says. Anything else is CORRUPT_MESSAGE.
@@ -26,13 +26,13 @@ export class RecordReader implements Iterable<RecordView> {
     this.#varints = new VarintReader(section, start, end)
     this.#appendTimestamp = header.timestampType === 'append' ? header.maxTimestamp : -1
     this.#remaining = header.recordCount
-    // A record takes seven bytes at least: a larger count is refused before any work is done for it.
+    // A record takes at least seven bytes, so a larger count is rejected before any work is done for it.
     if (header.recordCount > (end - start) / 7) {
       throw new CorruptMessageError(`${header.recordCount} records in ${end - start} bytes`, start)
     }
   }
 
-  /** The uncompressed records, in which {@link position} counts. Not to be changed. */
+  /** The buffer of uncompressed records, which {@link position} indexes. Must not be modified. */
   get section(): Buffer {
     return this.#section
   }
@@ -52,7 +52,7 @@ export class RecordReader implements Iterable<RecordView> {
     const length = varints.readVarint()
     const end = varints.position + length
     if (length < 6 || end > varints.end) this.#fail(`record length is ${length}`)
-    // The attributes byte has no meaning yet: it is written as 0 and not looked at, as in Kafka.
+    // The attributes byte is unused. As in Kafka, it is written as 0 and ignored.
     varints.position++
     const timestampDelta = varints.readVarlong()
     const offsetDelta = varints.readVarint()

@@ -1,6 +1,6 @@
 /**
- * Sizes before writing. A field is measured once and its length passed on: measuring a string costs as much as writing
- * it.
+ * Computes record sizes before encoding. A field is measured once and its length is passed on, because measuring a
+ * string costs as much as writing it.
  */
 import type { RecordBytes, RecordHeaderInput } from './record.ts'
 
@@ -17,7 +17,10 @@ export function fieldLength(bytes: RecordBytes): number {
   return typeof bytes === 'string' ? utf8Length(bytes) : bytes.length
 }
 
-/** Upper bound of the bytes that the record adds to an uncompressed batch; at most 35 bytes (10 a header) too high. */
+/**
+ * An upper bound on the bytes that the record adds to an uncompressed batch. It overestimates by at most 35 bytes, plus
+ * 10 per header.
+ */
 export function estimateRecordBytes(
   key: RecordBytes,
   value: RecordBytes,

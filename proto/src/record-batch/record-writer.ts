@@ -28,7 +28,7 @@ export function recordBodyBytes(
   return total
 }
 
-/** Needs room for {@link recordBodyBytes}; returns the position after the body. */
+/** `target` must have space for {@link recordBodyBytes}. Returns the position after the body. */
 export function writeRecordBody(
   target: Buffer,
   position: number,

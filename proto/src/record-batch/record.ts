@@ -40,7 +40,7 @@ export interface RecordInput {
   readonly timestamp?: number | undefined
 }
 
-/** With the `fieldLength` of key and value. */
+/** A record with the precomputed `fieldLength` of its key and value. */
 export interface MeasuredRecord extends RecordInput {
   readonly keyLength: number
   readonly valueLength: number
@@ -105,7 +105,7 @@ export class RecordView implements LogRecord {
     return this.#hasNoHeaders ? NO_HEADERS : readHeaders(this.#section, this.#headersStart, this.#end)
   }
 
-  /** Throws CORRUPT_MESSAGE when {@link headers} would, without making them. */
+  /** Validates the headers without allocating them. Throws CORRUPT_MESSAGE if {@link headers} would. */
   verifyHeaders(): void {
     if (!this.#hasNoHeaders) walkHeaders(this.#section, this.#headersStart, this.#end, null)
   }
@@ -115,7 +115,7 @@ export class RecordView implements LogRecord {
   }
 }
 
-/** For keeping a record beyond its batch. */
+/** Copies a record, so that it can outlive its batch. */
 export function copyRecord(record: LogRecord): LogRecord {
   return {
     offset: record.offset,
@@ -137,7 +137,7 @@ export function readHeaders(section: Buffer, start: number, end: number): Record
 function walkHeaders(section: Buffer, start: number, end: number, headers: RecordHeader[] | null): void {
   const reader = new VarintReader(section, start, end)
   const count = reader.readVarint()
-  // A header takes two bytes at least: a larger count is refused before anything is allocated for it.
+  // A header takes at least two bytes, so a larger count is rejected before anything is allocated for it.
   if (count < 0 || count > (end - reader.position) >>> 1) throw new CorruptMessageError(`${count} headers`, start)
   for (let index = 0; index < count; index++) {
     const keyBytes = passBytes(reader)

@@ -11,7 +11,7 @@ export interface SkimmedBatch {
   readonly recordCount: number
 }
 
-/** Bits of a varint of four bytes: longer ones are unusual. */
+/** The shift of a varint's fourth byte. Longer varints are rare, and are left to RecordCheck. */
 const LAST_SHIFT = 21
 
 /**
@@ -54,7 +54,7 @@ export function skimRecords(batch: Buffer, header: SkimmedBatch, needsKeys: bool
       offset |= (byte & 0x7f) << shift
     }
     if (offset !== 2 * index) return null
-    // Key and value: -1, which is 1 here, stands for null.
+    // The key and the value. A length of -1, which is 1 in zigzag encoding, means null.
     for (let field = 0; field < 2; field++) {
       byte = batch[at++]!
       let size = byte & 0x7f

@@ -23,7 +23,7 @@ export interface TransactionMarker {
   /** The producer's epoch from now on; batches with an earlier one are rejected. */
   readonly producerEpoch: number
   readonly isCommit: boolean
-  /** Term of the coordinator that decided. */
+  /** The Raft term of the coordinator that decided the outcome. */
   readonly coordinatorEpoch: number
   /**
    * The offset of the transaction's first batch in this partition; null if it has none here, or Kafka wrote the marker.

@@ -26,9 +26,9 @@ describe('damage is CORRUPT_MESSAGE', () => {
       assert.throws(() => validateBatch(damage(sample()), { ...LIMITS, deep }), { code: 'CORRUPT_MESSAGE', reason })
     })
   }
-  corrupt('cut short', (batch) => batch.subarray(0, -1), /are there/)
-  corrupt('bytes behind it', (batch) => Buffer.concat([batch, Buffer.of(0)]), /are there/)
-  corrupt('two batches', (batch) => Buffer.concat([batch, batch]), /are there/)
+  corrupt('cut short', (batch) => batch.subarray(0, -1), /batch declares/)
+  corrupt('bytes behind it', (batch) => Buffer.concat([batch, Buffer.of(0)]), /batch declares/)
+  corrupt('two batches', (batch) => Buffer.concat([batch, batch]), /batch declares/)
   corrupt('empty', () => Buffer.alloc(0), /shorter than a batch header/)
   corrupt('a flipped bit in a value', (batch) => patched(batch, batch.length - 2, '00'), /CRC/)
   corrupt('wrong magic', (batch) => patched(batch, 16, '01'), /magic is 1/)

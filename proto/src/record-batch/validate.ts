@@ -22,7 +22,7 @@ export interface ValidateOptions extends DecodeOptions {
 export function validateBatch(buffer: Buffer, options: ValidateOptions): BatchHeader {
   const header = readBatchHeader(buffer, 0)
   if (header.sizeBytes !== buffer.length) {
-    throw new CorruptMessageError(`batch says ${header.sizeBytes} bytes, ${buffer.length} are there`, 0)
+    throw new CorruptMessageError(`batch declares ${header.sizeBytes} bytes but has ${buffer.length}`, 0)
   }
   if (header.sizeBytes > options.maxBatchBytes) {
     throw new MessageTooLargeError(header.sizeBytes, options.maxBatchBytes)

@@ -80,7 +80,7 @@ function decodeMessage(bytes: Buffer): stratalog.v1.FetchResponse {
 export class DataFrameReader {
   readonly #batchBytesMax: number
   readonly #onResponse: (response: FetchResponse) => void
-  /** Each is a length, a message, or batches. */
+  /** Each part is a length, a message, or the batches of one partition. */
   readonly #parts = new PartReader(DATA_LENGTH_BYTES, (part) => this.#onPart(part))
   /** The response whose batches are being read; null until its message is read. */
   #response: { readonly data: FetchData[] } | null = null
@@ -88,13 +88,13 @@ export class DataFrameReader {
   /** The index in the response's `data`. */
   #place = 0
 
-  /** @param batchBytesMax of one partition in one response. */
+  /** @param batchBytesMax the limit for the batches of one partition in one response. */
   constructor(batchBytesMax: number, onResponse: (response: FetchResponse) => void) {
     this.#batchBytesMax = batchBytesMax
     this.#onResponse = onResponse
   }
 
-  /** See PartReader, as for the next two. */
+  /** This method and the next two delegate to {@link PartReader}. */
   place(): Buffer {
     return this.#parts.place()
   }
@@ -131,5 +131,8 @@ export class DataFrameReader {
 
 function checkedSize(bytes: number, bytesMax: number): number {
   if (bytes > 0 && bytes <= bytesMax) return bytes
-  throw new StratalogError('CORRUPT_MESSAGE', `a part of ${bytes} bytes on a data connection; it has 1 to ${bytesMax}`)
+  throw new StratalogError(
+    'CORRUPT_MESSAGE',
+    `a part of ${bytes} bytes on a data connection; expected 1 to ${bytesMax}`,
+  )
 }

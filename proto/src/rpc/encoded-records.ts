@@ -1,4 +1,7 @@
-/** FetchRecords' response, whose records were encoded one by one: encoding all at once would block the event loop. */
+/**
+ * Encodes a FetchRecords response from records that were encoded one by one, because encoding all of them in one call
+ * would block the event loop.
+ */
 import { stratalog } from '../../generated/messages.js'
 
 const { FetchRecordsResponse, PartitionRecords } = stratalog.v1

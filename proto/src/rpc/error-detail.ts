@@ -33,7 +33,10 @@ export const ERROR_TEXT_LENGTH_MAX = 2_000
 /** Longest value of an error's metadata; names that the cluster knows are shorter. */
 const METADATA_LENGTH_MAX = 500
 
-/** Texts, which may quote long input, are shortened visibly. @param textLengthMax of each text. */
+/**
+ * Truncates long texts, which may quote user input, and marks the cut.
+ * @param textLengthMax the limit for each text.
+ */
 export function toErrorDetail(
   error: StratalogError,
   textLengthMax: number = ERROR_TEXT_LENGTH_MAX,
@@ -85,7 +88,7 @@ export function encodeStatusDetails(error: StratalogError, textLengthMax: number
   return Buffer.from(status.buffer, status.byteOffset, status.byteLength)
 }
 
-/** The error in such a trailer, or `null` when there is none of ours. */
+/** Decodes that trailer; returns `null` if it has no Stratalog error. */
 export function decodeStatusDetails(bytes: Uint8Array): StratalogError | null {
   try {
     const status = google.rpc.Status.decode(bytes)

@@ -11,7 +11,7 @@ export class PartReader {
   readonly #onPart: (part: Buffer) => number | null
   /** The buffer for all bytes that are not read directly. */
   readonly #shared = Buffer.allocUnsafeSlow(SHARED_BYTES)
-  /** Null when all that follows is dropped. */
+  /** The part being read; null if all further bytes are discarded. */
   #part: Buffer | null
   #filledBytes = 0
   #isDirect = false
@@ -48,7 +48,7 @@ export class PartReader {
   #filled(part: Buffer, count: number): void {
     this.#filledBytes += count
     if (this.#filledBytes < part.length) return
-    // Stays so if the listener throws.
+    // Stays null if the listener throws.
     this.#part = null
     this.#filledBytes = 0
     const nextBytes = this.#onPart(part)

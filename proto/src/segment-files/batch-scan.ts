@@ -1,4 +1,4 @@
-/** Finds the batches of a segment file one after another, and checks that each is the one that must come next. */
+/** Scans the batches of a segment file, and checks that each one continues the previous one. */
 import { CorruptMessageError } from '../record-batch/corrupt-message-error.ts'
 import { type BatchHeader, readBatchHeader } from '../record-batch/header.ts'
 import { baseOffsetOf, lastOffsetOf, leaderEpochOf } from '../record-batch/header-fields.ts'
@@ -11,11 +11,11 @@ const MAGIC_POSITION = 16
 /**
  * The header of the batch at `at`, if the file has all of the batch. The buffer may end before the batch does.
  *
- * @param restBytes what the file has from `at` on.
- * @returns null when the buffer ends within the header; a text that says why there is no whole batch.
+ * @param restBytes the number of bytes in the file from `at` on.
+ * @returns null if the buffer ends within the header; a reason string if there is no complete batch.
  */
 export function nextBatch(buffer: Buffer, at: number, restBytes: number): BatchHeader | string | null {
-  if (restBytes < RECORD_BATCH_OVERHEAD_BYTES) return `${restBytes} bytes are no batch header`
+  if (restBytes < RECORD_BATCH_OVERHEAD_BYTES) return `${restBytes} bytes are too few for a batch header`
   if (buffer.length - at < RECORD_BATCH_OVERHEAD_BYTES) return null
   try {
     const header = readBatchHeader(buffer, at)
@@ -27,9 +27,10 @@ export function nextBatch(buffer: Buffer, at: number, restBytes: number): BatchH
 }
 
 /**
- * Why the whole batch at `at` cannot be the one at `expectedBaseOffset`; null when it is valid.
+ * Returns the reason why the complete batch at `at` is not a valid batch for `expectedBaseOffset`; null if it is valid.
  *
- * Base offset, size and epoch lie outside of the CRC. The first two must fit to the batch before; epochs never go back.
+ * The CRC does not cover base offset, size and epoch. The first two must match the previous batch, and epochs never
+ * decrease.
  */
 export function batchFault(
   buffer: Buffer,

@@ -5,8 +5,8 @@
  * `.timeindex`, 12 bytes: the largest timestamp of the segment so far (int64), and the relative lastOffset of the first batch that had
  * it (int32).
  * `.txnindex`, 34 bytes, one for each transaction that a marker in the segment aborts: version (int16) 0, producer id, offset of the first
- * batch, offset of the marker, last stable offset behind it (int64 each). The last one is 0 from us, as nothing needs it; readers take a
- * lower bound, too.
+ * batch, offset of the marker, last stable offset after it (int64 each). Stratalog does not use the last field and
+ * writes 0, which is valid because readers accept a lower bound.
  */
 import { writeInt64 } from '../record-batch/int64.ts'
 import type { AbortedTransaction } from '../record-batch/transaction-marker.ts'

@@ -1,5 +1,5 @@
 /**
- * Tells corruption from a torn write at the position where the valid batches of a segment file end.
+ * Distinguishes corruption from a torn write at the position where the valid batches of a segment file end.
  *
  * A batch's length is outside its CRC, so a corrupt length looks like a batch that was not written completely. The difference is in
  * the bytes that follow: a torn write is the last thing in the file, and its CRC cannot match.
@@ -45,7 +45,8 @@ export async function findCorruption(file: SegmentBytes, position: number, offse
   const restBytes = file.sizeBytes - position
   const parsed = headerOrNull(header, 0)
   const looksTorn = parsed?.baseOffset === offset && parsed.sizeBytes > restBytes
-  // Record values may contain batches too, but those neither continue the offsets nor are continued.
+  // A record value may contain a batch too, but such a batch neither has the next offset nor is followed by its
+  // successor.
   const next = await findValidBatch(file, position + 1, async (found) => {
     const { baseOffset } = found.header
     if (baseOffset <= offset) return false

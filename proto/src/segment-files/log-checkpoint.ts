@@ -22,7 +22,7 @@ export interface SealedSegment {
   readonly maxTimestamp: number
   /** When it was sealed, ms; 0 if unknown, as in a directory that was copied from Kafka. */
   readonly sealedAtMs: number
-  /** When its newest record counts as written, ms; missing in checkpoints of the first releases. */
+  /** The effective write time of its newest record, ms; missing in checkpoints of the first releases. */
   readonly newestMs?: number
   /** When its first record arrived, ms; missing once it is compacted, and in checkpoints before release 0.3.0. */
   readonly oldestMs?: number
@@ -30,13 +30,16 @@ export interface SealedSegment {
   readonly cleaned?: CleanedSegment
   /** The file is being replaced by a compacted one: after a crash it may be either. */
   readonly replacement?: SegmentReplacement
-  /** Least first offset of the transactions that its markers abort; missing when there are none, and no `.txnindex`. */
+  /**
+   * The lowest first offset of the transactions that its markers abort. Missing if there are none; it then has no
+   * `.txnindex`.
+   */
   readonly abortedFrom?: number
 }
 
 /** The properties that differ in the compacted file of a segment. */
 export interface SegmentReplacement {
-  /** Never that of the file that it replaces. */
+  /** Always differs from the size of the file that it replaces. */
   readonly sizeBytes: number
   readonly maxTimestamp: number
 }
@@ -72,9 +75,15 @@ export interface ScanStart {
   readonly lastIndexedTimestamp: number
   /** When that segment got its first batch, ms; null while empty. */
   readonly firstAppendMs: number | null
-  /** When the newest record before the scan start in it counts as written, ms; null if none; missing in the first releases. */
+  /**
+   * The effective write time of that segment's newest record before the scan start, ms; null if none; missing in the
+   * first releases.
+   */
   readonly newestMs?: number | null
-  /** Entries of the transaction index that need no scan, and `abortedFrom` as of a sealed segment; missing when there are none. */
+  /**
+   * The number of trusted transaction index entries, and `abortedFrom` as in {@link SealedSegment}; missing if there
+   * are none.
+   */
   readonly abortedIndexCount?: number
   readonly abortedFrom?: number
 }
@@ -85,7 +94,7 @@ export interface ScanStart {
  */
 export type StoredTransaction = readonly [number, number, number, number]
 
-/** An operation that a start must finish, as a crash may have interrupted it. */
+/** An operation that startup must complete, because a crash may have interrupted it. */
 export type RedoOperation =
   /** Truncate the scan segment's file to `position`; remove all later segments, and snapshots beyond `endOffset`. */
   | { readonly kind: 'truncate'; readonly position: number; readonly endOffset: number }
@@ -94,7 +103,7 @@ export type RedoOperation =
 
 export interface LogCheckpoint {
   readonly version: number
-  /** Grows with every checkpoint. A recovery point counts only for the generation that it names. */
+  /** Increases with every checkpoint. A recovery point is valid only for the generation that it names. */
   readonly generation: number
   readonly logStartOffset: number
   /** At least the scan offset. */

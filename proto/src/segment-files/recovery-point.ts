@@ -1,6 +1,6 @@
 /**
- * `recovery-point`: how far the log was flushed since its last checkpoint. Two slots in sectors of their own are written in turn, so
- * that a torn write leaves the other.
+ * `recovery-point`: how far the log was flushed since its last checkpoint. Two slots in separate sectors are written
+ * alternately, so that a torn write leaves the other slot intact.
  *
  * Slot, 40 bytes big endian at byte 0 and 512: magic "SLRP", version int32, generation int64, sequence int64,
  * flushedEndOffset int64, epoch digest uint32, CRC-32C of all before it. The digest covers the epochs that began

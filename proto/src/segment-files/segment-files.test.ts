@@ -138,7 +138,7 @@ test('a batch is found whole, in part, or not at all, with the reason', () => {
   assert.ok(typeof found === 'object' && found !== null)
   assert.equal(found.sizeBytes, batch.length)
   assert.equal(nextBatch(batch.subarray(0, 30), 0, batch.length), null)
-  assert.equal(nextBatch(batch, 0, 30), '30 bytes are no batch header')
+  assert.equal(nextBatch(batch, 0, 30), '30 bytes are too few for a batch header')
   assert.match(String(nextBatch(batch, 0, batch.length - 1)), /runs past the end/)
   assert.match(String(nextBatch(Buffer.alloc(100), 0, 100)), /\w/)
   assert.equal(batchFault(batch, 0, batch.length, 10, 2), null)

@@ -1,4 +1,4 @@
-/** Requests of real clients and responses of Apache Kafka, as `npm run kafka -- record` has written them. */
+/** Requests from real clients and responses from Apache Kafka, recorded by `npm run kafka -- record`. */
 import { readFileSync } from 'node:fs'
 import * as generated from '../generated/apis.ts'
 import type { Api } from '../wire/message-type.ts'

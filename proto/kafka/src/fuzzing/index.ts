@@ -30,7 +30,8 @@ function checkAgain<Message>(type: MessageType<Message>, version: number, messag
   const writer = new KafkaWriter()
   type.write(writer, version, message as Draft<Message>)
   const again = type.read(new KafkaReader(Buffer.concat(writer.finish())), version)
-  if (!isDeepStrictEqual(again, message)) throw new Error(`${type.name} ${version} is another message when read again`)
+  if (!isDeepStrictEqual(again, message))
+    throw new Error(`${type.name} ${version} changed in an encode and decode round trip`)
 }
 
 const requests: Target = {

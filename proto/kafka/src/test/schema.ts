@@ -1,4 +1,7 @@
-/** A small interpreter of schema/messages.txt: makes random messages and encodes them, to compare the generated code with. */
+/**
+ * A small interpreter of schema/messages.txt. It generates and encodes random messages, as a reference for the
+ * generated code.
+ */
 import { readFileSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 import { NO_UUID } from '../wire/message-type.ts'
@@ -38,7 +41,7 @@ const FIELD =
 const INTEGER_BYTES: Readonly<Record<string, number>> = { int8: 1, int16: 2, uint16: 2, int32: 4, uint32: 4, int64: 8 }
 const TEXTS = ['', 'a', 'orders', 'Grüße 🙂', 'x'.repeat(126), 'y'.repeat(127), 'z'.repeat(300)]
 const HUGE = [2 ** 31, 2 ** 53 - 1, 1 - 2 ** 53, -(2 ** 32), Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY]
-/** Shorter than what the writer copies, and longer. */
+/** Sizes on both sides of the writer's copy threshold. */
 const BYTE_COUNTS = [0, 1, 200, 3000]
 const ITEM_COUNT_END = 4
 
@@ -90,7 +93,7 @@ export function encodeMessage(
   return encodeStruct(fields, message, style, unknownTag)
 }
 
-/** Structures whose items may take no byte at all, which no reader could defend itself against. */
+/** Finds arrays whose items can be encoded in zero bytes, for which a reader could not bound the item count. */
 export function emptyItems({ fields, flexible, versions }: Schema): string[] {
   const found: string[] = []
   const look = (all: readonly Field[], version: number): void => {

@@ -1,4 +1,4 @@
-/** Requests and responses as they are sent: their size in four bytes, a header, the message. */
+/** Request and response framing: a four-byte size, a header, and the message. */
 import { KafkaMessageError } from './message-error.ts'
 import { type Api, type Draft, isIn, type VersionRange } from './message-type.ts'
 import { KafkaReader } from './reader.ts'
@@ -97,7 +97,7 @@ export function decodeResponse<Response>(
   return { correlationId, message }
 }
 
-/** Puts the size into the first bytes, which were left for it. */
+/** Writes the frame size into the four bytes that were reserved for it. */
 function withSize(writer: KafkaWriter): Uint8Array[] {
   const size = writer.length - SIZE_BYTES
   const pieces = writer.finish()

@@ -54,10 +54,10 @@ test('null is refused where it is not allowed, and lengths below it everywhere',
     readerOf('00', true).nullableArray((reader) => reader.int8(), 0),
     null,
   )
-  refuses(() => readerOf('ffff').string(), /cannot be null/)
-  refuses(() => readerOf('ffffffff').bytes(), /cannot be null/)
-  refuses(() => readerOf('fffe').nullableString(), /a length of -2/)
-  refuses(() => readerOf('80000000').nullableArray((reader) => reader.int8(), 0), /a length of -2147483648/)
+  refuses(() => readerOf('ffff').string(), /null for a non-nullable/)
+  refuses(() => readerOf('ffffffff').bytes(), /null for a non-nullable/)
+  refuses(() => readerOf('fffe').nullableString(), /invalid length -2/)
+  refuses(() => readerOf('80000000').nullableArray((reader) => reader.int8(), 0), /invalid length -2147483648/)
 })
 
 test('numbers of 64 bits are exact or refused', () => {
@@ -65,7 +65,7 @@ test('numbers of 64 bits are exact or refused', () => {
   assert.equal(readerOf('ffe0000000000001').int64(), Number.MIN_SAFE_INTEGER)
   assert.equal(readerOf('7fffffffffffffff').int64(), Number.POSITIVE_INFINITY)
   assert.equal(readerOf('8000000000000000').int64(), Number.NEGATIVE_INFINITY)
-  refuses(() => readerOf('0020000000000000').int64(), /9007199254740992 is no number/)
+  refuses(() => readerOf('0020000000000000').int64(), /9007199254740992 is outside the safe integer range/)
 })
 
 test('numbers of variable length end within 32 bits', () => {
@@ -78,5 +78,5 @@ test('a tagged field ends where it says', () => {
   const reader = readerOf('02 05 0203 01 00 00', true)
   assert.equal(reader.uvarint(), 2)
   assert.equal(reader.beginTag(), 5)
-  refuses(() => reader.tagged((each) => each.int8(), 0), /another length than it says/)
+  refuses(() => reader.tagged((each) => each.int8(), 0), /does not match its declared length/)
 })

@@ -1,7 +1,7 @@
 /**
  * Reads the types of the Kafka protocol from a buffer. Bytes are views of it, never copies.
  *
- * Every length is checked against the bytes that are there before anything is allocated for it.
+ * Every length is checked against the remaining bytes before anything is allocated for it.
  */
 import { isUtf8 } from 'node:buffer'
 import { KafkaMessageError } from './message-error.ts'
@@ -104,7 +104,7 @@ export class KafkaReader {
     return length < 0 ? this.#null(length) : this.#text(length)
   }
 
-  /** With a length of 16 bits whatever the version. */
+  /** Reads a string with a 16-bit length, even in flexible versions. */
   plainNullableString(): string | null {
     const length = this.int16()
     return length < 0 ? this.#null(length) : this.#text(length)
@@ -117,7 +117,7 @@ export class KafkaReader {
   nullableBytes(): Buffer | null {
     const length = this.isFlexible ? this.uvarint() - 1 : this.int32()
     if (length < 0) return this.#null(length)
-    // A view takes many times the one byte that its length takes in a message.
+    // Empty values share one buffer, because a view takes far more memory than the one byte that encodes it.
     if (length === 0) return NO_BYTES
     const at = this.#take(length)
     return this.#bytes.subarray(at, at + length)
@@ -130,7 +130,7 @@ export class KafkaReader {
   nullableArray<Item>(read: ReadItem<Item>, version: number): Item[] | null {
     const count = this.isFlexible ? this.uvarint() - 1 : this.int32()
     if (count < 0) return this.#null(count)
-    // Every item has a byte at least.
+    // Every item takes at least one byte.
     if (count > this.bytesLeft) throw this.#error(`an array of ${count} items in ${this.bytesLeft} bytes`)
     if (count > this.#itemsLeft) throw this.#error('the arrays of the message have too many items')
     this.#itemsLeft -= count
@@ -162,7 +162,7 @@ export class KafkaReader {
   tagged<Value>(read: ReadItem<Value>, version: number): Value {
     const end = this.#tagEnd
     const value = read(this, version)
-    if (this.#position !== end) throw this.#error('a tagged field has another length than it says')
+    if (this.#position !== end) throw this.#error('a tagged field does not match its declared length')
     return value
   }
 
@@ -176,7 +176,7 @@ export class KafkaReader {
   }
 
   #text(length: number): string {
-    if (length > STRING_BYTES_MAX) throw this.#error(`a string of ${length} bytes; ${STRING_BYTES_MAX} are possible`)
+    if (length > STRING_BYTES_MAX) throw this.#error(`a string of ${length} bytes; the limit is ${STRING_BYTES_MAX}`)
     const at = this.#take(length)
     const text = this.#bytes.toString('utf8', at, at + length)
     // Decoding replaces invalid bytes, which would make different names equal.
@@ -190,16 +190,16 @@ export class KafkaReader {
     const value = this.#bytes.readBigInt64BE(at)
     if (value === INT64_MAX) return Number.POSITIVE_INFINITY
     if (value === INT64_MIN) return Number.NEGATIVE_INFINITY
-    throw this.#error(`${value} is no number that can be represented here`)
+    throw this.#error(`${value} is outside the safe integer range`)
   }
 
   #null(length: number): null {
-    if (length < -1) throw this.#error(`a length of ${length}`)
+    if (length < -1) throw this.#error(`invalid length ${length}`)
     return null
   }
 
   #refuseNull(type: string): never {
-    throw this.#error(`null where the version has a ${type} that cannot be null`)
+    throw this.#error(`null for a non-nullable ${type}`)
   }
 
   #take(length: number): number {

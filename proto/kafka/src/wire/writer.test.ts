@@ -34,7 +34,7 @@ test('a string that Kafka would refuse is not written', () => {
         writer.string(text)
       })
     assert.equal(write('é'.repeat(16_383)).length > 0, true)
-    assert.throws(() => write('é'.repeat(16_384)), /32768 bytes; 32767 are possible/)
+    assert.throws(() => write('é'.repeat(16_384)), /32768 bytes; the limit is 32767/)
   }
   assert.throws(() => written((writer) => writer.uuid('x'.repeat(32))), /32 hexadecimal digits/)
 })

@@ -102,7 +102,7 @@ export class KafkaWriter {
     this.#string(value, this.isFlexible)
   }
 
-  /** With a length of 16 bits whatever the version. */
+  /** Writes a string with a 16-bit length, even in flexible versions. */
   plainString(value: string | null): void {
     this.#string(value, false)
   }
@@ -163,7 +163,7 @@ export class KafkaWriter {
   #string(value: string | null, isCompact: boolean): void {
     const length = value === null ? -1 : Buffer.byteLength(value)
     if (length > STRING_BYTES_MAX) {
-      throw new KafkaMessageError(`a string has ${length} bytes; ${STRING_BYTES_MAX} are possible`)
+      throw new KafkaMessageError(`a string has ${length} bytes; the limit is ${STRING_BYTES_MAX}`)
     }
     if (isCompact) this.uvarint(length + 1)
     else this.int16(length)
@@ -185,7 +185,7 @@ export class KafkaWriter {
     this.#start = this.#position
   }
 
-  /** @returns where the next `length` bytes go; `#buffer` may be another one afterwards. */
+  /** Reserves `length` bytes and returns their position. May replace `#buffer`. */
   #room(length: number): number {
     const at = this.#position
     const end = at + length
@@ -193,7 +193,7 @@ export class KafkaWriter {
       this.#position = end
       return at
     }
-    // Pieces cut before keep the old buffer.
+    // Earlier pieces keep referencing the old buffer.
     const grown = Buffer.allocUnsafe(Math.max(this.#buffer.length * 2, end - this.#start))
     this.#buffer.copy(grown, 0, this.#start, at)
     this.#buffer = grown
@@ -213,5 +213,5 @@ export function refuseNull(structure: string, field: string, version: number): n
 }
 
 function refuseNumber(value: number, type: string): never {
-  throw new KafkaMessageError(`${value} is no ${type}`)
+  throw new KafkaMessageError(`${value} is not a valid ${type}`)
 }

@@ -14,7 +14,7 @@ export interface BlockCodec {
   decompress(input: Buffer, maxBytes: number): Promise<Buffer>
 }
 
-/** Compresses and expands single blocks, without framing and limits. */
+/** Compresses and decompresses single blocks, without framing and limits. */
 export interface RawBlocks {
   /** @param chunk at most as long as the codec's blocks. */
   compressSync(chunk: Buffer): Buffer
@@ -24,11 +24,14 @@ export interface RawBlocks {
   expand(block: Buffer, sizeMax: number): Promise<Buffer>
 }
 
-/** Uncompressed bytes of the blocks that are written: match offsets of both formats have 16 bits. */
+/** Uncompressed size of the blocks that are written, because match offsets in both formats have 16 bits. */
 export const CHUNK_BYTES_MAX: number = 64 * 1024
-/** Up to this size the trip to the thread pool (about 0.1 ms) takes longer than the work. */
+/** Up to this size, a round trip to the thread pool (about 0.1 ms) takes longer than the work. */
 export const AT_ONCE_BYTES_MAX: number = 128 * 1024
-/** Up to this output (3 ms of work) blocks are expanded on the calling thread, as waking another costs as much. */
+/**
+ * Up to this output size (3 ms of work), blocks are decompressed on the calling thread, because waking another costs as
+ * much.
+ */
 export const EXPAND_BLOCKS_AT_ONCE_BYTES_MAX: number = 4 * 1024 * 1024
 
 /** Views of the input, {@link CHUNK_BYTES_MAX} bytes each except the last. */

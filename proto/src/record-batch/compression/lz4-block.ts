@@ -1,5 +1,5 @@
 /**
- * The LZ4 block format in JavaScript, for where no native build exists.
+ * The LZ4 block format in JavaScript, for platforms without a native build.
  *
  * Source: lz4/lz4 doc/lz4_Block_format.md, with its end conditions: the last five bytes are literals, and no match
  * begins in the last twelve.
@@ -11,7 +11,7 @@ const MIN_MATCH_BYTES = 4
 const LAST_LITERAL_BYTES = 5
 const MATCH_SAFE_BYTES = 12
 
-/** At most 64 KiB, as match offsets are 16 bits. The result may be longer than the input. */
+/** `source` is at most 64 KiB, because match offsets have 16 bits. The result may be longer than the input. */
 export function compressLz4Block(source: Buffer): Buffer {
   const target = Buffer.allocUnsafe(source.length + Math.ceil(source.length / 255) + 16)
   const table = new Uint16Array(1 << HASH_BITS)
@@ -41,7 +41,7 @@ export function compressLz4Block(source: Buffer): Buffer {
 }
 
 /**
- * Expands `source[start, end)` into `target` at `to`; returns the position after the expanded bytes.
+ * Decompresses `source[start, end)` into `target` at `to`; returns the position after the output.
  *
  * @param historyStart first byte of `target` that a match may refer to (earlier for linked blocks).
  * @param targetEnd exclusive; output beyond it is CORRUPT_MESSAGE.
@@ -78,7 +78,8 @@ export function expandLz4Block(
 }
 
 /**
- * The size of a block's output, without expanding it. Also enforces the end-of-block conditions as liblz4 does; our decoders do not.
+ * Returns the size of a block's output without decompressing it. Also enforces the end-of-block conditions as liblz4
+ * does; our decoders do not.
  *
  * @param capacityBytes the block size of the frame. Errors: CORRUPT_MESSAGE.
  */
@@ -123,7 +124,7 @@ function emitLiterals(
   return at + literals
 }
 
-/** The bytes after a token's nibble of 15. */
+/** Writes the length bytes that follow a token nibble of 15. */
 function emitLengthRest(target: Buffer, to: number, length: number): number {
   if (length < 15) return to
   let at = to

@@ -2,11 +2,12 @@
  * lz4 as Kafka uses it: one LZ4 frame, version 1, independent blocks, no checksums but the header's.
  *
  * Kafka's Java client writes blocks of 64 KiB and reads any size. Native code here writes a section of up to 4 MiB, and
- * so nearly every batch, as one block, which a reader expands in one step. Larger sections go through the thread pool,
+ * so nearly every batch, as one block, which is decompressed in one step. Larger sections go through the thread pool,
  * where the native package keeps the memory of a block for each thread, so their blocks are small.
  *
- * The frame's structure is always read here first (lz4-frame.ts); native code only expands single blocks. Its own frame
- * functions are five times slower. What is expanded on the calling thread goes to WebAssembly first, which is faster still.
+ * The frame is always parsed here first (lz4-frame.ts). Native code only decompresses single blocks, because its own
+ * frame functions are five times slower. Decompression on the calling thread tries WebAssembly first, which is faster
+ * still.
  */
 
 import { loadNative, onFirstCall } from '../native-module.ts'
@@ -40,7 +41,7 @@ interface NativeLz4 {
   uncompress(input: Uint8Array): Promise<Buffer>
 }
 
-/** Takes the frame of the input from a caller that has parsed it. */
+/** A codec that also accepts an already parsed frame. */
 interface Lz4Codec extends BlockCodec {
   decompressSync(input: Buffer, maxBytes: number, frame?: Lz4Frame): Buffer
   decompress(input: Buffer, maxBytes: number, frame?: Lz4Frame): Promise<Buffer>
@@ -64,7 +65,7 @@ export const nativeLz4Codec: () => Lz4Codec | null = onFirstCall(() => {
 
 const generalCodec = (): Lz4Codec => nativeLz4Codec() ?? jsLz4Codec
 
-/** Frames that WebAssembly does not expand fall back to the other implementations, which also report the errors. */
+/** Frames that WebAssembly cannot decompress fall back to the other implementations, which also report the errors. */
 export const lz4Codec: BlockCodec = {
   compressSync: (input, level) => generalCodec().compressSync(input, level),
   compress: (input, level) => generalCodec().compress(input, level),
@@ -127,7 +128,10 @@ function lz4CodecOf(wholeBytesMax: number, raw: RawBlocks): Lz4Codec {
   }
 }
 
-/** Linked blocks need the earlier ones. Near the limit only expanding shows the size, as `outputBytesMax` is a bound. */
+/**
+ * Whether blocks must be decompressed in order: linked blocks refer to earlier ones, and near the limit the exact size
+ * is needed, while `outputBytesMax` is only a bound.
+ */
 function needsExactWalk(frame: Lz4Frame, maxBytes: number): boolean {
   return frame.linked || frame.outputBytesMax > maxBytes
 }

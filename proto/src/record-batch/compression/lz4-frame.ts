@@ -1,7 +1,7 @@
 /**
  * The LZ4 frame around blocks: `magic, FLG, BD, [content size], HC, blocks, end mark, [content checksum]`.
  *
- * It is read completely before any block is expanded, so that a malformed frame costs nothing. Exactly one frame fills
+ * It is parsed completely before any block is decompressed, so a malformed frame costs nothing. Exactly one frame fills
  * the section; dictionaries are refused. Source: lz4/lz4 doc/lz4_Frame_format.md; Kafka Lz4BlockInputStream.
  */
 import { CorruptMessageError } from '../corrupt-message-error.ts'
@@ -16,7 +16,7 @@ const SIZE_CODE_MIN = 4
 const SIZE_CODE_MAX = 7
 const END_MARK = Buffer.alloc(4)
 const UNCOMPRESSED_BIT = 0x8000_0000
-/** No LZ4 block expands further than this for each of its bytes. */
+/** The highest compression ratio of an LZ4 block. */
 const EXPANSION_MAX = 255
 
 export const LZ4_BLOCK_BYTES_MAX: number = blockBytesOf(SIZE_CODE_MAX)

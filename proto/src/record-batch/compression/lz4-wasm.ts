@@ -1,8 +1,9 @@
 /**
- * Expands LZ4 frames in WebAssembly (lz4-expand.wat): the frame is copied into its memory, and the output out of it.
+ * Decompresses LZ4 frames in WebAssembly (lz4-expand.wat). The frame is copied into its memory, and the output out of
+ * it.
  *
- * The native package copies its output as well, and checks the bounds of each copy, which the sandbox makes needless.
- * Bound: 8 MiB for each thread that expands, of which only as much is resident as its largest frame needed.
+ * The native package also copies its output, and checks the bounds of each copy, which the sandbox makes unnecessary.
+ * Memory: 8 MiB per decompressing thread, of which only as much is resident as its largest frame needed.
  */
 import { LZ4_EXPAND_WASM } from '../../generated/lz4-expand.ts'
 import { onFirstCall } from '../native-module.ts'
@@ -14,13 +15,13 @@ interface Exports {
   expand(at: number, end: number, to: number, history: number, limit: number): number
 }
 
-/** Node has none with `--jitless`. */
+/** Undefined when Node runs with `--jitless`. */
 declare const WebAssembly: {
   readonly Module: new (bytes: Uint8Array) => object
   readonly Instance: new (module: object) => { readonly exports: Exports }
 }
 
-/** The maximum by which its copies overrun their ends. */
+/** The most bytes that a copy in the WebAssembly code may access past its end. */
 const OVERRUN_BYTES = 64
 
 export class WasmLz4 {

@@ -5,12 +5,12 @@
 import { CorruptMessageError } from '../corrupt-message-error.ts'
 import { VarintReader, writeUnsignedVarint } from '../varint.ts'
 
-/** The best case is a copy of 64 bytes, which takes three. */
+/** The highest compression ratio: a copy of 64 bytes is encoded in three. */
 const EXPANSION_MAX = 22
 const HASH_BITS = 14
 const MIN_MATCH_BYTES = 4
 
-/** At most 64 KiB, as match offsets are 16 bits. */
+/** `source` is at most 64 KiB, because match offsets have 16 bits. */
 export function compressSnappyBlock(source: Buffer): Buffer {
   const target = Buffer.allocUnsafe(32 + source.length + Math.ceil(source.length / 6))
   const table = new Uint16Array(1 << HASH_BITS)
@@ -71,7 +71,7 @@ export function expandSnappyBlock(source: Buffer, sizeBytes: number): Buffer {
     }
     for (const stop = out + length; out < stop; out++) target[out] = target[out - distance]!
   }
-  if (out !== sizeBytes) throw new CorruptMessageError('snappy block is shorter than it says', end)
+  if (out !== sizeBytes) throw new CorruptMessageError('snappy block is shorter than its declared size', end)
   return target
 }
 

@@ -2,7 +2,8 @@
  * snappy as Kafka frames it, like snappy-java ("xerial"): a 16-byte header, then blocks of `int32 length, raw snappy
  * block`. A section without the header is one raw block, as some clients send it.
  *
- * Invariant: no block is expanded before the stated sizes of all were found possible and within the limit.
+ * Invariant: no block is decompressed until the stated sizes of all blocks are known to be plausible and within the
+ * limit.
  */
 
 import { CorruptMessageError } from '../corrupt-message-error.ts'

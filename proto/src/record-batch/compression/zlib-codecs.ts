@@ -1,9 +1,9 @@
 /**
  * gzip (one RFC 1952 stream) and zstd (one RFC 8878 frame) by node:zlib.
  *
- * Output beyond the limit stops decompression immediately. zstd also allocates the window that a frame asks for; zlib refuses
- * more than 128 MiB. Whatever follows the first zstd frame is ignored (see client-framing.ts). Small sections are always processed on the calling thread, as a stream and the thread pool cost
- * more than they do.
+ * Output beyond the limit stops decompression immediately. zstd also allocates the window that a frame declares; zlib
+ * rejects more than 128 MiB. Bytes after the first zstd frame are ignored (see client-framing.ts). Small sections are
+ * processed on the calling thread, because a stream and the thread pool would cost more than the work.
  */
 import { promisify } from 'node:util'
 import { constants, gunzip, gunzipSync, gzip, gzipSync, type ZlibOptions, type ZstdOptions } from 'node:zlib'
@@ -57,7 +57,7 @@ export const zstdCodec: () => BlockCodec = onFirstCall(() => {
     compressOptions: (input, level): ZstdOptions => ({
       chunkSize: chunkBytes(input.length),
       params: { [constants.ZSTD_c_compressionLevel]: level ?? constants.ZSTD_CLEVEL_DEFAULT },
-      // With its size stated, a frame needs no larger window than that: readers allocate less.
+      // Declaring the size caps the frame's window at that size, so readers allocate less.
       pledgedSrcSize: input.length,
     }),
   })
@@ -87,7 +87,10 @@ function zlibCodec<Options>(format: ZlibFormat<Options>): BlockCodec {
   }
 }
 
-/** On the calling thread if input and output are small; a small input that expands far starts again in the pool. */
+/**
+ * Decompresses on the calling thread if input and output are small. A small input with a large output restarts in the
+ * thread pool.
+ */
 async function expand<Options>(format: ZlibFormat<Options>, input: Buffer, maxBytes: number): Promise<Buffer> {
   const atOnceBytes = Math.min(maxBytes, AT_ONCE_BYTES_MAX)
   if (input.length <= SMALL_BYTES_MAX) {

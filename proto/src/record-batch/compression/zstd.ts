@@ -1,4 +1,6 @@
-/** Zstandard of node:zlib, which Node has since 22.15. It is looked up when used, so that all else runs without it. */
+/**
+ * Zstandard from node:zlib, available since Node 22.15. It is looked up on use, so that other codecs work without it.
+ */
 import * as zlib from 'node:zlib'
 import { StratalogError } from '../../stratalog-error.ts'
 
@@ -11,6 +13,6 @@ export type NodeZstd = Pick<
 export function nodeZstd(from: Partial<NodeZstd> = zlib): NodeZstd {
   if (typeof from.zstdCompressSync === 'function') return from as NodeZstd
   throw new StratalogError('UNSUPPORTED_COMPRESSION_TYPE', 'this Node has no zstd', {
-    hint: 'Run Node 22.15 or later. Records that are still to be written can also be compressed with gzip, snappy or lz4.',
+    hint: 'Run Node 22.15 or later. Producers can also use gzip, snappy or lz4.',
   })
 }
