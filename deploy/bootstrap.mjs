@@ -50,7 +50,7 @@ function simulator(raftFolder, brokerFolder) {
     : join('broker', 'raft-ts', 'src', 'test', raftFolder, 'main.ts')
 }
 
-/** Runs a program to its end with our streams; resolves with its exit status, 128 + the signal's number if killed. */
+/** Runs a program with inherited stdio. Resolves with its exit status, or 128 + the signal number if it was killed. */
 function run(command, args, options = {}) {
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, { cwd: root, stdio: 'inherit', ...options })
@@ -81,7 +81,7 @@ async function install() {
   const pnpm = packageManager.split('+')[0]
   console.log(`installing dependencies with ${pnpm} (first start, or the lockfile changed)`)
   const windows = process.platform === 'win32'
-  // CI=true keeps pnpm from asking anything, which it cannot do without a terminal.
+  // CI=true disables pnpm's prompts, which need a terminal.
   const status = await run(
     windows ? 'npx.cmd' : 'npx',
     ['-y', pnpm, 'install', '--frozen-lockfile', '--ignore-scripts', '--loglevel=error'],
@@ -91,11 +91,13 @@ async function install() {
     },
   )
   if (status !== 0)
-    fail(`the installation ended with status ${status}`, 'see the lines above; then run the same command again')
+    fail(`the installation exited with status ${status}`, 'see the lines above; then run the same command again')
   writeFileSync(STAMP, wanted)
 }
 
-/** The Node that came with the dependencies, or this one where none exists for the platform and this one is new enough. */
+/**
+ * Returns the Node installed with the dependencies. If the platform has none, returns this Node if it is new enough.
+ */
 function findNode() {
   const platform = process.platform === 'win32' ? 'win' : process.platform
   try {
@@ -107,14 +109,15 @@ function findNode() {
     if (enough) return process.execPath
     return fail(
       `no packaged Node for ${platform}-${process.arch}, and this one is ${process.versions.node}`,
-      `install Node ${LOWEST_NODE.join('.')} or later, better 24`,
+      `install Node ${LOWEST_NODE.join('.')} or later (24 recommended)`,
     )
   }
 }
 
 /**
- * For programs that are not scripts, such as Node, pnpm writes a shell script into `.bin`. `node_modules/.bin/stratalog` would run below that
- * shell, which passes no signals on and, as the first process of a container, does not even end. A link avoids the shell.
+ * For native programs such as Node, pnpm writes a shell wrapper into `.bin`. `node_modules/.bin/stratalog` would run
+ * under that shell, which does not forward signals and, as PID 1 of a container, ignores them. A symlink avoids the
+ * shell.
  */
 function linkNode(node) {
   const shortcut = join(root, 'node_modules', '.bin', 'node')
@@ -138,8 +141,8 @@ const node = findNode()
 if (node.startsWith(join(root, 'node_modules'))) linkNode(node)
 if (task.build) {
   const status = await run(node, [join('node_modules', 'typescript', 'bin', 'tsc'), '-b'])
-  if (status !== 0) fail(`the build ended with status ${status}`, 'the lines above name what does not compile')
+  if (status !== 0) fail(`the build exited with status ${status}`, 'see the compiler errors above')
   const consoleStatus = await run(node, [join('deploy', 'console', 'build.mjs')])
-  if (consoleStatus !== 0) fail('the web console could not be built', 'the lines above say why')
+  if (consoleStatus !== 0) fail('the web console could not be built', 'see the errors above')
 }
 if (task.args !== null) process.exitCode = await run(node, [...task.args, ...rest])

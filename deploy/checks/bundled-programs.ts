@@ -12,7 +12,7 @@ const PROGRAMS: Readonly<Record<string, string>> = {
   load: 'bench/src/perf/load/main.ts',
 }
 
-/** @returns the file that names them, for `TEST_PROGRAMS`. */
+/** @returns the path of the manifest of the bundles, for `TEST_PROGRAMS`. */
 export async function bundlePrograms(): Promise<string> {
   const outdir = join(ROOT, 'node_modules', '.cache', 'bundled-programs')
   rmSync(outdir, { recursive: true, force: true })

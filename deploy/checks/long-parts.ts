@@ -52,7 +52,7 @@ const PARTS: readonly LongPart[] = [
 
 /** Test files that `npm test` runs only if they are named. */
 export const LONG_ONLY = /\.long\.test\.ts$/
-/** What a test file contains if `TEST_DEPTH` makes it test more. */
+/** Matches the source of a test file that scales with `TEST_DEPTH`. */
 const USES_DEPTH =
   /test-support\/fast-check|\b(scaled|fixedSeeds|testSeedRange|testSeeds|testPlantedBugs)\(|\b(IS_DEEP|TEST_DEPTH)\b/
 const REMAINDER_DEPTH = 4

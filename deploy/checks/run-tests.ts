@@ -1,5 +1,5 @@
 /**
- * `npm test`: the checks of the repository, each counted as one test, and all tests, then the numbers that passed and failed.
+ * `npm test`: runs the repository checks, each counted as one test, and all tests, then prints the totals.
  *
  * Tests run from source, in two processes for each core, because many of them wait for brokers and timers. Unit tests share processes;
  * each of the other files has its own, the longest first.
@@ -22,10 +22,15 @@ import {
 import { TestTimes } from './test-times.ts'
 import { ROOT, readTestFiles, type SourceFile } from './tidy/source-tree.ts'
 
-/** For one test file: several times what the slowest needs on a busy machine, within the range of Node's timers. */
+/**
+ * The timeout of one test file: several times what the slowest needs on a busy machine, within the range of Node's
+ * timers.
+ */
 const FILE_TIMEOUT_MS = Math.min(scaled(900_000), 2 ** 31 - 1)
 const SLOWEST_COUNT = 10
-/** Files of unit tests that share a process, and the modules that it loads: as many as leave each core two batches. */
+/**
+ * The number of unit test files that share a process and its loaded modules. Chosen so that each core gets two batches.
+ */
 const BATCH_COUNT = 70
 /** Directories and files whose tests simulate or start whole clusters. */
 const LONG =
@@ -64,7 +69,7 @@ async function runTests(checks: typeof CHECKS, files: readonly SourceFile[]): Pr
   return results
 }
 
-/** Neighbours take similar times, so they go to different batches. */
+/** Distributes files round-robin, because adjacent files take similar times. */
 function batchesOf(files: readonly SourceFile[]): SourceFile[][] {
   const count = Math.ceil(files.length / BATCH_COUNT)
   return Array.from({ length: count }, (_, index) => files.filter((_, i) => i % count === index))

@@ -1,4 +1,4 @@
-/** Runs test files in processes of their own, which have ended when the call returns, even if a test left a handle open. */
+/** Runs test files in child processes, which have exited when the call returns, even if a test left a handle open. */
 import { fork } from 'node:child_process'
 import { relative } from 'node:path'
 import { run } from 'node:test'
@@ -82,7 +82,7 @@ export async function collect(options: Parameters<typeof run>[0]): Promise<TestF
       failures.push(describeFailure(event))
     } else if (event.type === 'test:diagnostic') {
       const [, error] = CAUGHT_NOWHERE.exec(event.data.message) ?? []
-      if (error !== undefined) failures.push(`FAILED by an error that was caught nowhere: ${error}`)
+      if (error !== undefined) failures.push(`FAILED with an uncaught error: ${error}`)
     } else if (event.type === 'test:pass' && (event.data.skip || event.data.todo)) {
       const reason = event.data.skip || event.data.todo
       const objection = objectionTo(reason)

@@ -7,12 +7,15 @@ import { dirname, join } from 'node:path'
 import { ROOT, type SourceFile } from './tidy/source-tree.ts'
 
 const PATH = join(ROOT, 'node_modules', '.cache', 'test-times.json')
-/** Estimates for a file that has not run here: those of `test/` folders start brokers, some of them many, or simulate them. */
+/**
+ * Estimates for files without a recorded time. Files in `test/` directories start or simulate brokers, some of them
+ * many.
+ */
 const PROCESSES_MS = 10_000
 const MANY_PROCESSES_MS = 60_000
 const MANY_PROCESSES =
   /^bench\/|\/(cluster|crash)\/|[/-](queue-migration|demo|end-to-end|examples|full-disk|kubernetes|replay|round-trip|simulation)\./
-/** They take minutes on two busy cores. */
+/** The estimate for the files that take minutes on two busy cores. */
 const LONGEST_MS = 120_000
 const LONGEST = /\/(installation|console|chaos|security-rollout|log-crash)\.test|^bench\/src\/verify\/sim\/sim\./
 const MS_PER_CHARACTER = 0.1

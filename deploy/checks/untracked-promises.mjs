@@ -14,5 +14,5 @@ if (isMainThread && /\.test\.m?ts$|test-batch\.ts$/.test(process.argv[1] ?? ''))
   // `node:test` captures the function while it loads.
   await import('node:test')
   asyncHooks.createHook = createHook
-  process.on('uncaughtExceptionMonitor', (error) => process.stderr.write(`caught nowhere: ${inspect(error)}\n`))
+  process.on('uncaughtExceptionMonitor', (error) => process.stderr.write(`uncaught error: ${inspect(error)}\n`))
 }

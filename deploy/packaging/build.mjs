@@ -54,7 +54,7 @@ async function buildIfOutdated() {
 
 /** Bundles the CLI, which halves its startup time. The individual modules stay for library users. */
 async function joinCommand() {
-  // Installed above where it was missing.
+  // Imported lazily, because its dependencies may only just have been installed.
   const { bundle } = await import('./bundle.mjs')
   const entry = join(out, 'deploy', 'src', 'main.js')
   await bundle({ entryPoints: { main: entry }, outdir: join(dirname(entry), 'joined') })
@@ -84,7 +84,10 @@ function stateOfSources() {
   return hash.digest('hex')
 }
 
-/** Everything but tests, from source, with the sources inside the maps. `npm test` checks the types, not this. */
+/**
+ * Compiles everything but tests, with the sources embedded in the source maps. Types are checked by `npm test`, not
+ * here.
+ */
 function compile() {
   const paths = Object.fromEntries([...sources].map(([name, source]) => [name, [`../${source}`]]))
   const settings = {
@@ -100,7 +103,7 @@ function compile() {
   rmSync(project)
 }
 
-/** The package's other files, and its version where its code looks for it. */
+/** Copies a package's non-code files, and writes the package.json from which its code reads the version. */
 function copyAssets(each) {
   for (const path of assetsOf(each)) cpSync(join(root, path), join(out, path), { recursive: true })
   const { version, type } = each.manifest

@@ -13,7 +13,7 @@ const OWN = /^(\.|\/|@stratalog\/|raft-ts|stratalog(\/|$))/
 
 /**
  * @param entryPoints paths of modules, by the name that each gets in `outdir`.
- * @param conditions those under which packages name their sources.
+ * @param conditions the export conditions with which packages are resolved.
  */
 export async function bundle({ entryPoints, outdir, conditions = [] }) {
   await build({

@@ -1,4 +1,4 @@
-/** `stratalog`: broker processes on this machine and the demo's records, for tools. */
+/** `stratalog`: exports for tools, which start local broker processes and read the demo's records. */
 export { tuneHeapForBroker } from './cli/broker/heap-tuning.ts'
 export { BrokerProcess, type BrokerProcessOptions, BrokerStartError } from './cli/cluster/broker-process.ts'
 export { DevCluster, type DevClusterOptions } from './cli/cluster/dev-cluster.ts'

@@ -32,7 +32,7 @@ export function run(command: string, args: readonly string[], cwd: string): Prom
 
 export class Installation {
   readonly #directory = mkdtempSync(join(tmpdir(), 'stratalog-installation-'))
-  /** Has the programs of `testdata`. */
+  /** The application's directory, with the programs of `testdata`. */
   readonly app: string = join(this.#directory, 'app')
 
   /**

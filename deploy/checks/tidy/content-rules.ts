@@ -96,7 +96,7 @@ export function headerless(files: readonly SourceFile[]): string[] {
     .filter(({ path, text }) => !isTestFile(path) && text.split('\n').length > SHORT_FILE_LINES)
     .filter(({ text }) => !/^(#![^\n]*\n)?(\/\/ @ts-nocheck\n)?\/\*\*\n/.test(text))
     .filter(({ text }) => !text.startsWith('/** ') && !text.startsWith('// '))
-    .map(({ path }) => `${path} does not begin with a paragraph that says what it is`)
+    .map(({ path }) => `${path} does not begin with a comment that describes it`)
 }
 
 export function longFiles(files: readonly SourceFile[], sizes: Layers['sizes']): string[] {

@@ -67,7 +67,7 @@ export function columnViolations(imports: readonly FileImports[], columns: Layer
       .flatMap(({ path, files }) => {
         const own = folderWithin(path, base)
         if (own === 'testing') return []
-        if (!column.includes(own)) return [`${path}: the folder ${own} is not in layers.json`]
+        if (!column.includes(own)) return [`${path}: the directory ${own} is not in layers.json`]
         return files
           .filter(
             (file) => file.startsWith(`${base}/`) && column.indexOf(folderWithin(file, base)) < column.indexOf(own),

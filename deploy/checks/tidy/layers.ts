@@ -21,7 +21,7 @@ export interface Layers {
   readonly sizes: {
     readonly fileLinesMax: number
     readonly functionLinesMax: number
-    /** `path#function` to the lines it may have: it may shrink, never grow. */
+    /** Maps `path#function` to its allowed line count, which may shrink but never grow. */
     readonly longFunctions: Readonly<Record<string, number>>
   }
 }

@@ -70,7 +70,7 @@ export class PageVisitor implements AsyncDisposable {
     await this.page.waitForFunction(() => document.querySelector('[aria-busy]') === null)
   }
 
-  /** Waits until an input has the focus: letters that are typed before go to the page. */
+  /** Waits until an input has the focus, because keys pressed earlier would trigger the page's shortcuts. */
   async hasInput(): Promise<void> {
     await this.page.waitForFunction(() => document.activeElement?.tagName === 'INPUT')
   }

@@ -5,15 +5,15 @@ import { escapeControls } from '@stratalog/proto/terminal-text'
 import { usageError } from './command-error.ts'
 
 export interface Danger {
-  /** A sentence such as `This deletes all records of x.` */
+  /** A description of the effect, such as `This deletes all records of x.` */
   readonly warning: string
-  /** To be typed on a terminal. */
+  /** The name that the user must type to confirm. */
   readonly name: string
-  /** The error if the person does not agree, such as `topic x was not deleted`. */
+  /** The error message if the user does not confirm, such as `topic x was not deleted`. */
   readonly refusal: string
 }
 
-/** Resolves if the person agrees. Errors: `USAGE`. @param yes whether `--yes` was given. */
+/** Resolves if the user confirms. Errors: `USAGE`. @param yes whether `--yes` was given. */
 export async function confirm(danger: Danger, yes: boolean): Promise<void> {
   if (yes) return
   const { warning, name, refusal } = danger

@@ -22,7 +22,7 @@ export function startCommand(args: readonly string[], given: CommandInput = {}):
   })
 }
 
-/** Runs the command to its end, as a process; most tests need none and take `runCommand` of run-command.ts. */
+/** Runs the CLI as a process until it exits. Most tests need no process, and use `runCommand` of run-command.ts. */
 export async function runProcess(args: readonly string[], given: CommandInput = {}): Promise<CommandResult> {
   const child = startCommand(args, given)
   const stdout: Buffer[] = []

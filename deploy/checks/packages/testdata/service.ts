@@ -1,4 +1,4 @@
-/** What a new user writes first, in a folder elsewhere. Compiled with `strict` and run there by `installation.test.ts`. */
+/** A new user's first service, outside the checkout. `installation.test.ts` compiles it with `strict` and runs it. */
 import { strict as assert } from 'node:assert'
 import { execFile } from 'node:child_process'
 import { delimiter, dirname } from 'node:path'
@@ -30,7 +30,7 @@ for await (const record of orders) {
 assert.deepEqual([...keys].sort(), ['a', 'b', 'c'])
 
 const run = promisify(execFile)
-// The command runs with the first `node` of the path.
+// The CLI runs with the first `node` on PATH.
 const env = { ...process.env, PATH: dirname(process.execPath) + delimiter + process.env['PATH'] }
 const shell = process.platform === 'win32'
 const command = async (...args: string[]): Promise<string> => {
@@ -38,7 +38,7 @@ const command = async (...args: string[]): Promise<string> => {
   return stdout
 }
 assert.match(await command('topic', 'list'), /orders/)
-// Two splits at once run in threads of their own.
+// Parallel splits run in worker threads.
 assert.equal((await command('replay', 'orders', '--parallel', '2', '--quiet')).trim().split('\n').length, 3)
 
 const reflection = new Client(bootstrap, credentials.createInsecure())

@@ -17,7 +17,7 @@ export interface Preview {
   readonly text: ComponentChildren
   readonly tone?: Tone | null
   readonly details?: ComponentChildren
-  /** Nothing would change, or it is not possible now. */
+  /** Disables the submit button, because nothing would change or the change is not possible now. */
   readonly isRefused?: boolean
   /** The text that the user must type to confirm an irreversible change. */
   readonly confirm?: string | null
@@ -141,7 +141,7 @@ export function Field({
       {list === undefined ? (
         <input
           id={id}
-          // Preact's types want one kind of input at a time.
+          // Preact's types do not accept a union of input types.
           type={type as 'text'}
           value={value}
           spellcheck={false}

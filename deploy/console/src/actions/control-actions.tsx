@@ -19,7 +19,7 @@ export function rateLimitText({ max, periodMs }: RateLimit): string {
   return `At most ${counted(max, 'delivery', 'deliveries')} per ${durationText(periodMs)}, to all workers of the group together.`
 }
 
-/** Exact, and in the syntax of the CLI. */
+/** Formats a period without rounding, in the syntax of the CLI. */
 function periodText(periodMs: number): string {
   const [unit, unitMs] = PERIOD_UNITS.find(([, size]) => periodMs % size === 0)!
   return `${periodMs / unitMs}${unit}`
@@ -57,7 +57,7 @@ function RateLimitForm({ target, current }: { readonly target: QueueTarget; read
   )
 }
 
-/** @param count of the group's bindings now. */
+/** @param count the group's current number of bindings. */
 export function openAddBinding(target: QueueTarget, count: number): void {
   openDialog(`Add a binding to ${target.group}`, () => <BindingForm target={target} isFirst={count === 0} />)
 }
@@ -101,7 +101,7 @@ function BindingForm({ target, isFirst }: { readonly target: QueueTarget; readon
   )
 }
 
-/** @param count of the group's bindings now. */
+/** @param count the group's current number of bindings. */
 export function openRemoveBinding(target: QueueTarget, binding: Binding, count: number): void {
   const preview =
     count === 1
@@ -133,7 +133,7 @@ function bindingWords({ key, headers = {} }: Binding): string[] {
   return [...(key ? ['--key', key] : []), ...pairs.sort().flatMap((pair) => ['--header', pair])]
 }
 
-/** For a change after which the group receives fewer jobs. */
+/** The preview for a change after which the group receives fewer jobs. */
 function narrowing(which: string, { group }: QueueTarget): Preview {
   const text = `The group skips all jobs that ${which}, including those that are waiting now. This cannot be undone.`
   return { text, tone: 'bad', confirm: group }

@@ -68,9 +68,9 @@ function ResetOffsets({ group: { group, stalls }, first }: { readonly group: Gro
 
 interface Position {
   readonly way: Way
-  /** As typed. */
+  /** The time as the user typed it. */
   readonly time: string
-  /** Another group. */
+  /** The group whose offsets to copy. */
   readonly other: string
 }
 

@@ -10,7 +10,7 @@ import { Action, type ActionProps, type Preview } from './action.tsx'
 export interface QueueTarget {
   readonly queue: string
   readonly group: string
-  /** With the user's permissions; null until it is loaded. */
+  /** The queue's topic, with the user's permissions; null until it is loaded. */
   readonly topic: Topic | null
 }
 
@@ -71,7 +71,7 @@ export function openCancel(queue: string, id: string, noun: 'schedule' | 'delaye
   const text = `The ${noun} puts no more jobs, for any group. This cannot be undone.`
   openConfirmation(
     `Cancel ${noun} ${visibleText(id)}`,
-    // An id can be long, or contain characters that cannot be typed.
+    // The user types the queue name, because an id can be long or contain characters that cannot be typed.
     { text, tone: 'bad', confirm: queue },
     {
       words: ['queue', 'remove', queue, id],

@@ -137,7 +137,7 @@ function ChangeSetting({ topic, setting }: { readonly topic: string; readonly se
       {source === 'topic' && (
         <label class="option">
           <input type="checkbox" checked={isUnset} onChange={(event) => setIsUnset(event.currentTarget.checked)} /> Back
-          to {readable(inherited)}, as the brokers are set
+          to {readable(inherited)}, the broker default
         </label>
       )}
     </Action>

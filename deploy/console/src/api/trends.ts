@@ -19,7 +19,7 @@ export interface Trends {
 
 export function useTrends(kind: Kind): Trends {
   const [names, setNames] = useState('')
-  // Lines already drawn stay while others are fetched.
+  // Trends that are already drawn stay visible while others are fetched.
   const known = useRef<TrendList[Kind]>({})
   const load = async (): Promise<TrendList[Kind]> =>
     names === '' ? {} : (await ask('listTrends', { [kind]: names }))[kind]
@@ -35,7 +35,7 @@ export function useTrends(kind: Kind): Trends {
   }
 }
 
-/** Names are separated by commas. */
+/** Escapes a name for a comma-separated list. */
 function listed(name: string): string {
   return name.replaceAll('%', '%25').replaceAll(',', '%2C')
 }

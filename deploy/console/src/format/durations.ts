@@ -1,4 +1,4 @@
-/** Durations in two units at most, such as `11 min 32 s`, and as people type them. */
+/** Formats durations with at most two units, such as `11 min 32 s`, and parses durations from user input. */
 
 const SECOND = 1000
 const MINUTE = 60 * SECOND

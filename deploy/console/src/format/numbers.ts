@@ -1,4 +1,4 @@
-/** Numbers as people read them: counts in full with separators, sizes and rates with three digits and a unit. */
+/** Formats numbers: counts in full with separators, sizes and rates with three digits and a unit. */
 
 /** A number and its unit, which is shown in grey. */
 export interface Quantity {

@@ -1,4 +1,4 @@
-/** Times of day in UTC or in the zone of the browser, and as people type them. */
+/** Formats and parses times, in UTC or in the browser's time zone. */
 import { parseDuration } from './durations.ts'
 
 export type Zone = 'UTC' | 'local'
@@ -56,7 +56,7 @@ export function dateTime(ms: number, zone: Zone): string {
 }
 
 /**
- * A time as people type it: how long ago (`2 h ago`, `12m`), a time of today (`03:07`), a day or a whole time (`2027-01-14 03:07`).
+ * Parses a relative time (`2 h ago`, `12m`), a time of day (`03:07`), a date, or a date and time (`2027-01-14 03:07`).
  *
  * @returns ms since 1970; null if it is none of them.
  */

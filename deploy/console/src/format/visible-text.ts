@@ -1,7 +1,7 @@
 /** Escapes invisible and bidirectional control characters, because values are untrusted. */
 
 /** Controls, marks that change the direction of writing, and characters without width. */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: they are what it looks for
+// biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern is meant to match them
 const HIDDEN = /[\u0000-\u001f\u007f-\u009f\u00ad\u061c\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff]/g
 const HIDDEN_IN_LINES = new RegExp(HIDDEN.source.replace('\\u0000-\\u001f', '\\u0000-\\u0008\\u000b-\\u001f'), 'g')
 
@@ -12,12 +12,12 @@ function symbolOf(character: string): string {
   return `\u27e8${code.toString(16).toUpperCase().padStart(4, '0')}\u27e9`
 }
 
-/** For one line of a table. */
+/** Escapes text for a single-line table cell. */
 export function visibleText(text: string): string {
   return text.replace(HIDDEN, symbolOf)
 }
 
-/** For a box that shows lines and tabs as they are. */
+/** Escapes text for a multi-line box, keeping line breaks and tabs. */
 export function visibleLines(text: string): string {
   return text.replace(HIDDEN_IN_LINES, symbolOf)
 }

@@ -1,4 +1,4 @@
-/** The one dialog that can be open. The browser keeps the focus inside it and gives it back to the button that opened it. */
+/** The modal dialog; only one can be open. It traps the focus, and returns it to the button that opened it. */
 import { signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
@@ -29,7 +29,7 @@ export function DialogHost() {
   return dialog === null ? null : <Dialog key={dialog.title} {...dialog} />
 }
 
-/** The last line of a form in a dialog. */
+/** The submit and cancel buttons of a dialog's form. */
 export function FormButtons({
   submit,
   className = 'main',

@@ -121,7 +121,7 @@ function Notice({ cluster }: { readonly cluster: Cluster | null }) {
         <p>
           <Mark tone="warn" />
           This broker does not respond
-          {cluster !== null && `. You see the state of ${secondText(lost.sinceMs, zone.value)}`}
+          {cluster !== null && `. The page shows the state as of ${secondText(lost.sinceMs, zone.value)}`}
           {`. Next try ${lost.nextTryAtMs > now() ? `in ${durationText(Math.ceil((lost.nextTryAtMs - now()) / 1000) * 1000)}` : 'now'}. `}
           <button type="button" class="quiet" onClick={retryNow}>
             Try now

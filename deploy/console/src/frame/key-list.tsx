@@ -1,4 +1,4 @@
-/** The dialog that lists the keyboard shortcuts, and turns those of one letter off. */
+/** The dialog that lists the keyboard shortcuts and can disable the single-letter ones. */
 import { Pairs } from '../parts/basics.tsx'
 import { closeDialog, openDialog } from './dialog.tsx'
 import { letterKeys } from './preferences.ts'

@@ -1,4 +1,4 @@
-/** Loads the script of pages that many visits never open, when one of them is first shown. */
+/** Loads the script for rarely used pages when one of them is first shown. */
 import { signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useEffect } from 'preact/hooks'

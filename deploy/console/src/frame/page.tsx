@@ -1,4 +1,4 @@
-/** The page for an address, and its title. */
+/** Selects the page and the title for a URL path. */
 import { Brokers } from '../pages/brokers.tsx'
 import { GroupPage } from '../pages/group.tsx'
 import { Groups } from '../pages/groups.tsx'
@@ -41,7 +41,7 @@ export function Page({ path }: { readonly path: readonly string[] }) {
   }
 }
 
-/** The innermost part first, as browsers cut titles at their end. */
+/** Puts the most specific part first, because browsers truncate the end of a title. */
 export function titleOf(path: readonly string[]): string {
   const names = path.slice(1).filter((part) => part !== 'records')
   const page = PAGES.find((each) => each.path === (path[0] ?? ''))?.name ?? 'Page not found'

@@ -1,4 +1,4 @@
-/** The pages of the bar at the top, each with the key that follows `g`. */
+/** The pages in the navigation bar, each with the shortcut key that follows `g`. */
 export const PAGES: readonly { readonly path: string; readonly name: string; readonly key: string }[] = [
   { path: '', name: 'Overview', key: 'o' },
   { path: 'topics', name: 'Topics', key: 't' },

@@ -61,8 +61,8 @@ function Palette() {
         }}
         onKeyDown={onKeyDown}
       />
-      {/* biome-ignore-start lint/a11y/useFocusableInteractive: the focus stays in the field, as a combobox wants it */}
-      {/* biome-ignore-start lint/a11y/useKeyWithClickEvents: the field has the keys */}
+      {/* biome-ignore-start lint/a11y/useFocusableInteractive: the focus stays in the field, as the combobox pattern requires */}
+      {/* biome-ignore-start lint/a11y/useKeyWithClickEvents: the input handles the keys */}
       <div id="found" role="listbox" aria-label="Found">
         {found.map((target, index) => (
           <div
@@ -77,8 +77,8 @@ function Palette() {
           </div>
         ))}
       </div>
-      {/* biome-ignore-end lint/a11y/useKeyWithClickEvents: the field has the keys */}
-      {/* biome-ignore-end lint/a11y/useFocusableInteractive: the focus stays in the field, as a combobox wants it */}
+      {/* biome-ignore-end lint/a11y/useKeyWithClickEvents: the input handles the keys */}
+      {/* biome-ignore-end lint/a11y/useFocusableInteractive: the focus stays in the field, as the combobox pattern requires */}
       {found.length === 0 && <p class="dim">No match.</p>}
     </>
   )
@@ -99,7 +99,7 @@ function targetsFor(text: string, all: readonly Target[]): Target[] {
     .slice(0, SHOWN_MAX)
 }
 
-/** The broker filters topics: there may be thousands of them. */
+/** Topics are filtered by the broker, because there may be thousands. */
 function useTopics(text: string): readonly Target[] {
   const [topics, setTopics] = useState<readonly Target[]>([])
   useEffect(() => {

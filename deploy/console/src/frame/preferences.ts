@@ -4,7 +4,7 @@ import type { Zone } from '../format/times.ts'
 
 export type Theme = 'auto' | 'light' | 'dark'
 
-/** Storage may be forbidden; then the choice lasts as long as the page. */
+/** A signal that is saved in local storage. If storage is disabled, the value lasts until the page is reloaded. */
 function remembered<Value extends string>(name: string, choices: readonly [Value, ...Value[]]): Signal<Value> {
   const key = `stratalog.${name}`
   let known: string | null = null

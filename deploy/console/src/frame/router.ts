@@ -13,14 +13,14 @@ export function to(path: readonly (string | number)[], query: Query = {}): strin
 
 export const toTopic = (topic: string, ...more: (string | number)[]): string => to(['topics', topic, ...more])
 export const toGroup = (group: string): string => to(['groups', group])
-/** @param group omitted from the address if it is the queue's own. */
+/** @param group omitted from the URL if it is the queue's default group. */
 export const toQueue = (queue: string, group = queue, tab = '', query: Query = {}): string =>
   to(tab === '' ? ['queues', queue] : ['queues', queue, tab], { group: group === queue ? null : group, ...query })
 export const toBroker = (brokerId: number): string => to(['brokers', brokerId])
 export const toRecord = (topic: string, partition: number, offset: number): string =>
   to(['topics', topic, 'records', `${partition}@${offset}`])
 
-/** Opens a page: its heading gets the focus. */
+/** Navigates to a page and focuses its heading. */
 export function go(address: string): void {
   if (address === location.pathname + location.search) return
   history.pushState(null, '', address)
@@ -37,7 +37,7 @@ export function replaceQuery(changes: Query): void {
   current.value = readPlace(new URL(location.href), ROOT)
 }
 
-/** After the page is drawn. */
+/** Waits two frames, so that the new page is rendered. */
 function focusHeading(): void {
   requestAnimationFrame(() =>
     requestAnimationFrame(() => {

@@ -63,7 +63,7 @@ function closeRecord(): void {
   if (path[2] === 'records') go(to(path.slice(0, 2), Object.fromEntries(query)))
 }
 
-/** Moves the focus from row to row, on the link that opens it. */
+/** Moves the focus to the link in the next or previous row. */
 function moveRow(step: 1 | -1): void {
   const rows = [...document.querySelectorAll('main tbody tr, main [role=rowgroup] [role=row]')]
   const links = rows.map((row) => row.querySelector<HTMLElement>('a')).filter((link) => link !== null)

@@ -156,7 +156,7 @@ function AclRow({ acl }: { readonly acl: Acl }) {
   const { principal, permission, operation, host } = acl
   return (
     <tr>
-      <td>{principal === 'User:*' ? 'everybody' : principal.replace(/^User:/, '')}</td>
+      <td>{principal === 'User:*' ? 'all users' : principal.replace(/^User:/, '')}</td>
       <td>
         {permission === 'deny' && <strong>not </strong>}
         {operation === 'all' ? 'everything' : operation}
@@ -168,7 +168,7 @@ function AclRow({ acl }: { readonly acl: Acl }) {
           <button
             type="button"
             class="quiet"
-            aria-label={`Remove what ${principal} can`}
+            aria-label={`Remove an ACL of ${principal}`}
             onClick={() => openRemoveAcl(acl)}
           >
             Remove

@@ -89,7 +89,7 @@ function BrokerPanel({ broker, problems }: { readonly broker: Broker; readonly p
         </>
       ) : (
         <>
-          {/* Without their place, as its link leads here. */}
+          {/* The links are omitted, because they would lead to this page. */}
           {own.length > 0 && <Problems problems={own.map((problem) => ({ ...problem, place: {} }))} />}
           <p>
             It runs {version ?? 'an unknown version'}, leads {counted(broker.leaderCount ?? 0, 'partition')} and stores{' '}
@@ -154,6 +154,6 @@ function QuorumTable({ quorum }: { readonly quorum: Quorum }) {
 }
 
 function quorumRole({ role, isLive }: Replica, leaderEpoch: number): string {
-  const name = role === 'leader' ? `leader, epoch ${leaderEpoch}` : role === 'learner' ? 'follows' : role
+  const name = role === 'leader' ? `leader, epoch ${leaderEpoch}` : role === 'learner' ? 'observer' : role
   return isLive ? name : `${name}, unreachable`
 }

@@ -154,7 +154,7 @@ function LagPlot({ history, details }: { readonly history: History | null; reado
   )
 }
 
-/** Static members have a name of their own; other clients may share theirs. */
+/** The instance id of a static member; otherwise the client id, which may be shared, and the start of the member id. */
 function nameOf(member: GroupMember | null, memberId: string): string {
   return member?.instanceId || `${member?.clientId ?? ''} ${memberId.slice(0, 8)}`.trim()
 }
@@ -207,7 +207,7 @@ function OwnerRows({
   readonly owner: GroupMember | null
   readonly partitions: readonly GroupPartition[]
   readonly stalls: readonly Stall[]
-  /** Whether the topic has a column, as there are several. */
+  /** Whether to show a topic column, because the group reads several topics. */
   readonly hasTopics: boolean
 }) {
   const head = (

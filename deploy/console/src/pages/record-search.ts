@@ -9,10 +9,10 @@ export interface SearchState {
   readonly searchedCount: number
   readonly searchedBackToMs: number | null
   readonly isRunning: boolean
-  /** Whether all records were looked at. */
+  /** Whether all records were searched. */
   readonly isComplete: boolean
   readonly error: ApiError | null
-  /** Why partitions were left out. */
+  /** The errors of partitions that could not be searched. */
   readonly problems: readonly ApiError[]
 }
 
@@ -25,7 +25,7 @@ export interface Search extends SearchState {
 export interface SearchRequest {
   readonly topic: string
   readonly filter: string
-  /** ms since 1970: only records before; null for the newest. */
+  /** Searches only records before this time (ms since 1970); null starts at the newest. */
   readonly beforeMs: number | null
 }
 

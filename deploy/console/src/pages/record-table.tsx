@@ -12,7 +12,7 @@ import { stringOf } from '../records/json-text.ts'
 import { recordFields } from '../records/record-fields.ts'
 import type { RecordPlace } from '../records/record-place.ts'
 
-/** More than fits into a row anyway. */
+/** More characters than fit into a row. */
 const TEXT_LENGTH = 400
 /** The first field is shown even on phones; the last ones only on wide pages without an open record panel. */
 const FIELD_KINDS = ['field', 'field p2', 'field p2', 'field p2', 'field fifth', 'field late', 'field late']
@@ -22,14 +22,14 @@ export interface RecordTableProps {
   readonly records: readonly ApiRecord[]
   readonly isText: boolean
   readonly open: RecordPlace | null
-  /** Records that have just come are tinted. */
+  /** Whether new records are highlighted. */
   readonly isLive: boolean
 }
 
 export function RecordTable({ topic, records, isText, open, isLive }: RecordTableProps) {
   const columns = useMemo(() => (isText ? [] : columnsOf(records.slice(0, 100).map(recordFields))), [records, isText])
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reachable by the keyboard
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be focusable
     <section class="scroll" tabIndex={0} aria-label="Records">
       <table class="records">
         <caption class="sr">Records of {topic}</caption>

@@ -9,7 +9,7 @@ import { isObjectText, linesOf } from '../records/json-text.ts'
 
 type Form = 'json' | 'text' | 'bytes'
 
-/** More lines than this slow the page down; the file has them all. */
+/** Rendering more than this slows the page down. The download has the whole value. */
 const SHOWN_BYTES = 256 * 1024
 
 export function RecordValue({
@@ -20,7 +20,7 @@ export function RecordValue({
 }: {
   readonly record: Pick<ApiRecord, 'value' | 'valueBase64' | 'valueBytes'>
   readonly oddPaths: readonly string[]
-  /** Address of the whole value as a file; null if there is none. */
+  /** The download URL of the whole value; null if there is none. */
   readonly download: string | null
   /** Unique on the page. */
   readonly label?: string
@@ -50,7 +50,7 @@ export function RecordValue({
       {isNull ? (
         <p class="dim">None: with compaction this deletes the key.</p>
       ) : (
-        // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reachable by the keyboard
+        // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be focusable
         <section class="value-box" tabIndex={0} aria-label={label}>
           {form === 'json' && <JsonText text={(value ?? '').slice(0, SHOWN_BYTES)} oddPaths={oddPaths} />}
           {form === 'text' && <pre>{visibleLines((value ?? '').slice(0, SHOWN_BYTES))}</pre>}
@@ -58,7 +58,7 @@ export function RecordValue({
         </section>
       )}
       {valueBytes !== undefined && (
-        <p class="dim">This is the beginning of {bytesText(valueBytes)}. The file has all of it.</p>
+        <p class="dim">The value is truncated. Download it to see all {bytesText(valueBytes)}.</p>
       )}
     </>
   )

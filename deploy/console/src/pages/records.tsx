@@ -189,7 +189,7 @@ function SearchText({ search }: { readonly search: Search }) {
 function NoRecords({ topic }: { readonly topic: string }) {
   return (
     <div class="empty">
-      <p>No records yet. Each line of this becomes one:</p>
+      <p>No records yet. This command writes one record per line of input:</p>
       <Shell words={['produce', topic]} />
     </div>
   )

@@ -1,4 +1,4 @@
-/** One topic: what it is, and tabs for its records, partitions, consumer groups and settings. */
+/** The page of a topic: a summary, and tabs for its records, partitions, consumer groups and settings. */
 import type { Topic } from '@stratalog/proto/http-api'
 import { ask } from '../api/client.ts'
 import { useSource } from '../api/source.ts'

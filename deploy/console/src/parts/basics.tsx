@@ -85,7 +85,7 @@ function timeTitle(atMs: number): string {
 }
 
 export function copyText(text: string): Promise<boolean> {
-  // Browsers have no clipboard on pages without TLS, other than those of this host.
+  // The clipboard API is available only over HTTPS and on localhost.
   return navigator.clipboard === undefined
     ? Promise.resolve(false)
     : navigator.clipboard.writeText(text).then(
@@ -113,7 +113,7 @@ export function Command({ text }: { readonly text: string }) {
     <div class="command">
       <code>
         {text.split(' ').map((word, index) => (
-          // Otherwise a line may end between the hyphens and the name of an option.
+          // One span per word prevents a line break between the hyphens and the name of an option.
           <span key={index}>{`${word} `}</span>
         ))}
       </code>
@@ -150,7 +150,7 @@ export function PageHead({
   )
 }
 
-/** Buttons of which one is chosen. */
+/** A group of toggle buttons, of which one is selected. */
 export function Choice<Value extends string>({
   label,
   choices,

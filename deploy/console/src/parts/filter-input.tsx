@@ -1,4 +1,4 @@
-/** The field that filters a list, which `/` puts the focus into. Its text is part of the address. */
+/** The input that filters a list. The `/` key focuses it, and its text is stored in the URL. */
 import { letterKeys } from '../frame/preferences.ts'
 import { place, replaceQuery } from '../frame/router.ts'
 

@@ -19,14 +19,14 @@ export interface LongTableProps<Item> {
   readonly items: readonly Item[]
   readonly keyOf: (item: Item) => string
   readonly toneOf?: (item: Item) => string
-  /** As many as there are columns. */
+  /** Returns one cell per column. */
   readonly cellsOf: (item: Item) => readonly ComponentChildren[]
   readonly sort?: string
-  /** Called with the keys of the rows that can be seen, and of a few around them, when these change. */
+  /** Called with the keys of the visible and nearby rows when they change. */
   readonly onVisible?: (keys: readonly string[]) => void
 }
 
-/** Rows above and below what can be seen, for quick scrolling and for the next row by keyboard. */
+/** Extra rows rendered above and below the viewport, for fast scrolling and keyboard navigation. */
 const SPARE_ROWS = 10
 /** Visible rows are reported in blocks, so that scrolling by a row or two triggers no request. */
 const BLOCK = 50
@@ -91,7 +91,7 @@ function HeadCell({
 }) {
   const order = isSorted ? (sort === 'name' ? 'ascending' : 'descending') : undefined
   return (
-    // biome-ignore lint/a11y/useSemanticElements: as the rows
+    // biome-ignore lint/a11y/useSemanticElements: the table is not a native one
     // biome-ignore lint/a11y/useFocusableInteractive: its button has the focus
     <span role="columnheader" class={kind} aria-sort={order}>
       {sort === undefined ? (

@@ -20,7 +20,7 @@ export function Table({
   readonly children: ComponentChildren
 }) {
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reachable by the keyboard
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be focusable
     <section class="scroll" tabIndex={0} aria-label={label}>
       <table class={className}>
         <caption class="sr">{label}</caption>

@@ -10,7 +10,7 @@ const LABEL_WIDTH = 72
 const ROW = 24
 const WIDE = 560
 
-/** The end of each replica's log on one axis of offsets, which begins a little before the shortest. */
+/** Plots each replica's log end offset on one axis, which starts a little before the lowest. */
 export function ReplicaEnds({ details: { replicas, highWatermark } }: { readonly details: PartitionDetails }) {
   const [box, width] = useWidth<HTMLDivElement>()
   const ends = replicas.flatMap(({ logEndOffset }) => logEndOffset ?? [])
@@ -152,7 +152,7 @@ export function Leaderships({ leaders }: { readonly leaders: readonly Leadership
   )
 }
 
-/** The files of the log by size; the last one is being written. */
+/** Plots the segments by size; the last one is the active segment. */
 export function Segments({ segments }: { readonly segments: readonly Segment[] }) {
   const [box, width] = useWidth<HTMLDivElement>()
   const largest = Math.max(1, ...segments.map(({ bytes }) => bytes))

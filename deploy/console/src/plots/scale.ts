@@ -11,14 +11,14 @@ const ROUND_MS = [
   ...[1, 2, 5, 10, 20, 30, 60, 120, 240, 480, 1440, 2880, 7200, 14_400].map((minutes) => minutes * MINUTE_MS),
 ]
 
-/** Values of the grid lines, from 0 up: at least one above it, and about `count` at most. */
+/** Returns the values of the grid lines: 0, and from one to about `count` values above it. */
 export function gridValues(max: number, count: number, measure: Measure): number[] {
   if (max <= 0) return [0]
   const step = roundStep(max / (count + 1), measure)
   return Array.from({ length: Math.floor(max / step) + 1 }, (_, index) => index * step)
 }
 
-/** The smallest round number that is at least this one. */
+/** Returns the smallest round number that is at least `least`. */
 function roundStep(least: number, measure: Measure): number {
   const known = measure === 'ms' ? ROUND_MS.find((step) => step >= least) : undefined
   if (known !== undefined) return known
@@ -27,7 +27,7 @@ function roundStep(least: number, measure: Measure): number {
   return base * power * [1, 2, 5, 10].find((factor) => base * power * factor >= least * 0.999)!
 }
 
-/** Round times of the axis, as many as there is room for. */
+/** Returns round times for the axis labels, at most about `countMax`. */
 export function axisTimes(startAtMs: number, endAtMs: number, countMax: number, zone: Zone): number[] {
   const minutes = (endAtMs - startAtMs) / MINUTE_MS
   const stepMs = (MINUTES_BETWEEN_TIMES.find((step) => minutes / step <= countMax) ?? 525_600) * MINUTE_MS

@@ -1,4 +1,4 @@
-/** The width of an element in whole pixels, as SVG is drawn to measure. */
+/** Tracks the width of an element in whole pixels, so that an SVG can be drawn at its exact size. */
 import type { RefObject } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 

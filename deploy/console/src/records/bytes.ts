@@ -1,4 +1,4 @@
-/** Bytes of records: out of base64, and as rows of hexadecimal digits. */
+/** Decodes base64, and formats bytes as a hex dump. */
 
 const ROW_BYTES = 16
 

@@ -1,4 +1,7 @@
-/** Shows JSON records of the same structure as a table: which fields become columns, and which values are unlike those of other records. */
+/**
+ * Chooses the table columns for JSON records of similar structure, and finds fields whose type differs from that in
+ * other records.
+ */
 import type { JsonField, JsonKind } from './json-text.ts'
 
 export interface Column {
@@ -18,7 +21,7 @@ type Fields = ReadonlyMap<string, JsonField>
 
 const COLUMNS_MAX = 7
 const RECORDS_LOOKED_AT = 100
-/** Values that are longer and nearly all different are ids: they come last. */
+/** Fields with longer and nearly unique values are treated as ids, and their columns come last. */
 const ID_LENGTH = 8
 const ID_SHARE = 0.9
 /** Fraction of records that must be objects and have a field for it to become a column. */
@@ -65,7 +68,7 @@ function mostCommon(kinds: readonly JsonKind[]): JsonKind {
   return [...counts].reduce((best, each) => (each[1] > best[1] ? each : best))[0]
 }
 
-/** Fields of a record whose type no neighbour has, although all neighbours have the same. */
+/** Returns the fields that have one type in all neighbouring records and a different type in this one. */
 export function oddFields(record: Fields, neighbours: readonly Fields[]): OddField[] {
   if (neighbours.length === 0) return []
   return [...record].flatMap(([path, { kind }]) => {

@@ -1,5 +1,6 @@
 /**
- * Reads JSON as its source text: numbers keep all their digits, fields their order, and the beginning of a long value can be read, too.
+ * Tokenizes JSON instead of parsing it, so that numbers keep all their digits, fields keep their order, and truncated
+ * values can be shown.
  */
 
 export type JsonKind = 'string' | 'number' | 'boolean' | 'null' | 'array'

@@ -1,10 +1,10 @@
-/** The JSON fields of a record's value, read once. */
+/** Parses and caches the JSON fields of a record's value. */
 import type { Record as ApiRecord } from '@stratalog/proto/http-api'
 import { fieldsOf, isObjectText, type JsonField } from './json-text.ts'
 
 const known = new WeakMap<ApiRecord, ReadonlyMap<string, JsonField> | null>()
 
-/** Null for a value that is no JSON object. */
+/** Returns null if the value is not a JSON object. */
 export function recordFields(record: ApiRecord): ReadonlyMap<string, JsonField> | null {
   let fields = known.get(record)
   if (fields === undefined) {

@@ -23,7 +23,7 @@ export function parseTopicPlace(text: string): (RecordPlace & { readonly topic: 
 
 const PARTITION_TERM = /(^|\s)p=(\d+)(?=\s|$)/
 
-/** The partition that a filter asks for; null for all. */
+/** Returns the partition that a filter selects; null for all. */
 export function partitionOf(filter: string): number | null {
   const found = PARTITION_TERM.exec(filter)
   return found === null ? null : Number(found[2])

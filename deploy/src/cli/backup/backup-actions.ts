@@ -1,4 +1,4 @@
-/** `stratalog backup`. */
+/** The `stratalog backup` command: runs a backup and prints its progress and report. */
 
 import type { ClusterOptions } from '../cluster/connect.ts'
 import { withClient } from '../cluster/connect.ts'

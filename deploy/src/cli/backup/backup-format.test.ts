@@ -14,7 +14,7 @@ import { BACKUP_FILES, type BackupFiles } from './backup-files.ts'
 import { BackupFolder } from './backup-folder.ts'
 import { type BackupManifest, newPartition } from './manifest.ts'
 import { decodeManifest, encodeManifest } from './manifest-json.ts'
-import { PartitionCopy } from './partition-copy.ts'
+import { type CopyContext, PartitionCopy } from './partition-copy.ts'
 import { readBatches } from './record-file-reader.ts'
 import { verifyFolder } from './verify-backup.ts'
 
@@ -90,7 +90,14 @@ async function run(log: FakeLog, path: string, files: BackupFiles): Promise<void
   const partition = topic!.partitions[0]!
   partition.logStartOffset = log.startOffset
   const quiet = { onRead: () => {}, onFile: () => folder.save(manifest), onMissed: () => {}, onLostFile: () => {} }
-  const context = { folder, source: log.source(), signal: NEVER, limiter: null, skipCorrupt: false, ...quiet }
+  const context: CopyContext = {
+    folder,
+    source: log.source(),
+    signal: NEVER,
+    limiter: null,
+    skipCorrupt: false,
+    ...quiet,
+  }
   await new PartitionCopy(context, topic!, partition).run(log.endOffset)
   folder.save(manifest)
   folder.removeUnnamed(manifest)

@@ -16,7 +16,7 @@ import type { MissedRange } from './partition-copy.ts'
 import type { StateStore } from './state-store.ts'
 
 export interface BackupOptions {
-  /** Empty: all. */
+  /** The topics to save; empty for all topics. */
   readonly topics: readonly string[]
   /** Whether users, ACLs and quotas are saved too. */
   readonly withAccess: boolean
@@ -49,17 +49,17 @@ export interface BackupProgress {
 export class BackupPass {
   access: BackupAccess | null = null
   settings: readonly BackupSettings[] | null = null
-  /** By group id; null if they could not be read. */
+  /** The groups by id; null if they could not be read. */
   groups: ReadonlyMap<string, BackupGroup> | null = null
-  /** By topic id; null for a topic that has none. */
+  /** The delayed jobs by topic id; null for a topic that has none. */
   readonly delayedJobs: Map<string, DelayedJobsFile | null> = new Map()
   /** Ids of the topics that the pass has saved. */
   readonly topicIds: Set<string> = new Set()
   /** Errors that leave the backup incomplete and may not recur in another run. */
   readonly failures: StratalogError[] = []
-  /** Includes the failures. */
+  /** State that the pass did not save, including the failures. */
   readonly omissions: Omission[] = []
-  /** Whether another pass may be more consistent. */
+  /** Whether the cluster deleted jobs before the pass could save them, so that another pass may be more consistent. */
   isOvertaken = false
 
   fail(error: StratalogError, topicId: string | null): void {
@@ -68,7 +68,7 @@ export class BackupPass {
     this.omissions.push({ code: 'INCOMPLETE', topicId, message: `${error.code}: ${error.message}`, hint })
   }
 
-  /** Brokers of an earlier release cannot export this part. */
+  /** Records that a part was omitted because brokers of an earlier release cannot export it. */
   omitUnsupported(part: BackupPart, what = nounsOf(part)): void {
     const message = `${what} were not saved, because a broker runs an earlier release`
     this.omissions.push({ code: 'OLD_BROKERS', topicId: null, message, hint: 'run the backup again after the upgrade' })
@@ -79,7 +79,7 @@ export interface BackupRun {
   readonly client: Client
   readonly store: StateStore
   readonly options: BackupOptions
-  /** As last committed; only the records part changes it during a pass. */
+  /** The last committed manifest. During a pass, only the records part changes it. */
   manifest: BackupManifest
   progress: BackupProgress
 }

@@ -19,13 +19,13 @@ export function countState(topics: readonly BackupTopic[], settings: readonly Ba
   }
 }
 
-/** Such as `2 schedules`, for each count that is not 0. */
+/** Formats each count that is not 0, such as `2 schedules`. */
 export function countsText({ delayedJobCount, scheduleCount, settingCount }: StateCounts): string[] {
   const counts = { 'delayed job': delayedJobCount, schedule: scheduleCount, 'dynamic setting': settingCount }
   return Object.entries(counts).flatMap(([noun, count]) => (count === 0 ? [] : [counted(count, noun)]))
 }
 
-/** The first problems in one line. */
+/** Joins the first problems into one line. */
 export function summarize(problems: readonly string[]): string {
   const more = problems.length > PROBLEMS_MAX ? `; and ${problems.length - PROBLEMS_MAX} more` : ''
   return problems.slice(0, PROBLEMS_MAX).join('; ') + more

@@ -6,7 +6,7 @@ import { eachOf } from './each-of.ts'
 import { effectiveConfig, firstOpenOffset } from './manifest.ts'
 import { isDamagedBackup } from './manifest-json.ts'
 import { hasImportBegun } from './parts/delayed-jobs.ts'
-import { PartitionRestore } from './restore-partition.ts'
+import { PartitionRestore, type RestoreContext } from './restore-partition.ts'
 import type { PlannedPartition, PlannedTopic } from './restore-plan.ts'
 import { isOriginal, newTopicOf, type RestoreRun, skipTopic } from './restore-run.ts'
 
@@ -68,12 +68,12 @@ async function checkTopic(
   const { name, partitions } = planned
   const isSaved = topic.topicId.toString('hex') === planned.saved.topicId
   if (topic.partitions.length !== partitions.length) {
-    const text = `topic ${name} exists with ${topic.partitions.length} partitions; that of the backup has ${partitions.length}`
+    const text = `topic ${name} exists with ${topic.partitions.length} partitions; the backup has ${partitions.length}`
     throw new StratalogError('TOPIC_ALREADY_EXISTS', text, { topic: name, hint: RENAME_HINT })
   }
   if (await hasImportBegun(run, planned)) return partitions.map(({ endOffset }) => endOffset)
   const queries = partitions.map(({ partition }) => ({ topic: name, partition, position: 'latest' as const }))
-  const context = { client, folder, signal, limiter: null, onWritten: () => undefined }
+  const context: RestoreContext = { client, folder, signal, limiter: null, onWritten: () => undefined }
   // An earlier restore may have values that this backup lacks together with their tombstones.
   const mayHaveDeletedKeys =
     !isSaved && (effectiveConfig(planned.saved, 'cleanup.policy')?.includes('compact') ?? false)

@@ -26,9 +26,9 @@ export interface BackupManifest {
   readonly asOf: string | null
   readonly topics: readonly BackupTopic[]
   readonly groups: readonly BackupGroup[]
-  /** Null when a run was never allowed to read them. */
+  /** Users, ACLs and quotas; null if no run was allowed to read them. */
   readonly access: BackupAccess | null
-  /** Null when no run has saved them. */
+  /** Dynamic broker settings; null if no run has saved them. */
   readonly settings: readonly BackupSettings[] | null
   /** State that the last run could not save. */
   readonly omissions: readonly Omission[]
@@ -75,7 +75,7 @@ export interface BackupJob {
   readonly priority: number
   readonly keepsId: boolean
   readonly isPut: boolean
-  /** Schedules only. */
+  /** The user who created the schedule; absent for other jobs. */
   readonly owner?: {
     readonly user: string
     readonly clientId: string
@@ -100,7 +100,7 @@ export interface BackupTopic {
   inheritedConfigs: Readonly<Record<string, string>>
   /** Null if the topic has neither delayed jobs, nor schedules, nor job ids that are kept for deduplication. */
   delayedJobs: DelayedJobsFile | null
-  /** In order, from 0. */
+  /** Indexed by partition number. */
   readonly partitions: BackupPartition[]
 }
 
@@ -226,7 +226,7 @@ export function effectiveConfig({ configs, inheritedConfigs }: BackupTopic, key:
   return configs[key] ?? inheritedConfigs[key]
 }
 
-/** All jobs below it are done. */
+/** The offset below which all jobs are finished. */
 export function firstOpenOffset({ endOffset, openJobs }: BackupQueueProgress): number {
   return Math.min(openJobs[0]?.[0] ?? endOffset, endOffset)
 }

@@ -22,8 +22,8 @@ import { type CopyContext, PartitionCopy } from './partition-copy.ts'
 const ROUNDS_MAX = 8
 
 /**
- * @param end of the log, exclusive.
- * @returns false if compaction has overtaken every round. Errors: those of {@link PartitionCopy.run}.
+ * @param end the log end offset to copy up to, exclusive.
+ * @returns false if compaction changed the log during every round. Errors: those of {@link PartitionCopy.run}.
  */
 export async function backUpPartition(
   context: CopyContext,
@@ -92,7 +92,10 @@ async function copyAgain(context: CopyContext, topic: BackupTopic, partition: Ba
   return copy.files.reduce((sum: number, { recordCount }: BackupFile) => sum + recordCount, 0)
 }
 
-/** A tombstone outlives the values that it deletes by `delete.retention.ms`, so a copy from the start that is faster sees both or neither. */
+/**
+ * A tombstone outlives the values that it deletes by `delete.retention.ms`, so a full copy that takes less time than
+ * that sees both or neither.
+ */
 function tombstonesSafeUntilMs(topic: BackupTopic): number {
   return performance.now() + Number(effectiveConfig(topic, 'delete.retention.ms') ?? 0)
 }

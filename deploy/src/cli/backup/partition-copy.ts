@@ -6,7 +6,8 @@
  *  cluster           [L . .  . . . . . .]      L, the last saved batch, is read again: it shows that this is the same log
  *                           ^ endOffset  ^ end, as of the start of the run
  * ```
- * Batches stay as the broker sends them. Invariant: the partition's entry names only files that are whole.
+ * Batches are stored as the broker sends them. Invariant: the partition's manifest entry references only complete
+ * files.
  */
 import { isStratalogError, StratalogError } from '@stratalog/client'
 import type { ReplaySource, SourceChunk } from '@stratalog/consumer'
@@ -119,7 +120,7 @@ export class PartitionCopy {
     }
   }
 
-  /** The start of the last saved batch while the cluster has it, else the end of what is saved. */
+  /** The base offset of the last saved batch if the cluster still has that batch; otherwise the saved end offset. */
   #overlapStart(): number {
     const last = this.#lastBatch
     return last !== null && last.baseOffset >= this.#partition.logStartOffset ? last.baseOffset : this.#position
@@ -185,7 +186,7 @@ export class PartitionCopy {
   #openWriter(baseOffset: number): RecordFileWriter {
     if (this.#writer !== null) return this.#writer
     const { endOffset, partition } = this.#partition
-    // The first batch begins before the log does when records were deleted up to its middle.
+    // If the log start offset is inside the first batch, that batch begins before it.
     const startOffset = Math.min(baseOffset, endOffset)
     const path = `${this.#options.directory ?? partitionFolder(this.#topic, partition)}/${recordFileName(startOffset)}`
     this.#writer = this.#continueLastFile() ?? new RecordFileWriter(this.#context.folder, path, startOffset)

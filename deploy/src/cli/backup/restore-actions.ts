@@ -1,4 +1,4 @@
-/** `stratalog restore`. */
+/** The `stratalog restore` command: plans and runs a restore, and prints its progress and result. */
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { CommandError, interruptedError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'

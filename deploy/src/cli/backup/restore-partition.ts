@@ -50,10 +50,10 @@ export class PartitionRestore {
   readonly #context: RestoreContext
   readonly #target: RestoreTarget
   readonly #files: readonly BackupFile[]
-  /** End of the log, as far as this restore has written it. */
+  /** The log end offset that this restore has reached. */
   position = 0
 
-  /** @param files by offset. */
+  /** @param files sorted by offset. */
   constructor(context: RestoreContext, target: RestoreTarget, files: readonly BackupFile[]) {
     this.#context = context
     this.#target = target
@@ -126,7 +126,7 @@ export class PartitionRestore {
     return answer.endOffset
   }
 
-  /** Whether all records of the partition come from the backup, as its last one does. */
+  /** Whether the partition has only records from the backup. This is judged by its last batch. */
   async hasNothingElse(): Promise<boolean> {
     const { topic, partition } = this.#target
     const { client, signal } = this.#context
@@ -202,7 +202,7 @@ export class PartitionRestore {
     return found
   }
 
-  /** The part of the range that the leader has. */
+  /** Reads the part of the range that the leader has. */
   async *#readCluster(startOffset: number, logEndOffset: number): AsyncGenerator<BatchPiece> {
     const { client, signal } = this.#context
     const { topic, topicId, partition } = this.#target

@@ -23,12 +23,12 @@ const RETENTION_MS_MIN = 24 * 3_600_000
 export interface RestoreChoice {
   /** Names, or ids for topics that were deleted and created again. Empty: all that the cluster had at the last run. */
   readonly topics: readonly string[]
-  /** New names by old ones. */
+  /** Maps old topic names to new ones. */
   readonly renamed: Readonly<Record<string, string>>
   /** Whether to include records that the cluster had deleted by the last run but the backup still has. */
   readonly withDeleted: boolean
   readonly withGroups: boolean
-  /** These two apply only to a restore of all topics. */
+  /** This and `withSettings` apply only to a restore of all topics. */
   readonly withAccess: boolean
   readonly withSettings: boolean
 }
@@ -142,7 +142,7 @@ function plannedGroups(saved: readonly BackupGroup[], topics: readonly PlannedTo
     })
   }
   const partitionsById = new Map(topics.map(({ saved, partitions }) => [saved.topicId, partitions]))
-  // A queue skips deleted jobs, but until its first worker comes it would count their offsets as waiting jobs.
+  // A queue skips deleted jobs, but until its first worker connects it would count their offsets as waiting jobs.
   const fromLogStart = (progress: BackupQueueProgress): BackupQueueProgress => {
     const start = partitionsById.get(progress.topicId)?.[progress.partition]?.startOffset ?? 0
     const openJobs = progress.openJobs.filter(([offset]) => offset >= start)

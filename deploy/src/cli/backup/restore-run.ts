@@ -65,7 +65,10 @@ export function newTopicOf({ options }: RestoreRun, { name, saved }: PlannedTopi
   return { name, partitionCount: saved.partitions.length, replicationFactor, configs: { ...saved.configs } }
 }
 
-/** Whether the cluster still has the very topic that was saved. Its groups and jobs have moved on, so the backup's are outdated. */
+/**
+ * Whether the cluster still has the saved topic, with the same id. The backup's groups and jobs for it are then
+ * outdated.
+ */
 export function isOriginal({ targets }: RestoreRun, { name, saved }: PlannedTopic): boolean {
   return targets.get(name)?.topicId.toString('hex') === saved.topicId
 }

@@ -12,8 +12,9 @@ import type { RestorePlan } from './restore-plan.ts'
 import type { RestoreOptions, RestoreRun } from './restore-run.ts'
 
 /**
- * In the order in which they run. Topics inherit from the settings; a due job is appended to its queue immediately, so the records must be
- * complete by then; ACLs and quotas could hinder the restore itself.
+ * The parts, in the order in which they run. Settings come first because topics inherit from them. Records precede
+ * delayed jobs, because a due job is appended to its queue immediately. ACLs and quotas come last because they could
+ * block the restore itself.
  */
 const PARTS: Readonly<Record<BackupPart, (run: RestoreRun, folder: BackupFolder) => Promise<void>>> = {
   settings: restoreSettings,

@@ -1,15 +1,16 @@
 /**
  * Finds committed offsets that lie below the log start although their group has missed no record.
  *
- * When a partition is emptied, its start also passes the log's own control batches, and the broker lets a reader resume across them. A
- * restored log has none of these batches, so there the same offset would be out of range.
+ * When a partition is emptied, its log start offset also moves past the trailing control batches, and the broker lets a
+ * consumer resume across them. A restored log has none of these batches, so the same offset would be out of range
+ * there.
  */
 import { type Client, isStratalogError } from '@stratalog/client'
 import { clusterSource } from '@stratalog/consumer'
 import type { BackupOffset } from './manifest.ts'
 import { splitOf } from './split-of.ts'
 
-/** Longer gaps are not examined: they belong to groups that retention has overtaken. */
+/** Longer gaps are not examined, because they mean that retention deleted records before the group read them. */
 const GAP_OFFSETS_MAX = 1024
 
 /** Whether a reader at the offset continues at the log start without an error. Errors: those of a replay's source. */
@@ -23,7 +24,7 @@ export async function resumesAtStart(
   const split = splitOf({ topic, topicId, partition }, startOffset, logStartOffset)
   const options = { fromOffset: startOffset, skipCorrupt: true, prefetchBytes: 1, signal }
   try {
-    // The first response decides: the range has no records.
+    // The range has no records, so the first response is enough.
     for await (const _ of clusterSource(client, { readFrom: 'leader' }).read(split, options)) break
     return true
   } catch (error) {

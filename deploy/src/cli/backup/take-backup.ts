@@ -1,8 +1,8 @@
 /**
  * One backup run: saves the changes since the last run while the cluster is online.
  *
- * The parts are read in the direction in which work moves, so anything that moves during the run is saved twice rather
- * than missed:
+ * The parts are read in the order in which a job passes through them, so a job that advances during the run is saved
+ * twice rather than missed:
  * ```
  *  group progress ──> delayed jobs ──> ends of the logs ──> records up to there ──> manifest with the new state
  * ```
@@ -33,7 +33,7 @@ export interface BackupReport extends BackupProgress {
 
 type ClusterIdentity = Pick<BackupManifest, 'clusterId' | 'foundingId'>
 
-/** In the order in which they run. */
+/** The parts, in the order in which they run. */
 const PARTS: Readonly<Record<BackupPart, (run: BackupRun, pass: BackupPass, folder: BackupFolder) => Promise<void>>> = {
   access: saveAccess,
   settings: saveSettings,
@@ -59,7 +59,7 @@ export async function takeBackup(client: Client, folder: BackupFolder, options: 
   const startedAt = new Date().toISOString()
   const { clusterId, foundingId = null } = await client.admin.describeCluster({ signal: options.signal })
   const begun = beginManifest(folder, { clusterId, foundingId }, startedAt)
-  // Before any other file, so that the next run recognises the directory however this one ends.
+  // Saved before any other file, so that the next run recognises the directory even if this run fails.
   folder.save(begun)
   const run: BackupRun = { client, store: folder, options, manifest: begun, progress: NO_PROGRESS }
   let pass: BackupPass

@@ -1,7 +1,7 @@
-/** A byte-rate quota slows a backup or a restore down, and must not make it fail. */
+/** Retries throttled requests, so that a byte-rate quota slows a backup or a restore down instead of failing it. */
 import { delay, isStratalogError } from '@stratalog/client'
 
-/** The quota may be raised in the meantime. */
+/** Longest wait before a retry, because the quota may be raised in the meantime. */
 const WAIT_MS_MAX = 10_000
 
 /** Repeats a call for as long as the broker rejects it with THROTTLING_QUOTA_EXCEEDED, which means that it had no effect. */

@@ -19,7 +19,7 @@ import { useOptimizingCompiler } from './small-start.ts'
 const INTERVAL_MS = 1000
 /** Event loop utilization. An idle broker has 0.005 to 0.03, depending on other load on the host. */
 const IDLE_UTILIZATION_MAX = 0.05
-/** More than releasing memory causes, and less than any real load. */
+/** A utilization above that caused by releasing memory, and below that of any real load. */
 const BUSY_UTILIZATION_MIN = 0.2
 /** Number of consecutive checks that must find the broker idle. */
 const IDLE_CHECK_COUNT = 5
@@ -31,7 +31,10 @@ const HEAP_BYTES_MAX = 320 * 1024 * 1024
 const PAUSE_MS_MAX = 500
 /** Pause duration announced to other brokers. It has a margin because the machine may be busy by then. */
 const ANNOUNCED_PAUSE_MS = 3 * PAUSE_MS_MAX
-/** Below this V8 collects in its last-resort mode: at least twice, and it releases 7 MB of reserved pages. */
+/**
+ * Below this heap size V8's last-resort mode is used, which collects at least twice and releases 7 MB of reserved
+ * pages.
+ */
 const SMALL_HEAP_BYTES_MAX = 32 * 1024 * 1024
 /** V8 frees collected payloads on another thread. */
 const FREED_AFTER_MS = 1000
@@ -53,7 +56,7 @@ export function returnMemoryWhenIdle(prepare: (pauseMsMax: number) => void): voi
     await collectGarbage({ type: 'major', flavor: heapBytes > SMALL_HEAP_BYTES_MAX ? 'regular' : 'last-resort' })
     if (performance.now() - startMs > PAUSE_MS_MAX) heapBytesMax = heapBytes / 2
     await sleep(FREED_AFTER_MS, undefined, { ref: false })
-    // After a load the young generation has 134 MB. V8 shrinks it in a collection before which little was allocated.
+    // After a load the young generation has 134 MB. V8 shrinks it only in a collection that follows little allocation.
     await collectGarbage({ type: 'minor' })
     await sleep(FREED_AFTER_MS, undefined, { ref: false })
     await returnFreePages()

@@ -21,7 +21,7 @@ import { returnMemoryWhenIdle } from './idle-memory.ts'
 import { endSmallStart, useOptimizingCompiler } from './small-start.ts'
 import { syncFileSystem } from './sync-file-system.ts'
 
-/** The environment, the file and the defaults supply the rest. */
+/** Command-line options. Other settings come from the environment, the configuration file and the defaults. */
 interface BrokerOptions {
   readonly data?: string
   readonly listen?: string
@@ -37,7 +37,7 @@ const CONSOLE = fileURLToPath(new URL('../../../console/dist', import.meta.url))
 /** Environment variables of `stratalog demo`; the others with this prefix are settings. */
 const COMMAND_VARIABLES = ['STRATALOG_DEMO_DATA', 'STRATALOG_DEMO_PORT'] as const
 
-/** A broker receives dynamic settings from its cluster. */
+/** Printed by `--print-config`, which cannot show the dynamic settings that a broker receives from its cluster. */
 const DYNAMIC_SETTINGS_NOTE =
   '# Dynamic settings override these values: `stratalog broker config ID` shows the effective ones.'
 

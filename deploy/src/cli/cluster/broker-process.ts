@@ -20,7 +20,7 @@ export interface BrokerProcessOptions {
   readonly logPath: string
   /** Additional settings (docs/config.md). Without `peer.listen`, a free peer port is used. */
   readonly settings?: Readonly<Record<string, string>>
-  /** For Node, such as `--cpu-prof`. */
+  /** Flags for Node, such as `--cpu-prof`. */
   readonly nodeFlags?: readonly string[]
 }
 

@@ -45,7 +45,7 @@ export const BROKER_COLUMNS: readonly Column<BrokerDescription>[] = [
   ),
 ]
 
-/** An unreachable broker may be in maintenance as well. */
+/** Formats a broker's state. An unreachable broker may also be drained or decommissioning. */
 export function stateOf({ state, drained, decommissioning }: BrokerDescription): string {
   if (state !== 'unreachable') return state === 'draining' && drained ? 'drained' : state
   if (decommissioning) return 'unreachable, decommissioning'

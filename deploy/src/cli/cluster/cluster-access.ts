@@ -19,7 +19,7 @@ export interface AccessOptions {
   readonly tlsCa?: string
   readonly tlsCert?: string
   readonly tlsKey?: string
-  /** A user's name. */
+  /** The user name. */
   readonly login?: string
   readonly passwordFile?: string
   readonly tokenFile?: string

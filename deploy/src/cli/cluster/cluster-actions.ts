@@ -140,7 +140,7 @@ function levelText({ featureLevel, brokers, version }: ClusterDescription): stri
 }
 
 function partitionText({ total, leaderless, underReplicated, moving }: PartitionCounts): string {
-  return `${total}, of them ${leaderless} without a leader, ${underReplicated} under-replicated, ${moving} moving`
+  return `${total}, of which ${leaderless} without a leader, ${underReplicated} under-replicated, ${moving} moving`
 }
 
 function renderQuorum({ leaderId, leaderEpoch, highWatermark, voters, observers }: QuorumDescription): string {

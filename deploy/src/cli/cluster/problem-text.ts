@@ -1,3 +1,5 @@
+/** Joins cluster problems into one line of bounded length. */
+
 /** Further problems are only counted, because one broker that is down causes a problem for each of its partitions. */
 const PROBLEMS_SHOWN_MAX = 5
 

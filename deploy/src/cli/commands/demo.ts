@@ -1,4 +1,4 @@
-/** `stratalog demo`, which is what `npm start` runs: a local cluster with real records in it. */
+/** `stratalog demo`, which `npm start` runs: a local cluster loaded with real records. */
 import { Command, Option } from 'commander'
 import { actionsOf, integerArgument } from './shared-options.ts'
 

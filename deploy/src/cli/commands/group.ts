@@ -32,7 +32,7 @@ export function groupCommand(): Command {
   )
     .argument('<group>')
     .option('--watch', 'refresh until Ctrl-C')
-    .option('--interval <ms>', 'of --watch', integerArgument(INTERVAL_MS_MIN, INTERVAL_MS_MAX), 1000)
+    .option('--interval <ms>', 'refresh interval for --watch', integerArgument(INTERVAL_MS_MIN, INTERVAL_MS_MAX), 1000)
     .action(run('describeGroup'))
   withClusterOptions(group.command('lag').description('show the lag of one group or of all groups'))
     .argument('[group]', 'group to show by partition (default: all groups, highest lag first)')

@@ -11,8 +11,8 @@ export function profileCommand(): Command {
     .action(run('addProfile'))
   withOutputOption(profile.command('list').description('list profiles')).action(run('listProfiles'))
   withOutputOption(profile.command('use [name]').description('set the default profile'))
-    .option('--none', 'use none')
+    .option('--none', 'clear the default profile')
     .action(run('useProfile'))
-  withOutputOption(profile.command('remove <name>').description('forget it')).action(run('removeProfile'))
+  withOutputOption(profile.command('remove <name>').description('remove a profile')).action(run('removeProfile'))
   return profile
 }

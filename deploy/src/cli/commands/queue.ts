@@ -55,10 +55,10 @@ function onGroup(queue: Command, name: string, description: string): Command {
 
 function addPut(queue: Command): void {
   const command = onQueue(queue, 'put', 'put jobs, and create the queue if it does not exist')
-    .argument('[jobs...]', 'one job each; without any, every line of the input is a job')
+    .argument('[jobs...]', 'job values (default: one job per line of input)')
     .addOption(new Option('--key <key>', 'the key of every job').conflicts(['keySeparator', 'keyField']))
     .addOption(new Option('--priority <priority>', 'the priority of every job').choices(['high', 'normal', 'low']))
-    .option('--delay <duration>', 'put them after this time, such as 500ms, 90s, 15m or 1d', durationArgument)
+    .option('--delay <duration>', 'delay the jobs by this time, such as 500ms, 90s, 15m or 1d', durationArgument)
     .addOption(new Option('--cron <times>', "create a schedule, such as '0 8 * * 1-5'").conflicts('every'))
     .option('--time-zone <name>', 'for --cron, such as Europe/Berlin (default: UTC)')
     .option('--every <duration>', 'create a schedule with this interval', durationArgument)
@@ -66,18 +66,18 @@ function addPut(queue: Command): void {
     .option('--ttl <duration>', 'dead-letter a job that has waited this long', durationArgument)
     .option('--attempts <count>', 'attempts per job (default: queue.attempts)', integerArgument(1, 1000))
     .option('--backoff <duration>', 'delay of the first retry, doubled for each further one', durationArgument)
-    .option('--backoff-max <duration>', 'upper limit of that delay', durationArgument)
+    .option('--backoff-max <duration>', 'maximum delay between retries', durationArgument)
   withInputOptions(command, 'job', '{key, value, headers}').addHelpText('after', PUT_HELP).action(put('putJobs'))
 }
 
 function addWorkers(queue: Command): void {
   onGroup(queue, 'take', 'print jobs and acknowledge them')
     .option('--count <count>', 'the maximum number of jobs', integerArgument(1, 1000), 1)
-    .option('--wait <duration>', 'how long to wait for one, such as 500ms, 90s or 15m', durationArgument, 0)
+    .option('--wait <duration>', 'how long to wait for a job, such as 500ms, 90s or 15m', durationArgument, 0)
     .action(jobs('takeJobs'))
   onGroup(queue, 'run', 'run a program for each job, until Ctrl-C')
-    .argument('<program...>', 'after --, with its arguments')
-    .option('--concurrency <count>', 'programs that run concurrently', integerArgument(1, 10_000), 1)
+    .argument('<program...>', 'the program and its arguments, after --')
+    .option('--concurrency <count>', 'number of programs to run concurrently', integerArgument(1, 10_000), 1)
     .option('--exclusive', 'receive jobs only while no other worker with this option does')
     .option('--job-timeout <duration>', 'fail a job whose program runs longer, such as 90s', timeoutArgument(1))
     .addOption(
@@ -97,7 +97,7 @@ function addInspection(queue: Command): void {
   onGroup(queue, 'peek', 'show the next jobs without taking them')
     .option('--count <count>', 'the maximum number of jobs', integerArgument(1, 1000), 10)
     .action(inspect('peekJobs'))
-  const stateText = 'only these; delayed: awaiting a retry, or put with a delay (default: all but dead letters)'
+  const stateText = 'filter by state; delayed: awaiting a retry, or put with a delay (default: all but dead letters)'
   onGroup(queue, 'jobs', 'list unfinished jobs or dead letters')
     .addOption(new Option('--state <state>', stateText).choices(['ready', 'taken', 'delayed', 'dead']))
     .option('--count <count>', 'the maximum number of jobs', integerArgument(1, COUNT_MAX), 100)
@@ -148,12 +148,12 @@ function withBindingOptions(command: Command): Command {
       "a key pattern, such as 'orders.eu.*' or 'orders.#' (repeatable: one binding each)",
       listArgument,
     )
-    .option('--header <key=value>', 'a header that jobs must have, without =value any value (repeatable)', listArgument)
+    .option('--header <key=value>', 'a required header; omit =value to match any value (repeatable)', listArgument)
     .option('--yes', 'do not ask for confirmation')
 }
 
 function deadOption(): Option {
-  return new Option('--dead', 'in the dead letters of the queue').conflicts('group')
+  return new Option('--dead', "use the queue's dead letters").conflicts('group')
 }
 
 function timeoutArgument(minMs: number): (text: string) => number {

@@ -47,12 +47,12 @@ export function withOutputOption(command: Command): Command {
   return command.addOption(choice('--output <format>', 'format of results and errors', ['table', 'json', 'jsonl']))
 }
 
-/** The first of the choices is the default. */
+/** Creates an option with fixed choices. The first choice is the default. */
 export function choice(flags: string, description: string, choices: readonly string[]): Option {
   return new Option(flags, description).choices(choices).default(choices[0])
 }
 
-/** From `min` to `max`, both inclusive. */
+/** Parses an integer from `min` to `max`, both inclusive. */
 export function integerArgument(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = Number(text)
@@ -76,7 +76,7 @@ export function numberArgument(text: string): number {
   return value
 }
 
-/** At least 1 byte, such as `65536`, `64MiB`, `1.5g` or `10MB`. */
+/** Parses a size of at least 1 byte, such as `65536`, `64MiB`, `1.5g` or `10MB`. */
 export function byteCountArgument(): (text: string) => number {
   return (text) => {
     const [, amount = '', prefix = '', suffix = ''] = /^(\d+(?:\.\d+)?)\s*(?:([kmgt])(i?b)?|b)?$/i.exec(text) ?? []

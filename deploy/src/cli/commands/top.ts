@@ -1,4 +1,4 @@
-/** `stratalog top`: the brokers, the busiest topics and the groups that are furthest behind, as they change. */
+/** `stratalog top`: a live view of the brokers, the busiest topics and the groups with the highest lag. */
 import { Command } from 'commander'
 import { actionsOf, integerArgument, withClusterOptions } from './shared-options.ts'
 

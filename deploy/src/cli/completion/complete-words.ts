@@ -14,7 +14,9 @@ export type GivenOptions = Readonly<Record<string, string>>
 /** A special candidate that makes the shell complete file names. */
 export const FILES = ':files'
 
-/** Other characters could be interpreted by the shell, and a group id can be any text. */
+/**
+ * The candidates that are safe to offer. A group id can be any text, and the shell could interpret other characters.
+ */
 const PLAIN = /^[\w.:@%+,/=-]+$/
 
 interface Position {

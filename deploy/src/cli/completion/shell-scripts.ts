@@ -7,7 +7,7 @@ export type Shell = (typeof SHELLS)[number]
 const BASH = `# Completion of stratalog for bash. In ~/.bashrc: source <(stratalog completion bash)
 _stratalog() {
   local words found typed=\${COMP_LINE:0:COMP_POINT}
-  # By spaces alone: bash also splits at : and =.
+  # Split at spaces only, because COMP_WORDS is also split at : and =.
   read -ra words <<< "$typed"
   [[ $typed == *' ' ]] && words+=('')
   mapfile -t found < <("\${words[0]}" completion words -- "\${words[@]:1}" 2> /dev/null)
@@ -17,7 +17,7 @@ _stratalog() {
     return
   fi
   local last=\${words[-1]} current=\${COMP_WORDS[COMP_CWORD]}
-  # What bash takes for earlier words is there already.
+  # Strip the prefix that bash treats as earlier words, because it is already on the line.
   [[ $current == [:=] ]] && current=
   COMPREPLY=("\${found[@]#"\${last%"$current"}"}")
 }

@@ -1,4 +1,4 @@
-/** Prints a line when a connection is lost and when it is back, not one for each attempt. */
+/** Prints one line when a connection is lost and one when it is restored, but none for each reconnection attempt. */
 import type { StratalogError } from '@stratalog/client'
 import type { GroupSubscription, Subscription } from '@stratalog/consumer'
 

@@ -18,7 +18,7 @@ const WAITING_INTERVAL_MS = 500
 const SILENCE_MS = 4_000
 
 export class GroupEnd {
-  /** Members that read the other partitions, as of the end. */
+  /** The members that own the other partitions with unread records when this member finishes. */
   leftToOthers: readonly UnreadOwner[] = []
   readonly #admin: AdminClient
   readonly #onReached: () => void
@@ -40,7 +40,7 @@ export class GroupEnd {
     this.#say = say
   }
 
-  /** For `onAssigned`. Errors: those of the partitions' leaders. */
+  /** Records the end offsets of newly assigned partitions; the `onAssigned` hook. Errors: those of their leaders. */
   async addPartitions(partitions: readonly TopicPartition[]): Promise<void> {
     const queries = partitions.map(({ topic, partition }) => ({ topic, partition, position: 'latest' as const }))
     for (const { topic, partition, error, visibleEnd } of await this.#admin.listOffsets(queries)) {

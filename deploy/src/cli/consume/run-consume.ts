@@ -79,7 +79,10 @@ async function findRanges(client: Client, request: ReadRequest, chosen?: readonl
 }
 
 interface CopyContext {
-  /** `null` = at the offsets of the ranges. Other positions stay as given, as records may be deleted before the first fetch. */
+  /**
+   * `null` starts at the offsets of the ranges. `earliest` and times stay unresolved, because records may be deleted
+   * before the first fetch.
+   */
   readonly startPosition: StartPosition | null
   readonly options: ConsumeOptions
   readonly format: RecordFormat

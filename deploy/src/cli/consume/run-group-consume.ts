@@ -28,7 +28,7 @@ import type { UnreadOwner } from './unread-owners.ts'
 /** After a crash, the records of up to one interval may be printed again. */
 const COMMIT_INTERVAL_MS = 1000
 const ASSIGNMENT_DELAY_MS = 50
-/** The reader of the output may have stopped reading. */
+/** Bounds the close, because the reader of the output may have stopped reading. */
 const CLOSE_TIMEOUT_MS = 1000
 
 interface GroupProgress {
@@ -68,7 +68,7 @@ export async function runGroupConsume(request: GroupConsumeRequest, options: Con
     await withClient(options, (client) => readAsMember(client, { request, options, format, progress, ends }))
   } catch (error) {
     if (closed.signal.aborted) {
-      // The reader may not have read all that the pipe took, so only committed offsets are certain.
+      // The reader may not have read everything that was written to the pipe, so only committed offsets are certain.
       const text = `the output was closed; ${committedText(request.group, progress)}; --count N commits exactly N records\n`
       if (options.quiet !== true && options.output === 'table') writeDiagnostic(text)
       return
@@ -140,7 +140,7 @@ async function copyRecords(subscription: GroupSubscription, context: MemberConte
   try {
     for await (const batch of subscription.batches({ signal })) {
       const nextOffset = await copyBatch(batch, out, context, signal)
-      // The next turn of this loop marks the batch as processed.
+      // The next iteration marks the batch as processed, so its output must be written first.
       await out.written()
       if (progress.recordCount === limit) {
         const { topic, partition, leaderEpoch } = batch
@@ -200,11 +200,11 @@ function printGroupEvents(
   )
 }
 
-/** For an offset that does not exist, the hint names the command that moves the group. */
+/** Adds a `group seek` hint to an OFFSET_OUT_OF_RANGE error. */
 function withAdvice(error: unknown, group: string): unknown {
   if (!isStratalogError(error)) return error
   const { code, message, topic, partition, cause } = error
-  // The error of this command's own hook is the cause.
+  // Unwraps an error thrown by this command's own `onAssigned` hook.
   if (code === 'HANDLER_FAILED' && isStratalogError(cause)) return cause
   if (code !== 'OFFSET_OUT_OF_RANGE' || topic === null) return error
   const hint = `reset the group to an existing offset: stratalog group seek ${shellWord(group)} --to earliest --topic ${topic}:${partition}`

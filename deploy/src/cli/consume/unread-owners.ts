@@ -11,7 +11,7 @@ export interface UnreadOwner {
   readonly partitions: readonly TopicPartition[]
   /** Whether it has sent no heartbeat since this member joined. */
   readonly isSilent: boolean
-  /** Time left of its session, ms: then the group assigns its partitions to others. */
+  /** Time until its session expires and the group reassigns its partitions, in ms. */
   readonly expiresInMs: number
 }
 

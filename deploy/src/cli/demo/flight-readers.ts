@@ -52,7 +52,7 @@ export class FlightReaders implements AsyncDisposable {
     this.failed = new Promise((_, reject) => {
       this.#fail = reject
     })
-    // Handling it is optional.
+    // Avoids an unhandled rejection if the caller ignores this promise.
     this.failed.catch(() => {})
   }
 

@@ -15,7 +15,7 @@ export interface FlightRecord {
 
 export const FLIGHT_COUNT = 20_000
 
-/** In order of departure. */
+/** Reads the flights, in order of departure. */
 export async function readFlights(): Promise<FlightRecord[]> {
   const packed = await readFile(new URL('../../../data/flights.json.br', import.meta.url))
   const text = (await promisify(brotliDecompress)(packed)).toString()
@@ -24,7 +24,10 @@ export async function readFlights(): Promise<FlightRecord[]> {
   return flights.map((flight) => ({ key: flight.origin, value: JSON.stringify(flight) }))
 }
 
-/** The flights that an interrupted load did not send. @param counts records in each partition, which are the first ones in order. */
+/**
+ * Returns the flights that an interrupted load did not send.
+ * @param counts the number of records in each partition, which always holds a prefix of its flights.
+ */
 export function missingFlights(flights: readonly FlightRecord[], counts: readonly number[]): FlightRecord[] {
   const left = [...counts]
   return flights.filter(({ key }) => {

@@ -1,4 +1,4 @@
-/** Sends the flights that their topic lacks. */
+/** Creates the demo's topic, and produces the flights that it does not have yet. */
 import { type Client, isStratalogError, type TopicMetadata } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'

@@ -1,4 +1,7 @@
-/** `stratalog demo`, which `npm start` runs: a cluster with real records, how fast they were written and read, and commands to try. */
+/**
+ * `stratalog demo`, which `npm start` runs: starts a cluster, writes and reads real records, and prints the throughput
+ * and commands to try.
+ */
 
 import { createClient } from '@stratalog/client'
 import { DevCluster } from '../cluster/dev-cluster.ts'
@@ -68,7 +71,7 @@ function sayLoaded(result: LoadResult): void {
   const what = sentCount === FLIGHT_COUNT ? 'flights' : 'flights that an earlier run did not load'
   const rate = formatRate(sentCount, bytes, durationMs)
   say(`loaded ${formatCount(sentCount)} ${what} (key = origin) in ${formatDuration(durationMs)}: ${rate}`)
-  say(`every one was acknowledged as ${durability}`)
+  say(`every record was acknowledged as ${durability}`)
 }
 
 function sayRead(result: ReadResult): void {

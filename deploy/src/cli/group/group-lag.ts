@@ -8,7 +8,7 @@ export interface LagTotal {
   readonly lagRecords: number
   /** Lag of the partition that is furthest behind, ms; `null` when no partition's lag in time is known. */
   readonly lagMs: number | null
-  /** Partitions that have no committed offset: the group has not begun to read them. */
+  /** Number of partitions without a committed offset. */
   readonly uncommittedCount: number
   readonly unknownCount: number
 }

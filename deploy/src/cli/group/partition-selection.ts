@@ -1,4 +1,4 @@
-/** Partitions as `--topic` names them: `flights`, `flights:3`, `flights:0,2-4`. */
+/** Parses and formats the partition selections of `--topic`: `flights`, `flights:3`, `flights:0,2-4`. */
 import type { TopicPartition } from '@stratalog/proto'
 import { usageError } from '../command-error.ts'
 
@@ -47,7 +47,7 @@ export function byTopic(places: readonly TopicPartition[]): { topic: string; par
   return [...found].map(([topic, partitions]) => ({ topic, partitions }))
 }
 
-/** Such as `flights:0-2 access:1`; `-` for none. */
+/** Formats partitions as `flights:0-2 access:1`, or `-` if there are none. */
 export function formatPlaces(places: readonly TopicPartition[]): string {
   return (
     byTopic(places)

@@ -24,7 +24,7 @@ export function parseSeekTarget(text: string, nowMs: number): ResetTarget {
   }
 }
 
-/** Such as ` to 2026-01-31T00:00:00+09:00` for a time, else an empty text. */
+/** Formats a timestamp target as ` to 2026-01-31T00:00:00+09:00`; returns an empty string for other targets. */
 export function seekMoment(target: ResetTarget): string {
   return typeof target === 'object' && 'timestamp' in target ? ` to ${momentText(target.timestamp)}` : ''
 }

@@ -1,4 +1,4 @@
-/** Durations as typed by a person: `500ms`, `90s`, `15m`, `2h`, `7d`, `2w`, and several in a row, `1d12h`. */
+/** Parses durations such as `500ms`, `90s`, `15m`, `2h`, `7d` and `2w`, and combinations such as `1d12h`. */
 const UNIT_MS: Readonly<Record<string, number>> = {
   ms: 1,
   s: 1000,

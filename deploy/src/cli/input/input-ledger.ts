@@ -1,13 +1,13 @@
 /**
- * Finds the input line of a record by its number, so that an interrupted `produce` can say where to continue.
+ * Maps record numbers to input lines, so that an interrupted `produce` can report where to resume.
  *
- * Memory: one entry for each range of lines without a gap, such as an empty line; `forget` frees old ones.
+ * Memory: one entry for each range of consecutive lines. A skipped line starts a new range; `forget` frees old ones.
  */
 
 export interface InputPlace {
-  /** From 0. */
+  /** Zero-based. */
   readonly inputIndex: number
-  /** From 1. */
+  /** One-based. */
   readonly lineNumber: number
 }
 
@@ -24,12 +24,12 @@ export class InputLedger {
     return this.#recordCount
   }
 
-  /** Ranges in memory. */
+  /** The number of ranges in memory. */
   get size(): number {
     return this.#ranges.length
   }
 
-  /** The next record came from this line. */
+  /** Records the line that the next record came from. */
   add(inputIndex: number, lineNumber: number): void {
     const last = this.#ranges.at(-1)
     const recordNumber = this.#recordCount++

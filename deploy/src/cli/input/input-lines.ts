@@ -69,7 +69,7 @@ export class InputLines implements LinePlace {
     if (this.#toUtf8 !== null) return yield* this.#textLines(last)
     this.#lineNumber++
     if (this.#lineNumber === 1 && last.includes(RETURN))
-      this.#warnOfReturns('is all of the input, and has carriage returns')
+      this.#warnOfReturns('is the only line and contains carriage returns')
     yield this.#checked(last)
   }
 
@@ -150,7 +150,7 @@ export class InputLines implements LinePlace {
   #warnOfReturns(what: string): void {
     if (!this.#watchesReturns) return
     this.#watchesReturns = false
-    const hint = `with --encoding utf-8 it ends the line, as in a text from Windows; ${KEEP}`
+    const hint = `add --encoding utf-8 to treat it as a line ending, as in Windows files; ${KEEP}`
     this.#options.onWarning({
       code: 'CARRIAGE_RETURN',
       message: `${lineText(this)} ${what}, stored as part of the record`,

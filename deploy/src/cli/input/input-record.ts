@@ -1,6 +1,6 @@
 /**
- * Turns a line of input into a record: the bytes of a plain line are the value, with `--key-separator` after the key. `jsonl` has an
- * object with key, value, headers, timestamp and partition, as `consume --format json` prints it.
+ * Converts a line of input to a record. A plain line is the value, or key and value with `--key-separator`. A `jsonl`
+ * line is an object with key, value, headers, timestamp and partition, as `consume --format json` prints it.
  *
  * JSON that becomes a key, value or header keeps its text, as parsing would change long numbers.
  */
@@ -28,9 +28,9 @@ export interface InputShape {
   readonly keySeparator: Buffer | null
   /** Field of the JSON value that becomes the key; `null` = none. */
   readonly keyField: string | null
-  /** For every record, before its own headers. */
+  /** Headers that are added to every record, before its own. */
   readonly headers: readonly InputHeader[]
-  /** For records that do not name one. */
+  /** The partition for records that do not specify one. */
   readonly partition: number | undefined
   /** Additional fields that format `jsonl` accepts and ignores. */
   readonly ignoredFields?: readonly string[]
@@ -56,7 +56,7 @@ export function isJsonInput(shape: InputShape): boolean {
   return shape.format === 'jsonl' || shape.keyField !== null
 }
 
-/** `null` for an empty line between JSON objects or lines with a key. Errors: `INPUT_INVALID` naming the line. */
+/** Returns `null` for an empty line in JSON or keyed input. Errors: `INPUT_INVALID` naming the line. */
 export function readInputRecord(line: Buffer, place: LinePlace, shape: InputShape): InputRecord | null {
   if (shape.format === 'lines' && shape.keyField === null) return plainRecord(line, place, shape)
   const text = line.toString()
@@ -105,14 +105,20 @@ function jsonRecord(text: string, place: LinePlace, shape: InputShape): InputRec
   }
 }
 
-/** Members of a value that is a JSON object, or text with one, as `consume --format json` prints it. */
+/**
+ * Returns the members of a value that is a JSON object, or a string that contains one, as `consume --format json`
+ * prints it.
+ */
 function valueMembers(value: Buffer | null, place: LinePlace): JsonMember[] {
   const text = String(value)
   if (text.trimStart().startsWith('{')) checkJson(text, place)
   return membersOf(text, place, 'the value')
 }
 
-/** The bytes of a text, or of the JSON text of any other value; null if missing. `<name>Base64` holds arbitrary bytes. */
+/**
+ * Returns the bytes of a string field, or the JSON text of any other value; null if missing. `<name>Base64` holds
+ * arbitrary bytes.
+ */
 function readBytes(fields: Fields, name: string, place: LinePlace): Buffer | null {
   const encoded = fields.get(`${name}Base64`) ?? 'null'
   if (encoded !== 'null') return readBase64(encoded, `${name}Base64`, place)
@@ -165,7 +171,7 @@ function keyOf(members: readonly JsonMember[], name: string, place: LinePlace): 
   return bytesOf(first.text, 'key', place)
 }
 
-/** The members of exactly this name, or else those at the path that it spells, such as `user.id` or `items.0`. */
+/** Returns the members with exactly this name; otherwise treats the name as a path, such as `user.id` or `items.0`. */
 function membersAt(members: readonly JsonMember[], path: string): JsonMember[] {
   const named = members.filter(({ name }) => name === path)
   if (named.length > 0) return named

@@ -16,7 +16,7 @@ export function parseMoment(text: string): number | null {
   const fields = [year, month, day, hour, minute, second].map(Number) as Fields
   if (fields[3] > 23 || fields[4] > 59 || fields[5] > 59) return null
   const utcMs = utcOf(fields)
-  // A day that the month does not have would become one of the next month.
+  // Rejects a day that the month does not have, which Date would roll over into the next month.
   if (new Date(utcMs).getUTCDate() !== fields[2] || fields[1] < 1 || fields[1] > 12) return null
   const wholeMs = zone === undefined ? localOf(fields) : utcMs - zoneMs(zone)
   const momentMs = wholeMs + Number(fraction.padEnd(3, '0').slice(0, 3))

@@ -1,4 +1,7 @@
-/** Finds the encoding of an input: the one that the user names, that of the byte order mark, or `bytes`, unless it looks like UTF-16. */
+/**
+ * Determines the encoding of an input from `--encoding` or its byte order mark. Other input is raw bytes, and is
+ * rejected if it looks like UTF-16.
+ */
 import { CommandError, usageError } from '../command-error.ts'
 
 /** Value of `--encoding`: one of these words or a name that `TextDecoder` knows. */

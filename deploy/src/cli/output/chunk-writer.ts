@@ -43,7 +43,7 @@ export class ChunkWriter {
     return this.#full
   }
 
-  /** In UTF-8. @returns as `appendBytes`. */
+  /** Appends the text as UTF-8. @returns as `appendBytes`. */
   appendText(text: string): boolean {
     if (text.length * 3 > CHUNK_BYTES - this.#used) return this.appendBytes(Buffer.from(text))
     this.#used += this.#chunk.write(text, this.#used)

@@ -9,7 +9,7 @@ import { EXIT_STATUS, exitStatusOf } from '../exit-status.ts'
 /** Value of `--output`. */
 export type OutputFormat = 'table' | 'json' | 'jsonl'
 
-/** Messages quote the input, which may be large; all problems of a configuration fit. */
+/** Messages may quote large input. This limit still fits a list of all problems in a configuration. */
 const MESSAGE_LENGTH_MAX = 16_000
 
 export interface Failure {
@@ -65,7 +65,7 @@ export function renderFailure(failure: Failure, format: OutputFormat): string {
   return `${stack}error: ${failure.code}: ${message}\nhint: ${failure.hint}\n`
 }
 
-/** Errors of our packages have a code and a hint, some an exit status too. `null` for any other error. */
+/** Extracts the code, hint and exit status from an error of our packages; `null` for any other error. */
 function operationalFields(error: Error): { code: string; hint: string; exitStatus: number } | null {
   if (!('code' in error) || typeof error.code !== 'string') return null
   if (!('hint' in error) || typeof error.hint !== 'string') return null

@@ -8,7 +8,7 @@ import { printWarning } from './warning.ts'
 export interface LongListing<Row> {
   readonly rows: AsyncIterable<Row>
   readonly columns: readonly Column<Row>[]
-  /** The row for scripts. */
+  /** Converts a row for JSON output. */
   readonly data: (row: Row) => unknown
 }
 

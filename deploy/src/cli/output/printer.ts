@@ -1,11 +1,11 @@
-/** Results on standard output: text for people, `json` as one document, `jsonl` as one object a line. */
+/** Prints results on standard output: as text, as one JSON document (`json`), or as one object per line (`jsonl`). */
 
 import { escapeLine } from '@stratalog/proto/terminal-text'
 import type { OutputFormat } from './failure.ts'
 import { writeOutput } from './standard-streams.ts'
 import { type Column, renderTable } from './table.ts'
 
-/** Prints a table; without rows only its titles. @param data the row for scripts. */
+/** Prints a table, or only its header if there are no rows. @param data converts a row for JSON output. */
 export function printListing<Row>(
   rows: readonly Row[],
   columns: readonly Column<Row>[],
@@ -15,13 +15,13 @@ export function printListing<Row>(
   printAll(rows.map(data), () => renderTable(columns, rows), format)
 }
 
-/** Prints several things: a text for people, a list for scripts. */
+/** Prints a list, as text or as JSON. */
 export function printAll(data: readonly unknown[], render: () => string, format: OutputFormat): void {
   if (format === 'jsonl') writeOutput(data.map((each) => `${JSON.stringify(each)}\n`).join(''))
   else printDocument(data, render, format)
 }
 
-/** Prints one thing: a text for people, one object for scripts. */
+/** Prints one object, as text or as JSON. */
 export function printDocument(data: unknown, render: () => string, format: OutputFormat): void {
   const text = format === 'table' ? render() : `${JSON.stringify(data, null, format === 'json' ? 2 : undefined)}\n`
   writeOutput(text)

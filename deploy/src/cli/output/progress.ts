@@ -6,7 +6,10 @@ import { formatBytes, formatCount, formatRate } from './quantity.ts'
 const LOG_INTERVAL_MS = 10_000
 const JSON_INTERVAL_MS = 1_000
 
-/** A line that is rewritten on a terminal; elsewhere one every 10 s, or JSON every second. */
+/**
+ * A progress line that is rewritten in place on a terminal. Elsewhere it is printed every 10 s, or every second as
+ * JSON.
+ */
 export class ProgressLine {
   readonly #stream: NodeJS.WriteStream
   readonly #format: OutputFormat
@@ -18,7 +21,7 @@ export class ProgressLine {
     this.#format = format
   }
 
-  /** May be called at any rate. @param data for scripts. */
+  /** May be called at any rate. @param data the progress for JSON output. */
   show(line: string, data: unknown = null): void {
     if (this.#stream.isTTY && this.#format === 'table') {
       this.#isDrawn = true
@@ -43,7 +46,7 @@ export interface ProduceProgress {
   readonly recordCount: number
   readonly bytes: number
   readonly totalBytes: number | null
-  /** Shows that the cluster accepts no records although the input is read to its end. */
+  /** Reveals a cluster that accepts no records even though the input has been read to its end. */
   readonly acknowledgedCount: number
 }
 

@@ -1,4 +1,4 @@
-/** Quantities for people. Scripts get plain numbers from `--output json`. */
+/** Formats sizes, counts, durations and rates for display. `--output json` has plain numbers instead. */
 
 const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'] as const
 

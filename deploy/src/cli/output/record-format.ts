@@ -1,6 +1,7 @@
 /**
- * Formats of `stratalog consume`: `raw` (the value and a newline), `json` (one object a line, as `produce --format jsonl` reads
- * it) and templates with kcat's letters. Keys and values keep their bytes, except on a terminal; in JSON base64 stands for binary ones.
+ * Formats of `stratalog consume`: `raw` (the value and a newline), `json` (one object per line, as
+ * `produce --format jsonl` reads it) and templates with kcat's placeholders. Keys and values are written unchanged,
+ * except on a terminal. In JSON, binary ones are base64.
  */
 
 import { bytesAsJson } from '@stratalog/proto'
@@ -54,7 +55,7 @@ function recordAsJson(record: PrintableRecord): Record<string, unknown> {
   return { topic: record.topic, partition: record.partition, ...contentAsJson(record) }
 }
 
-/** Without topic and partition. */
+/** Converts a record to JSON, without its topic and partition. */
 export function contentAsJson(record: Omit<PrintableRecord, 'topic' | 'partition'>): Record<string, unknown> {
   return {
     offset: record.offset,

@@ -5,7 +5,7 @@
 import { escapeLine } from '@stratalog/proto/terminal-text'
 import stringWidth from 'string-width'
 
-/** A longer cell, such as a group id of 32 kB, shifts only its own row. */
+/** A longer cell, such as a group id of 32 kB, does not widen its column and shifts only its own row. */
 const ALIGNED_LENGTH_MAX = 255
 
 /** A column of a table with a row for each `Row`. */
@@ -19,12 +19,12 @@ export function left<Row>(title: string, cell: (row: Row) => string | number): C
   return { title, align: 'left', cell }
 }
 
-/** For numbers. */
+/** A right-aligned column, for numbers. */
 export function right<Row>(title: string, cell: (row: Row) => string | number): Column<Row> {
   return { title, align: 'right', cell }
 }
 
-/** Each row ends with a newline; without rows only the titles are there. */
+/** Each row ends with a newline. Without rows, only the header is rendered. */
 export function renderTable<Row>(columns: readonly Column<Row>[], rows: readonly Row[]): string {
   return render(
     columns.map(({ align }) => align),

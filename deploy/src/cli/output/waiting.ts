@@ -24,10 +24,10 @@ export interface PendingChange<Result> {
   explain(): Promise<Obstacle>
 }
 
-/** Tests set shorter ones. */
+/** The timing of a wait. Tests use shorter values. */
 export interface WaitTimes {
   readonly pollMs: number
-  /** Before the first explanation and between two of them. */
+  /** Delay before the first call of `explain`, and between calls. */
   readonly explainMs: number
   /**
    * The command fails after this long without a response, or with an obstacle that needs an operator. Longer than an
@@ -69,7 +69,7 @@ export async function waitUntilDone<Result extends object>(
   }
 }
 
-/** No broker responds. */
+/** The obstacle when no broker responds. */
 class NoAnswer implements Obstacle {
   readonly reason: string
   readonly hint = 'check that a broker is up; the change continues without this command'
@@ -93,7 +93,7 @@ function outcomeOf(obstacle: Obstacle): Error {
 
 const NAMED_COUNT_MAX = 5
 
-/** The first names and how many more there are. */
+/** Lists the first names, followed by the number of remaining ones. */
 export function listed(names: readonly string[]): string {
   const shown = names.slice(0, NAMED_COUNT_MAX).join(', ')
   return names.length > NAMED_COUNT_MAX ? `${shown} and ${names.length - NAMED_COUNT_MAX} more` : shown

@@ -38,7 +38,7 @@ export interface SendRequest {
 
 export class InputSender {
   inputBytes = 0
-  /** Empty lines that became no record. */
+  /** Empty lines that were skipped. */
   emptyLineCount = 0
   readonly #request: SendRequest
   readonly #producer: Producer

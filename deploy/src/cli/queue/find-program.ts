@@ -1,4 +1,4 @@
-/** Checks that a program can be started, before a worker uses an attempt of a job to find that out. */
+/** Checks up front that a program can be started, so that no job wastes an attempt on it. */
 import { accessSync, constants } from 'node:fs'
 import { delimiter, join } from 'node:path'
 

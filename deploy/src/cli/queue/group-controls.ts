@@ -1,4 +1,6 @@
-/** Reads and prints the controls of a group in the protocol's form, which keeps binary header values and those that match any value. */
+/**
+ * Reads and prints the controls of a group. Uses the protobuf form, which preserves binary and wildcard header values.
+ */
 import type { Queue, RateLimit } from '@stratalog/consumer'
 import { QueuesService, type stratalog } from '@stratalog/proto'
 import { shellWord } from '@stratalog/proto/terminal-text'
@@ -7,7 +9,7 @@ import { formatDuration } from '../output/quantity.ts'
 export type Controls = stratalog.v1.QueueControls.$Properties
 export type Binding = stratalog.v1.Binding.$Properties
 
-/** @param group undefined = the queue's own. */
+/** @param group undefined for the queue's default group. */
 export async function readControls({ client, name }: Queue<Buffer>, group: string | undefined): Promise<Controls> {
   return (await client.call(QueuesService.describeQueue, { queue: name, group: group ?? name })).controls ?? {}
 }
@@ -35,7 +37,7 @@ export function rateLimitText(limit: RateLimit | null): string {
   return limit === null ? 'none' : `${limit.max} per ${formatDuration(limit.periodMs)}`
 }
 
-/** The options of `queue bind` for it. Equal bindings have equal texts. */
+/** Formats a binding as the options of `queue bind`. Equal bindings give equal strings. */
 export function bindingText(binding: Binding): string {
   const headers = headersOf(binding).map(([name, value]) => (value === null ? name : `${name}=${value}`))
   const words = [

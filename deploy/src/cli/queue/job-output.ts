@@ -142,7 +142,7 @@ function shortened(text: string): string {
   return text.length > CELL_LENGTH_MAX ? `${text.slice(0, CELL_LENGTH_MAX)}…` : text
 }
 
-/** Indentation keeps the lines of a client's text from passing as fields. */
+/** Indents text from a client, so that its lines cannot be mistaken for fields. */
 function indented(text: string): string {
   return `${text.replace(/^/gm, '  ')}\n`
 }

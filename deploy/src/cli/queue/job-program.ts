@@ -14,7 +14,7 @@ import { forwardProgramErrors } from '../output/standard-streams.ts'
 
 /** Fits the 4,096 characters that a dead letter keeps of a message. */
 const STDERR_TAIL_BYTES = 3000
-/** From SIGTERM to SIGKILL. */
+/** The delay between SIGTERM and SIGKILL. */
 export const KILL_AFTER_MS = 2000
 /** A background process may keep standard error open after the program has exited. */
 const STDERR_DRAIN_MS = 250

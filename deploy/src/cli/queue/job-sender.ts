@@ -8,7 +8,7 @@ import type { InputJob } from './job-input.ts'
 export class JobSender {
   /** Jobs acknowledged before the first failure. */
   count = 0
-  /** The line of the last of them; null if there is none. */
+  /** The input line of the last acknowledged job; null if there is none. */
   acknowledgedPlace: InputPlace | null = null
   readonly #queue: Queue<Buffer>
   readonly #options: PutOptions

@@ -18,7 +18,7 @@ interface RunOptions extends QueueOptions {
   readonly stopTimeout: number
 }
 
-/** After the last program has exited: the time for its result to be stored. */
+/** Time allowed for settling the last job after its program has exited. */
 const SETTLE_MS = 3000
 /** Errors that every further job would also fail with. */
 const START_ERRORS: readonly unknown[] = ['ENOENT', 'EACCES', 'ENOTDIR']

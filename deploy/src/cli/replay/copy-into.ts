@@ -36,7 +36,7 @@ export async function copyInto(
   })
 }
 
-/** Records never expire there: a resumed replay compares them with the source. */
+/** Creates the topic with unlimited retention, because a resumed replay compares its records with the source. */
 async function ensureTopic(client: Client, name: string, partitionCount: number, signal: AbortSignal): Promise<void> {
   try {
     await client.admin.describeTopics([name], { signal })

@@ -5,7 +5,7 @@ import { type Column, left, renderTable, right } from '../output/table.ts'
 import type { Warning } from '../output/warning.ts'
 
 const BAR_CELLS = 24
-/** The summary file lists all. */
+/** Limits the gaps that are printed. The summary file lists all of them. */
 const GAPS_MAX = 20
 
 const LINES_MAX = 10
@@ -91,7 +91,7 @@ function renamedColumns({ form }: ReplaySummary): string[] {
   const renamed = form?.schema.fields.filter(({ field }) => field !== undefined) ?? []
   return renamed
     .slice(0, LINES_MAX)
-    .map(({ name, field }) => `field ${JSON.stringify(field)} is column ${name}: its own name is taken`)
+    .map(({ name, field }) => `field ${JSON.stringify(field)} is column ${name}, because its name is already in use`)
 }
 
 function misfitLines({ misfits, form }: ReplaySummary): string[] {

@@ -113,7 +113,7 @@ function momentsMeant({ from, to, filter }: ReplayRequest): (string | null)[] {
 function openSource(options: ReplayCommandOptions, client: Client | null): ReplaySource {
   const { data, unsafeToLogEnd, readFrom = 'any' } = options
   if (data !== undefined) return folderSource(data, { unsafeToLogEnd: unsafeToLogEnd === true })
-  if (client === null) throw new Error('a cluster is read with a client')
+  if (client === null) throw new Error('reading a cluster requires a client')
   return clusterSource(client, { readFrom })
 }
 
@@ -183,7 +183,7 @@ async function sinkOf(
   const { target, form } = request
   if (target.kind === 'files') return { sink: { kind: 'files', dir: target.dir, ...form } }
   if (target.kind === 'stdout') return { sink: { kind: 'text', ...form, write: writeRecordData } }
-  if (client === null) throw new Error('a topic is written with a client')
+  if (client === null) throw new Error('writing a topic requires a client')
   const { copyInto } = await import('./copy-into.ts')
   const sink = await copyInto(client, target, manifest, options.output, signal)
   return target.checkpointDir === null ? { sink } : { sink, checkpointDir: target.checkpointDir }

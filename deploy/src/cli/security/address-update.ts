@@ -1,4 +1,7 @@
-/** Brings the addresses in an existing `broker.toml` in line with the certificates, and keeps everything else that an operator wrote. */
+/**
+ * Updates the addresses in an existing `broker.toml` to match the certificates, and preserves the operator's other
+ * edits.
+ */
 import type { BrokerHost } from './broker-host.ts'
 
 export interface AddressChange {

@@ -1,4 +1,4 @@
-/** A broker as `--broker ID=HOST:PORT,NAME,...` names it. */
+/** Parses the value of `--broker ID=HOST:PORT,NAME,...`. */
 import { parseAddress } from '@stratalog/client'
 import { usageError } from '../command-error.ts'
 

@@ -67,7 +67,7 @@ export async function updateBootstrap(
   return changed
 }
 
-/** The name becomes that of a directory next to the brokers'. Errors: `USAGE`. */
+/** Validates a client name, which becomes a directory name next to those of the brokers. Errors: `USAGE`. */
 export function checkClientName(name: string): void {
   if (/^\w[\w.@ -]{0,63}$/.test(name) && !/^(broker-\d+|ca\.(pem|key)|cluster\.json)$/.test(name)) return
   throw usageError(

@@ -30,7 +30,7 @@ export async function issueCertificates(options: IssueOptions): Promise<void> {
   const named = parseBrokerHosts(broker)
   const cluster = withBrokers(before, named)
   const { clusterId } = cluster
-  // All before the first write, so that an invalid host name changes nothing.
+  // All certificates are issued before the first write, so that an invalid host name changes nothing.
   const issued = (renew ? allBrokers(cluster) : named).map((each) => ({
     each,
     ...issueBrokerCertificate(authority, { ...each, clusterId, hosts: each.names, days }),

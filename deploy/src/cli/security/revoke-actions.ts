@@ -60,7 +60,7 @@ export async function revokeCertificates(options: RevokeOptions): Promise<void> 
     await confirm({ warning, name: 'revoke', refusal: 'nothing was revoked' }, yes === true)
   }
   await withClient(options, async ({ admin, metadata }) => {
-    // Learns the addresses of all brokers: none can revoke its own certificate.
+    // Learns the addresses of all brokers, because a broker cannot revoke its own certificate.
     await metadata.refresh([])
     await admin.alterBrokerConfig(null, { set: changeOf('+', revocations), validateOnly })
   })
@@ -97,7 +97,10 @@ export async function listRevocations(options: ClusterOptions): Promise<void> {
   else printListing(rows, COLUMNS, options.output)
 }
 
-/** Those of `--cert` and `--serial`. A file is revoked by its key, so that a renewal with the same key does not escape. */
+/**
+ * Returns the revocations for `--cert` and `--serial`. A certificate file is revoked by its key, which also covers
+ * renewals with the same key.
+ */
 async function singleRevocations({ cert = [], serial = [], issuer }: SelectionOptions): Promise<Revocation[]> {
   if (issuer !== undefined && serial.length === 0)
     throw usageError('--issuer applies only to --serial', 'add --serial HEX, or omit --issuer')
@@ -106,7 +109,10 @@ async function singleRevocations({ cert = [], serial = [], issuer }: SelectionOp
   return [...certificates.map(keyRevocation), ...serial.map((text) => serialRevocation(text, issuerId))]
 }
 
-/** Those of `--broker` and `--client`: the certificate in the security directory, and all that it has replaced. */
+/**
+ * Returns the revocations for `--broker` and `--client`: the certificate in the security directory, and all earlier
+ * ones.
+ */
 async function ownerRevocations(options: RevokeOptions): Promise<Revocation[]> {
   const hint = 'give the directory of `stratalog security init` with --dir, or use --cert FILE or --serial HEX'
   const revocations: Revocation[] = []

@@ -22,7 +22,7 @@ interface BrokerCheck {
   readonly login: 'required' | 'not needed' | 'unknown'
   /** Expiry of the broker's certificate; null without one. */
   readonly validUntil: Date | null
-  /** Sentences. */
+  /** One message per problem. */
   readonly problems: readonly string[]
 }
 

@@ -12,7 +12,7 @@ interface AddOptions extends ClusterOptions {
   readonly replace?: true
   readonly mechanism: ScramMechanism | 'both'
   readonly iterations: number
-  /** Refused: any user of the host could read it. */
+  /** Always rejected, because any user of the host could read it from the process arguments. */
   readonly password?: string | true
 }
 

@@ -5,7 +5,7 @@ import { printDocument } from '../output/printer.ts'
 export interface WrittenFiles {
   readonly dir: string
   readonly clusterId: string
-  /** Directories in `dir` that have a new certificate, as are `clients`. */
+  /** The broker directories in `dir` that have a new certificate. `clients` lists the same for clients. */
   readonly brokers: readonly string[]
   readonly clients: readonly string[]
   /** Existing files in `dir` whose addresses were updated. */

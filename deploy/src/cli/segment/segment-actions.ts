@@ -79,7 +79,7 @@ async function readingFiles<Result>(path: string, action: () => Promise<Result>)
 
 type BatchEntry = Extract<SegmentDumpEntry, { kind: 'batch' }>
 
-/** Lines for people; records are indented under their batch. */
+/** Formats an entry as text, with records indented under their batch. */
 function* entryAsText(entry: SegmentDumpEntry): Generator<string, void, undefined> {
   switch (entry.kind) {
     case 'file':

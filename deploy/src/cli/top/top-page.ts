@@ -1,4 +1,4 @@
-/** A snapshot as a page of text. */
+/** Renders a snapshot of `stratalog top` as a page of text. */
 import { formatBytes, formatCount, formatDuration } from '../output/quantity.ts'
 import { left, renderTable, right } from '../output/table.ts'
 import type { BrokerActivity, GroupActivity, Snapshot, TopicActivity } from './snapshot.ts'

@@ -14,7 +14,7 @@ import { formatBytes } from '../output/quantity.ts'
 import { type Column, left, renderPairs, renderTable, right } from '../output/table.ts'
 import { inSync } from '../partition/replica-table.ts'
 
-/** With the ends, sizes and replicas that the leader reports. */
+/** A partition with the offsets, size and replicas that its leader reports. */
 export interface DescribedPartition extends PartitionMetadata {
   readonly replicaStates: readonly ReplicaDescription[]
   readonly problems: readonly PartitionProblem[]
@@ -34,7 +34,9 @@ export function printTopicDescriptions(described: readonly DescribedTopic[], for
   printAll(data, () => described.map(renderTopic).join('\n'), format)
 }
 
-/** Adds what the leaders of the partitions report; a partition that is not in `statuses` keeps what any broker knows. */
+/**
+ * Adds the status that the partition leaders report. A partition that is not in `statuses` keeps its plain metadata.
+ */
 export function withStatus(topic: TopicMetadata, statuses: readonly PartitionDescription[]): TopicWithStatus {
   const own = new Map(statuses.filter((status) => status.topic === topic.name).map((each) => [each.partition, each]))
   const partitions = topic.partitions.map((partition) => {

@@ -1,4 +1,4 @@
-/** Lets the time of alert rules run faster, so that a test sees in seconds what they report after minutes. */
+/** Scales down the durations in alert rules, so that alerts fire in seconds instead of minutes. */
 
 /**
  * Durations of the rules are whole minutes: `5m` where PromQL wants a duration, `5 * 60` where it compares seconds.

@@ -1,4 +1,4 @@
-/** A Prometheus of its own that watches brokers on this machine, with a short interval. */
+/** A Prometheus process that scrapes local brokers at a short interval. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'

@@ -42,7 +42,7 @@ export class History {
     return items[this.random.integer(0, items.length)]!
   }
 
-  /** Unique in this history, and not valid UTF-8 as a rule. */
+  /** Returns a value that is unique in this history, and usually not valid UTF-8. */
   value(): Buffer {
     return Buffer.concat([Buffer.from(`${this.#valueCount++} `), this.random.bytes(this.between(0, 8))])
   }

@@ -186,7 +186,7 @@ async function queueControls({ client }: Site, queue: string, group: string): Pr
   }
 }
 
-/** With their due times, which only this call reveals. {@link observeJobs} shows what becomes of them. */
+/** Lists delayed jobs with their due times, which only this call reveals. {@link observeJobs} checks their delivery. */
 async function delayedJobs({ client }: Site, queue: string, isSchedule: boolean): Promise<unknown> {
   const { jobs } = await client.call(BackupService.exportDelayedJobs, { queue })
   const wanted = jobs.filter(({ everyMs, cron }) => Boolean(everyMs || cron) === isSchedule)
@@ -201,7 +201,7 @@ function contentOf({ key, value, headers }: Pick<stratalog.v1.Job.$Properties, '
   }
 }
 
-/** With the passwords that authenticate them. */
+/** Lists the users, and which passwords authenticate them. */
 async function describeUsers({ client, bootstrap }: Site): Promise<unknown> {
   const described = (await client.admin.security.listUsers()).map(async (user) => {
     const outcomes = PASSWORDS.map(async (password) => {

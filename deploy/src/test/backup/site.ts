@@ -31,7 +31,7 @@ export class Site implements AsyncDisposable {
   readonly bootstrap: string
   readonly client: Client
   readonly producer: Producer
-  /** By how much the brokers' date is ahead. */
+  /** How far the brokers' clock has been advanced. */
   passedMs = 0
 
   private constructor(brokers: readonly TestBroker[]) {
@@ -54,7 +54,7 @@ export class Site implements AsyncDisposable {
     return result
   }
 
-  /** By name. */
+  /** Lists the topics, sorted by name. */
   async topics(): Promise<TopicMetadata[]> {
     return (await this.client.admin.listTopics()).sort((a, b) => (a.name < b.name ? -1 : 1))
   }
@@ -80,7 +80,7 @@ export class Site implements AsyncDisposable {
     return await this.kafka(brokerId!)
   }
 
-  /** Every coordinator loses what it has only in memory. */
+  /** Restarts all brokers, so that the coordinators lose their in-memory state. */
   async restart(): Promise<void> {
     await Promise.all(this.brokers.map((broker) => broker.stop()))
     await Promise.all(this.brokers.map((broker) => broker.restart()))

@@ -1,5 +1,5 @@
 /**
- * Three real broker processes for a test, with a client, a steady producer, and what must hold at the end.
+ * Three real broker processes for a test, with a client, a steady producer, and a final check for lost records.
  *
  * Every record that was acknowledged is remembered with its offset; `checkAll` reads each partition to its end and finds
  * every one of them there, once and unchanged.
@@ -16,7 +16,7 @@ import { TemporaryFolder } from '../temporary-folder.ts'
 const DEADLINE_MS = 120_000
 /** Poll interval for conditions; each cluster query costs all brokers some work. */
 const POLL_MS = 100
-/** Between two records of each sender. */
+/** The delay between two records of each sender. */
 const PACE_MS = 20
 /** Partitions that records go to, in turn; topics have as many or more. */
 const PARTITION_COUNT = 3
@@ -26,7 +26,7 @@ interface Acknowledged {
   readonly offset: number
 }
 
-/** See the file's header. Dispose of it to stop the brokers and remove their data. */
+/** Dispose of it to stop the brokers and remove their data. */
 export class TestCluster implements AsyncDisposable {
   readonly brokers: DevCluster
   readonly client: Client

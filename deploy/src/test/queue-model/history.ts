@@ -8,7 +8,7 @@ import { type Entry, type JobSpec, QueueModel } from './model.ts'
 export const DAY_MS = 24 * 3_600_000
 export const QUEUE = 'orders'
 export const GROUPS: readonly string[] = [QUEUE, 'audit']
-/** For what must happen. Generous, because it passes only in a history that fails. */
+/** The deadline for expected events. It is generous, because only a failing history reaches it. */
 export const DEADLINE_MS = 20_000
 
 const SETTINGS = { 'retention.check.ms': 100, 'offsets.topic.partitions': 2, 'shutdown.grace.ms': 0 }

@@ -1,11 +1,11 @@
-/** Steps of operators, and of time. */
+/** Steps of a random history that perform operator actions or advance the clock. */
 import assert from 'node:assert/strict'
 import { DEAD_SUFFIX } from '@stratalog/proto'
 import { DAY_MS, GROUPS, type History, QUEUE } from './history.ts'
 import { listOf } from './observations.ts'
 import { acknowledgeHeld } from './worker-steps.ts'
 
-/** Dead letters are kept for 30 days, and the end of a history takes some. */
+/** Dead letters are kept for 30 days, and the final phase of a history takes some of them. */
 const DAYS_MAX = 22
 
 /** Nine days are more than the default retention of a topic. */

@@ -54,7 +54,7 @@ export async function declareSchedule(history: History): Promise<void> {
   model.schedule(id, spec, id === 'daily')
 }
 
-/** Far from now, so that it comes only when a day is passed. */
+/** A time far from now, so that it is reached only when the history advances the clock by a day. */
 const CRON_HOUR = (new Date().getUTCHours() + 12) % 24
 
 export async function cancel(history: History): Promise<void> {

@@ -47,7 +47,7 @@ export function readStatefulSet(file: string): StatefulSet {
   return readYaml(new URL(file, KUBERNETES))[0] as StatefulSet
 }
 
-/** As a strategic merge puts them: those of the patch first, each name once. */
+/** Merges like a strategic merge patch: the patch's entries come first, and each name occurs once. */
 export function mergedVariables(
   base: readonly EnvironmentVariable[],
   patch: readonly EnvironmentVariable[],
@@ -55,7 +55,7 @@ export function mergedVariables(
   return [...patch, ...base.filter(({ name }) => patch.every((other) => other.name !== name))]
 }
 
-/** `$(NAME)` is replaced where the variable stands further up, and stays as it is otherwise. */
+/** `$(NAME)` is expanded if the variable is defined earlier in the list, and is otherwise left as it is. */
 export function environmentOf(
   variables: readonly EnvironmentVariable[],
   pod: { readonly name: string; readonly index: number; readonly namespace: string; readonly node: string },

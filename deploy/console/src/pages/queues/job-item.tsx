@@ -16,11 +16,11 @@ export interface JobItemProps {
   readonly actions: ComponentChildren
   readonly error?: string | undefined
   readonly stack?: string
-  /** Address of the value as a file; null for a job that is not in a topic yet. */
+  /** The download URL of the value; null for a job that is not in a topic yet. */
   readonly download: string | null
 }
 
-/** More than two lines can show. */
+/** More characters than fit into the two lines of the preview. */
 const PREVIEW_LENGTH = 600
 
 export function JobItem({ id, job, facts, actions, error, stack, download }: JobItemProps) {
@@ -59,7 +59,7 @@ function TextBox({ title, id, text }: { readonly title: string; readonly id: str
   return (
     <>
       <h3>{title}</h3>
-      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reachable by the keyboard */}
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be focusable */}
       <section class="value-box" tabIndex={0} aria-label={`${title} of ${id}`}>
         <pre>{visibleLines(text)}</pre>
       </section>

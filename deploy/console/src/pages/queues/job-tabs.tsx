@@ -66,7 +66,7 @@ export function Scheduled({ target }: { readonly target: QueueTarget }) {
   )
 }
 
-/** Shows those of all groups. */
+/** Lists the dead letters of all groups. */
 export function DeadLetters({ target, count }: { readonly target: QueueTarget; readonly count: number }) {
   const name = deadTopicOf(target.queue)
   const deadTopic = useSource(`queue topic ${name}`, () => ask('describeTopic', { topic: name }), 0).data.value
@@ -95,7 +95,7 @@ interface LookupProps {
   readonly item: (job: JobEntry) => ComponentChildren
 }
 
-/** Shows the job whose id is in the address in place of its children. */
+/** Renders its children, or the job whose id is in the URL. */
 function Lookup({
   target,
   item,

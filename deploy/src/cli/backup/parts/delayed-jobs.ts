@@ -22,7 +22,7 @@ const PAGE_JOBS_MAX = 1000
 const PAGE_CHARS_MAX = 1024 * 1024
 
 export async function saveDelayedJobs(run: BackupRun, pass: BackupPass): Promise<void> {
-  // The same coordinators have just failed.
+  // The group coordinators, which also store the delayed jobs, have just failed to export the groups.
   if (pass.groups === null) return
   const topics = await listChosenTopics(run)
   // A job that its queue rejects moves to the dead letters, so those are read afterwards.

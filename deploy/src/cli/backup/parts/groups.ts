@@ -86,7 +86,7 @@ async function hiddenGroups(
   return hidden
 }
 
-/** @param names of the run's topics, by id. State in other topics is ignored. */
+/** @param names the names of the run's topics, by id. State in other topics is ignored. */
 function addEntry(
   group: GroupDraft,
   { protocol, settings, offset, queue, controls }: stratalog.v1.GroupStateEntry.$Properties,
@@ -191,7 +191,7 @@ export async function restoreGroups(run: RestoreRun): Promise<void> {
       controls: group.controls.filter(isRestored),
     }
   })
-  // Done jobs are deleted once a queue's own group has begun, so every other group must have its progress by then.
+  // Finished jobs are deleted once a queue's default group is restored, so all other groups must be restored first.
   const isOwn = ({ groupId, queues }: BackupGroup): boolean => queues.some(({ topic }) => topic === groupId)
   for (const round of [groups.filter((group) => !isOwn(group)), groups.filter(isOwn)]) {
     await eachOf(round, REQUESTS_IN_FLIGHT, (group) => {
@@ -205,7 +205,7 @@ async function restoreGroup({ client, targets, options }: RestoreRun, group: Bac
   const { signal } = options
   const importState = (state: stratalog.v1.ImportGroupStateRequest.$Properties): Promise<unknown> =>
     client.call(BackupService.importGroupState, { groupId, ...state }, { signal })
-  // Leader epochs are those of the old cluster.
+  // Leader epochs are not restored, because they belong to the old cluster.
   const all = offsets.map(({ topic, partition, offset, metadata }) => {
     return { topic, partition, offset, metadata, topicId: targets.get(topic)!.topicId }
   })
@@ -229,7 +229,8 @@ async function restoreGroup({ client, targets, options }: RestoreRun, group: Bac
     }
     await importState({ queue })
   }
-  // After the progress: a bound group moves past the jobs that it does not match, even without a worker.
+  // Controls are restored after the progress, because a group with bindings skips non-matching jobs even without a
+  // worker.
   for (const each of controls) {
     await importState({ controls: { topicId: targets.get(each.topic)!.topicId, controls: controlsMessage(each) } })
   }

@@ -50,7 +50,7 @@ export async function restoreRecords(run: RestoreRun, folder: BackupFolder): Pro
       if (!mayRepeat) throw error
       options.onWarning({
         code: 'RESTORE_REPEATED',
-        message: `a partition of ${topic.name} has changed its leader, which took an offset that the backup needs`,
+        message: `a partition of ${topic.name} changed leaders, and the new leader's control record took an offset that the backup needs`,
         hint: 'the topic is restored from the beginning; do not restart or drain brokers until then',
       })
       await client.admin.deleteTopic(topic.name, { signal })

@@ -36,7 +36,7 @@ interface SavedPartition {
 
 interface Work extends SavedPartition {
   readonly end: number
-  /** As the previous pass or run saw it. */
+  /** The log start offset that the previous pass or run saw. */
   readonly formerStartOffset: number
 }
 
@@ -70,7 +70,7 @@ export async function saveRecords(run: BackupRun, pass: BackupPass, folder: Back
   await advanceToLogStarts(run, pass, work)
 }
 
-/** See resumed-offsets.ts. */
+/** Advances committed offsets to the log start where no record lies in between; see resumed-offsets.ts. */
 async function advanceToLogStarts(run: BackupRun, pass: BackupPass, work: readonly Work[]): Promise<void> {
   if (pass.groups === null) return
   const starts = new Map(
@@ -223,8 +223,8 @@ function mergeTopics(saved: readonly BackupTopic[], chosen: readonly TopicMetada
 }
 
 /**
- * The partitions with their ends. An open transaction hides all records behind it, including acknowledged ones, so the ends are read
- * again until they have passed what was written when the call began.
+ * Returns the partitions with their end offsets. An open transaction hides all later records, including acknowledged
+ * ones, so the end offsets are polled until they pass the high watermarks at the start of the call.
  */
 async function planWork(run: BackupRun, pass: BackupPass, topics: readonly BackupTopic[]): Promise<Work[]> {
   const { signal, transactionWaitMs } = run.options

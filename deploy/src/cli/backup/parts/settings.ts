@@ -82,7 +82,7 @@ async function findObstacles(run: RestoreRun): Promise<(brokerId: number | null,
   const hasOtherTopics = topics.some(({ name, internal }) => !internal && !restored.has(name))
   return (brokerId, key) => {
     if (brokerId !== null && brokers.every((broker) => broker.brokerId !== brokerId)) return 'there is no such broker'
-    // A shorter default retention would delete their records.
+    // A shorter default retention would delete the records of topics that are not in the backup.
     if (key.startsWith(TOPIC_DEFAULTS) && hasOtherTopics) return 'it would change topics that are not in the backup'
     if (key === `${TOPIC_DEFAULTS}replication.factor` && replicationFactor !== null)
       return '--replication-factor is given'

@@ -5,7 +5,7 @@ import type { BackupTopic } from '../manifest.ts'
 import type { PlannedTopic } from '../restore-plan.ts'
 import { type RestoreRun, restoreItem } from '../restore-run.ts'
 
-/** If they cannot be read, the topic keeps those of the previous run. */
+/** Saves a topic's settings. If they cannot be read, the topic keeps those of the previous run. */
 export async function saveTopicConfigs(
   { client, options }: BackupRun,
   pass: BackupPass,
