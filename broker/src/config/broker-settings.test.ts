@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { describeBrokerSettings } from './broker-settings.ts'
 import { loadConfig } from './load-config.ts'
 
-test('settings are described with their values and sources, also by the names that programs made for Kafka look up', () => {
+test('settings are described with their values and sources, also under their Kafka names', () => {
   const described = describeBrokerSettings(loadConfig({ flags: { 'topic.defaults.partition.count': 6 } }))
   const settings = new Map(described.map((setting) => [setting.name, setting]))
   for (const name of ['topic.defaults.partition.count', 'num.partitions']) {

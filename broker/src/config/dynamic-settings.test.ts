@@ -9,7 +9,7 @@ import { resolveTopicConfig } from './topic-config.ts'
 const stored = (settings: readonly (readonly [number | 'all', Record<string, string>])[]): StoredSettings =>
   new Map(settings.map(([owner, values]) => [owner, new Map(Object.entries(values))]))
 
-test('what was set for a broker precedes what was set for all, and both precede what it was started with', () => {
+test('per-broker settings override cluster-wide ones, and both override the startup configuration', () => {
   const dynamic = new DynamicSettings(loadConfig({ flags: { 'broker.id': 2, 'group.max.size': 10 } }))
   const { settings, topicDefaults } = dynamic
   const levels: string[] = []
@@ -55,7 +55,7 @@ test('listeners are notified once per change, even if a reader saw it first', ()
   assert.deepEqual(levels, ['debug'])
 })
 
-test('what another release has stored, and this one does not take, has no effect', () => {
+test('a stored value that this release does not accept is ignored', () => {
   const dynamic = new DynamicSettings(loadConfig({}))
   const values = { 'of.a.later.release': '1', 'group.max.size': 'many', listen: '0.0.0.0:1' }
   dynamic.follow(() => stored([['all', values]]))
@@ -64,7 +64,7 @@ test('what another release has stored, and this one does not take, has no effect
   assert.equal(dynamic.described.find(({ name }) => name === 'group.max.size')?.source, 'default')
 })
 
-test('a change is checked, and may use the names of Kafka', () => {
+test('a change is validated and may use Kafka aliases', () => {
   assert.deepEqual(checkedChange({ set: { 'num.partitions': '6' }, unset: ['log.retention.ms'] }), {
     set: { 'topic.defaults.partition.count': '6' },
     unset: ['topic.defaults.retention.ms'],

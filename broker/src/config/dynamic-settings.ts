@@ -16,7 +16,7 @@ import { TOPIC_DEFAULTS_PREFIX, type TopicDefaults } from './topic-config.ts'
 
 const NOTHING_STORED: StoredSettings = new Map()
 
-/** The part of {@link DynamicSettings} that the broker core drives. */
+/** The part of {@link DynamicSettings} that the broker core calls. */
 export interface SettingsFollower {
   /** @param stored returns the same map until something has changed. */
   follow(stored: () => StoredSettings): void

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { VERSION } from '@stratalog/proto'
 import { FEATURE_LEVEL_MAX, FEATURES, featureGate, RELEASES, releaseFor } from './feature-levels.ts'
 
-test('something is allowed from its level on, also when the level is raised meanwhile', () => {
+test('a feature is allowed from its level on, also when the level is raised at runtime', () => {
   let level = 0
   const gate = featureGate(() => level)
   assert.equal(gate.allows('level-records'), false)
@@ -12,7 +12,7 @@ test('something is allowed from its level on, also when the level is raised mean
   assert.equal(gate.allows('level-records'), true)
 })
 
-test('every feature has a level that there is, and no level is of a release later than this one', () => {
+test('every feature has an existing level, and no level belongs to a future release', () => {
   for (const [name, { level }] of Object.entries(FEATURES)) {
     assert.ok(level >= 2 && level <= FEATURE_LEVEL_MAX, `${name} has level ${level}`)
   }

@@ -127,7 +127,7 @@ const SETTINGS: Readonly<Record<string, GroupSetting>> = {
   },
   [ISOLATION]: {
     ...string('read_uncommitted or read_committed', (text) => /^read_(un)?committed$/.test(text)),
-    // Not Kafka's default: a queue must not deliver the jobs of an aborted transaction.
+    // Differs from Kafka's default, because a queue must not deliver the jobs of an aborted transaction.
     default: 'read_committed',
     documentation: 'Whether members also receive the records of open and aborted transactions.',
   },
@@ -224,7 +224,7 @@ export function firstLevel3Setting(settings: GroupSettingValues): string | null 
   return Object.keys(settings).find((name) => !isLevel2(name)) ?? null
 }
 
-/** Sorted by name. @param brokerSettings provide defaults. */
+/** Returns the group's settings sorted by name. @param brokerSettings provide the defaults. */
 export function describeGroupSettings(
   settings: GroupSettingValues,
   brokerSettings: readonly DescribedSetting[],

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { parseListeners } from './host-port.ts'
 import { SETTINGS } from './settings.ts'
 
-test('listeners have a name, an address to listen on and one to tell clients', () => {
+test('a listener has a name, a bind address and an advertised address', () => {
   const text = 'external=0.0.0.0:9092@kafka.example:9092,six=[::]:9093@[2001:db8::1]:19093'
   assert.ok(SETTINGS.listeners.schema.try(text).ok)
   assert.deepEqual(parseListeners(text), [

@@ -8,7 +8,7 @@ import type { TopicConfigKey } from './topic-config-keys.ts'
 import { BOOLEAN, int32, int64, listOf, type ValueType } from './value-type.ts'
 
 export const MIN_INSYNC_REPLICAS = 'min.insync.replicas'
-/** Kafka lists it only where it is set. */
+/** Kafka reports this config only if it is set. */
 export const INTERNAL_SEGMENT_BYTES = 'internal.segment.bytes'
 
 const ALL_LOCAL = 'there is no tiered storage, so brokers keep all retained data'

@@ -59,7 +59,10 @@ export function unsetInertSettings(): DescribedSetting[] {
   )
 }
 
-/** Times are rounded up. The source is never dynamic, because tools would try to delete such a setting. */
+/**
+ * Computes a derived setting, rounding times up. Its source is never dynamic, because tools would try to delete such a
+ * setting.
+ */
 function derived(own: Settings, [name, ownName, type, unit]: Derivation): DescribedSetting[] {
   const { value = null, source } = own.get(ownName) ?? {}
   if (value === null) return []

@@ -6,7 +6,7 @@
  */
 import { ANY_LIST, ANY_TEXT, BOOLEAN, decimal, int32, int64, restricted, type ValueType } from './value-type.ts'
 
-/** Validated, stored and read back, without an effect. */
+/** A setting that is validated, stored and returned, but has no effect. */
 export interface InertSetting {
   readonly type: ValueType
   /** Null if Kafka has none. */

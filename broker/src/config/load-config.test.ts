@@ -35,7 +35,7 @@ function problemsOf(inputs: ConfigInputs): readonly string[] {
   return []
 }
 
-test('flags win over the environment, that over the file, that over the defaults', () => {
+test('precedence is flags, environment, file, defaults', () => {
   withFile('[broker]\nid = 3\nrack = "a"\n[log]\nlevel = "debug"\n', (file) => {
     const config = loadConfig({
       file,
@@ -55,7 +55,7 @@ test('flags win over the environment, that over the file, that over the defaults
   })
 })
 
-test('a file says the same however an editor saved it', () => {
+test('a file is parsed the same regardless of how an editor encoded it', () => {
   const text = '\ufeff[broker]\r\nid = 3\r\nrack = "Zürich"\r\n'
   for (const encoding of ['utf8', 'utf16le'] as const) {
     withFile(Buffer.from(text, encoding), (file) => {
@@ -81,7 +81,7 @@ test('a file can set both tls and settings that begin with tls.', () => {
   }
 })
 
-test('settings of TLS must fit together', () => {
+test('TLS settings must be consistent', () => {
   const flags = { tls: 'required', 'tls.cert.file': 'c', 'tls.client.certificates': 'requested' }
   assert.deepEqual(problemsOf({ flags }), [
     'tls.key.file is not set, and tls = required needs it',
@@ -93,7 +93,7 @@ test('settings of TLS must fit together', () => {
   )
 })
 
-test('defaults of topics are those that were set, as text', () => {
+test('topic defaults contain only the values that were set, as text', () => {
   withFile('[topic.defaults]\nretention.ms = 60000\npartition.count = 6\n', (file) => {
     const config = loadConfig({ file, env: { STRATALOG_TOPIC__DEFAULTS__FLUSH__POLICY: 'replicated' } })
     assert.deepEqual([...config.topicDefaults].sort(), [
@@ -104,7 +104,7 @@ test('defaults of topics are those that were set, as text', () => {
   })
 })
 
-test('an unknown name is an error that names it, its source and what was probably meant', () => {
+test('the error for an unknown name has its source and a suggestion', () => {
   assert.deepEqual(problemsOf({ env: { STRATALOG_BROKER__IDD: '1' } }), [
     'unknown setting STRATALOG_BROKER__IDD (from environment variable STRATALOG_BROKER__IDD); did you mean STRATALOG_BROKER__ID?',
   ])
@@ -116,7 +116,7 @@ test('an unknown name is an error that names it, its source and what was probabl
   })
 })
 
-test('a bad value is an error that names key, value, source and what is allowed; all problems come at once', () => {
+test('all invalid values are reported together, with key, value, source and allowed values', () => {
   const problems = problemsOf({
     env: { STRATALOG_BROKER__ID: 'one', STRATALOG_LISTEN: 'nowhere' },
     flags: {
@@ -144,7 +144,7 @@ test('a file that is missing or is not TOML is an error that names it', () => {
   withFile('= 1', (file) => assert.match(problemsOf({ file })[0] ?? '', /is not valid TOML/))
 })
 
-test('every setting has a default that its own row allows, and a variable of its own', () => {
+test('every setting has a valid default and a unique environment variable', () => {
   const variables = new Set<string>()
   for (const [name, setting] of allSettings()) {
     assert.ok(setting.schema.try(setting.default).ok, name)

@@ -99,7 +99,10 @@ export function allSettings(): ReadonlyMap<string, Setting<unknown>> {
   return settingsTable
 }
 
-/** Values stay text, as topics store them. A config without an effect has a default only if it has one in Kafka. */
+/**
+ * Builds the `topic.defaults.*` settings. Values stay text, as topics store them. A config without an effect is
+ * included only if Kafka has a broker setting for its default.
+ */
 function topicConfigSettings(): Record<string, Setting<string>> {
   return Object.fromEntries(
     TOPIC_CONFIG_KEYS.flatMap((entry) => {

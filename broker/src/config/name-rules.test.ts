@@ -27,7 +27,7 @@ test('rules change names as in Kafka', () => {
   for (const [name, result] of expected) assert.equal(map(rules, name), result, name)
 })
 
-test('a rule must fit the whole name', () => {
+test('a rule must match the whole name', () => {
   assert.equal(map('RULE:CN=(\\w+)/$1/', 'CN=alice,O=other'), null)
   assert.equal(map('RULE:.*/x/', 'CN=alice'), 'x')
 })
@@ -43,7 +43,7 @@ test('replacements', () => {
   for (const [rule, result] of expected) assert.equal(map(rule, 'ab'), result, rule)
 })
 
-test('bad rules are errors that show them', () => {
+test('the error for an invalid rule quotes it', () => {
   for (const rules of ['', 'default', 'RULE:a/b', 'DEFAULT,RULE', 'DEFAULT RULE:a/b/', 'RULE:a/b/X']) {
     assert.throws(() => parseNameRules(rules), /is not a valid rule|no rule given/, rules)
   }

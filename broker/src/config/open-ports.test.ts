@@ -8,7 +8,7 @@ type Flags = Readonly<Record<string, string>>
 const FILES = { 'tls.cert.file': 'c', 'tls.key.file': 'k', 'tls.ca.file': 'a' }
 const EVERYWHERE = { listen: '0.0.0.0:9400', 'peer.listen': '0.0.0.0:9500' }
 
-test('a port that other hosts reach is named with the command that helps, until it is secured', () => {
+test('an unsecured port that other hosts can reach is reported with the command that secures it', () => {
   const noticeOf = (flags: Flags) => openPortNotice(loadConfig({ flags: { ...FILES, ...flags } }).settings)
   const open = { listen: '0.0.0.0:9400' }
   const all = /\(auth = off\), .*\(tls = off\); `stratalog security init`/
@@ -32,7 +32,7 @@ test('a port that other hosts reach is named with the command that helps, until 
   }
 })
 
-test('a broker with one port secured and another forgotten does not start until the open one is wanted', () => {
+test('a broker with one secured port does not start unless the other is explicitly left open', () => {
   const load = (flags: Flags) => loadConfig({ flags: { ...FILES, ...EVERYWHERE, ...flags } })
   assert.throws(
     () => load({ auth: 'required' }),

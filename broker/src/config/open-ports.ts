@@ -22,8 +22,8 @@ export function openPortNotice(settings: ClientPorts): string | null {
 }
 
 /**
- * If one port is secured and the other is open, the broker only appears secure, so the open port must be configured
- * explicitly.
+ * Reports a port that is left unsecured by default while the other one is secured. Such a broker only appears secure,
+ * so the open port must be configured explicitly.
  *
  * @param isGiven whether a setting was set explicitly, even to its default.
  */

@@ -21,7 +21,7 @@ export interface PartitionConfig {
   readonly segmentMaxAgeMs: number
   /** Log bytes between two index entries. */
   readonly indexIntervalBytes: number
-  /** Bytes, header included (inclusive). */
+  /** Maximum batch size in bytes (inclusive), including the header. */
   readonly maxMessageBytes: number
   /** Whether records keep the producer's time or get the broker's. */
   readonly timestampType: 'CreateTime' | 'LogAppendTime'

@@ -14,7 +14,7 @@ import { isSameIssuer } from '../runtime/certificate-issuer.ts'
 
 export const REVOKED_CERTIFICATES = 'tls.revoked.certificates'
 
-/** Older versions of Kafka's DescribeConfigs cannot carry a longer value. */
+/** Maximum length of the value. Older versions of Kafka's DescribeConfigs cannot carry a longer one. */
 export const REVOKED_CHARS_MAX = 32_000
 
 /** `issuer` is empty for any CA. */

@@ -4,7 +4,7 @@ import { INT64_MAX } from './kafka-values.ts'
 import type { PartitionConfig, QueueConfig } from './partition-config.ts'
 import { decimal, int32, int64, listOf, oneOf, restricted, type ValueType } from './value-type.ts'
 
-/** Integers beyond the safe range are `Number.MAX_SAFE_INTEGER`. */
+/** Integers beyond the safe range are capped at `Number.MAX_SAFE_INTEGER`. */
 export interface TopicConfig extends PartitionConfig, QueueConfig {
   /** Already applied to `flushPolicy`, as is `flushMs`. */
   readonly flushMessages: number

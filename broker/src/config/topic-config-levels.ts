@@ -6,7 +6,10 @@ import { PLAIN_DECIMAL } from './value-type.ts'
 
 const MEBIBYTE = 1024 * 1024
 
-/** The ranges of release 0.2.0, inclusive. Other integers have today's minimum and must be safe integers. */
+/**
+ * The inclusive ranges in release 0.2.0. Other integer configs had their current minimum and were limited to safe
+ * integers.
+ */
 const EARLIER_RANGES: ReadonlyMap<string, readonly [number, number]> = new Map([
   ['retention.bytes', [-1, Number.MAX_SAFE_INTEGER]],
   ['index.interval.bytes', [512, 16 * MEBIBYTE]],
@@ -37,7 +40,7 @@ export interface StorableChange {
 /**
  * Normalizes the values of a change. Below level 3, a Kafka config set to the value that already applies is accepted
  * but not stored, as in release 0.2.0.
- * @param majority of the topic's replicas.
+ * @param majority the size of a majority of the topic's replicas.
  */
 export function storableChange(
   { set, unset }: { readonly set: Readonly<Record<string, string>>; readonly unset: readonly string[] },

@@ -14,7 +14,7 @@ test('every default passes its own check', () => {
   assert.equal(Object.keys(config).length, TOPIC_CONFIG_KEYS.filter(({ field }) => field !== null).length)
 })
 
-test('the topic is asked first, then the broker, then the default', () => {
+test('a topic config overrides the broker default, which overrides the built-in default', () => {
   const topic = new Map([['retention.ms', '1']])
   const broker = new Map([
     ['retention.ms', '2'],

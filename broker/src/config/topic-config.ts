@@ -61,14 +61,14 @@ export function checkCompactionLags(textOf: (key: string) => string | undefined)
   return invalid('max.compaction.lag.ms', text, {})
 }
 
-/** Invalid entries stay as they are, for the controller to reject. */
+/** Normalizes the values. Invalid entries are left unchanged for the controller to reject. */
 export function normalizeTopicConfigs(configs: Readonly<Record<string, string>>): Map<string, string> {
   return new Map(Object.entries(configs).map(([key, value]) => [key, BY_KEY.get(key)?.type.normalize(value) ?? value]))
 }
 
 /**
- * In the table's order; the topic's own value precedes the broker's, which precedes the default. Configs without an effect are
- * listed only if they are set.
+ * Describes the configs in table order. The topic's value overrides the broker's, which overrides the default. Configs
+ * without an effect are listed only if they are set.
  */
 export function describeTopicConfig(
   configs: ReadonlyMap<string, string>,

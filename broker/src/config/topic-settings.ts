@@ -40,7 +40,7 @@ export function describeTopicSettings({ configs, brokerSettings, majority }: Top
     .sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 
-/** For protocols that have no field for the note of a config. */
+/** Appends a config's note to its documentation, for protocols that have no separate field for it. */
 export function withNote(documentation: string, note: string): string {
   return note === '' ? documentation : `${documentation} (${note})`
 }

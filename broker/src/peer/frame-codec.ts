@@ -96,8 +96,8 @@ export function decodeFrame(header: Buffer, payload: Buffer): DecodedFrame {
 }
 
 /**
- * Allows the memory of a frame of appends to be freed once its batches are written. Other frames hold views of their
- * header.
+ * Allows the memory of a frame of appends to be freed once its batches are written. Other frames are excluded because
+ * they hold views of their header.
  * @param payload the frame's payload, in memory that nothing else uses.
  */
 export function adoptAppends(frame: PeerFrame, payload: Buffer): void {
@@ -155,7 +155,7 @@ function frameOf(header: Header, payload: Buffer): PeerFrame | null {
   if (response) return { kind: 'answer', id: response.id ?? 0, body: payload }
   if (news) return { kind: 'announcement', announcement: news.kind ?? '', body: payload }
   const frame = bareFrameOf(header)
-  wellFormed(frame === null || payload.length === 0, () => `${payload.length} bytes of payload in a frame without`)
+  wellFormed(frame === null || payload.length === 0, () => `unexpected payload of ${payload.length} bytes`)
   return frame
 }
 
@@ -189,7 +189,7 @@ function helloFields({ versions, channel, identity, address }: Hello): stratalog
   }
 }
 
-/** Without a common version the other fields are not checked: the hello is only decoded to be refused. */
+/** Decodes a hello. Without a common version its fields are not validated, because it will be rejected anyway. */
 function helloOf(fields: stratalog.v1.PeerHello.$Properties): Hello {
   const lowest = fields.protocolVersion ?? 0
   const versions = { lowest, highest: Math.max(lowest, fields.protocolVersionMax ?? 0) }

@@ -37,7 +37,7 @@ export function rejectionOf(hello: Hello, expected: HelloExpectation): Rejection
       noCommonVersion(us, { brokerId: peer.brokerId, release: peer.version, versions: hello.versions }),
     )
   }
-  // Before the broker ids, which are only comparable within one cluster.
+  // Check the cluster before the broker ids, which are only comparable within one cluster.
   const otherCluster = clusterRejection(peer, own)
   if (otherCluster !== null) return otherCluster
   if (peer.brokerId === own.brokerId) {
@@ -48,7 +48,7 @@ export function rejectionOf(hello: Hello, expected: HelloExpectation): Rejection
     )
   }
   if (expected.brokerId !== null && peer.brokerId !== expected.brokerId) {
-    return unavailable(`broker ${peer.brokerId} answers at the address of broker ${expected.brokerId}`)
+    return unavailable(`broker ${peer.brokerId} responds at the address of broker ${expected.brokerId}`)
   }
   return expected.refusal(peer)
 }
@@ -91,7 +91,7 @@ function impostureOf(peer: PeerIdentity, own: PeerIdentity, certificate: PeerCer
   if (clusterId === null)
     return 'neither side belongs to a cluster yet, which certificates have to name: set cluster.id'
   if (certificate.isOf(peer.brokerId, clusterId)) return null
-  return `it says that it is broker ${peer.brokerId}, but its certificate is not for ${peerName(peer.brokerId, clusterId)}`
+  return `it claims to be broker ${peer.brokerId}, but its certificate is not for ${peerName(peer.brokerId, clusterId)}`
 }
 
 /**
@@ -109,7 +109,10 @@ export function rejectionOfDialled(
   )
 }
 
-/** A rejection of the peer by the side that dialled. BROKER_DECOMMISSIONED is reserved for this broker's own removal. */
+/**
+ * Adapts a rejection of the peer by the dialling side, where BROKER_DECOMMISSIONED is reserved for this broker's own
+ * removal.
+ */
 export function asLocalRejection(rejection: Rejection): Rejection {
   return rejection.code === 'BROKER_DECOMMISSIONED' ? unavailable(rejection.reason) : rejection
 }

@@ -33,7 +33,7 @@ function reasonIn(decoded: DecodedFrame): string {
   return decoded.kind === 'malformed' ? decoded.reason : ''
 }
 
-test('messages of every type come out as they went in', () => {
+test('messages of every type survive a round trip', () => {
   const seen = new Set<string>()
   fc.assert(
     fc.property(fc.array(anyMessage(), { maxLength: 20 }), (messages) => {
@@ -64,7 +64,7 @@ test('heartbeats of a thousand groups take about fifteen bytes each', () => {
   assert.ok(header.length < 16 * 1_000, `${header.length} bytes`)
 })
 
-test('random bytes are malformed or mean something; nothing else happens', () => {
+test('random bytes either decode or are reported as malformed', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), fc.uint8Array({ maxLength: 100 }), (header, payload) => {
       decodeFrame(Buffer.from(header), Buffer.from(payload))
@@ -73,7 +73,7 @@ test('random bytes are malformed or mean something; nothing else happens', () =>
   )
 })
 
-test('truncated and mutated frames are malformed or mean something; nothing else happens', () => {
+test('truncated and mutated frames either decode or are reported as malformed', () => {
   const mutation = fc.record({ at: fc.nat(), to: fc.nat(255), cut: fc.nat(), kind: fc.constantFrom('flip', 'cut') })
   let malformedCount = 0
   fc.assert(
@@ -91,7 +91,7 @@ test('truncated and mutated frames are malformed or mean something; nothing else
   assert.ok(malformedCount > RUNS, `${malformedCount} malformed`)
 })
 
-test('control batches that say nonsense under a good checksum are malformed or taken; nothing else happens', () => {
+test('invalid control batches with a valid checksum either decode or are reported as malformed', () => {
   const position = RECORD_BATCH_OVERHEAD_BYTES
   const voters = encodeVoters({ voterIds: [1, 2], learnerIds: [3], context: Buffer.from('{}'), timestamp: 1 })
   for (const batch of [leaderChangeBatch(5, 1), voters]) {
@@ -116,7 +116,7 @@ test('control batches that say nonsense under a good checksum are malformed or t
   }
 })
 
-test('a flipped bit in a batch is noticed, whatever the checksum covers', () => {
+test('a flipped bit in a batch is detected, also outside the checksummed range', () => {
   const batches = [dataBatch({ baseOffset: 5, recordCount: 3 }), dataBatch({ baseOffset: 8 })]
   const { header, payload } = bytesOf([appendMessage(groupOf(1, 0), ROUTE, batches, { prev: 5, term: 1 })])
   for (let bit = 0; bit < payload.length * 8; bit++) {
@@ -136,7 +136,7 @@ test('batches that do not match their message are refused, with the reason', () 
     [/epoch 2 follows 3/, [first], { prev: 5, prevTerm: 3, term: 4 }],
     [/epoch 2 follows 1 in a message of term 1/, [first], { prev: 5, prevTerm: 1, term: 1 }],
     [/epoch 1 follows 2/, [first, leaderChangeBatch(6, 1)], { prev: 5, prevTerm: 1, term: 2 }],
-    [/later than their sender/, [], { prev: 5, prevTerm: 3, term: 2 }],
+    [/exceeds the term of the message/, [], { prev: 5, prevTerm: 3, term: 2 }],
   ]
   for (const [reason, batches, fields] of cases) {
     const { header, payload } = bytesOf([appendMessage(group, ROUTE, batches, fields)])
@@ -144,7 +144,7 @@ test('batches that do not match their message are refused, with the reason', () 
   }
 })
 
-test('an entry whose batch is another one never leaves', () => {
+test('an entry with a mismatched batch is never sent', () => {
   const message = appendMessage(groupOf(1, 0), ROUTE, [dataBatch({ baseOffset: 5 })], { prev: 5, term: 1 })
   const batch = message.entries[0]?.data ?? Buffer.alloc(0)
   stampBatch(batch, 0, 6, 1)

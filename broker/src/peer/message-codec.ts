@@ -109,7 +109,7 @@ function pushData(data: unknown, payload: Buffer[]): number {
   return data.length
 }
 
-/** The receiver checks the same: a batch that does not match its entry must never be sent. */
+/** Returns the entry's batch. Asserts that it matches the entry, because the receiver would reject it otherwise. */
 function batchOf(entry: Entry<Buffer>): Buffer {
   const batch = entry.data
   invariant(batch !== null, () => `entry ${entry.base}..${entry.end} of kind ${entry.kind} is sent without its batch`)
@@ -125,7 +125,7 @@ function batchOf(entry: Entry<Buffer>): Buffer {
 function entriesOf(append: Pick<AppendMessage<Buffer>, 'prev' | 'prevTerm' | 'term'>, bytes: Buffer): Entry<Buffer>[] {
   let end = append.prev
   let term = append.prevTerm
-  wellFormed(term <= append.term, 'the term before the entries is later than their sender')
+  wellFormed(term <= append.term, 'the previous term exceeds the term of the message')
   try {
     for (const { position, header } of iterateBatches(bytes)) {
       wellFormed(header.baseOffset === end, () => `a batch begins at ${header.baseOffset} instead of ${end}`)

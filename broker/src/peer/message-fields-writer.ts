@@ -7,7 +7,7 @@ const Type: typeof stratalog.v1.RaftMessageType = stratalog.v1.RaftMessageType
 
 /** All fields except the Raft group and the size of the payload. */
 export function fieldsOf(message: Message<Buffer>): Fields {
-  // Set, not spread: this runs for every heartbeat of every group.
+  // Assign instead of spreading, because this runs for every heartbeat of every group.
   const fields = ownFieldsOf(message)
   fields.from = message.from
   fields.to = message.to

@@ -31,7 +31,7 @@ interface Envelope {
 }
 
 const Type: typeof stratalog.v1.RaftMessageType = stratalog.v1.RaftMessageType
-/** Nodes are int32, as Kafka's control records have them. */
+/** Node ids are int32, as in Kafka's control records. */
 const NODE_MAX = 0x7fff_ffff
 
 export function messageOf(fields: RaftFields, group: string, bytes: Buffer, entriesOf: EntriesReader): Message<Buffer> {
@@ -43,7 +43,7 @@ export function messageOf(fields: RaftFields, group: string, bytes: Buffer, entr
       const commit = position(fields.commit)
       const round = position(fields.recoveryRound)
       const entries = entriesOf({ term: envelope.term, prev, prevTerm }, bytes)
-      // Without spreads: this runs for every batch.
+      // Avoid spreads, because this runs for every batch.
       const append = { type: 'append', group, from, to, term: envelope.term, prev, prevTerm, commit, entries } as const
       return round === 0 ? append : { ...append, recovery: { round, end: position(fields.end) } }
     }
@@ -96,7 +96,7 @@ function bareMessageOf(fields: RaftFields, envelope: Envelope): Message<Buffer> 
   }
 }
 
-/** Without spreads: thousands of groups may vote at once. */
+/** Decodes a vote message. Avoids spreads, because thousands of groups may vote concurrently. */
 function voteOf(fields: RaftFields, envelope: Envelope): Message<Buffer> {
   const { group, from, to } = envelope
   const [commit, commitTerm] = [position(fields.commit), term(fields.commitTerm)]
@@ -138,7 +138,7 @@ function dataOf(fields: RaftFields, bytes: Buffer): Buffer | null {
   return null
 }
 
-/** Checks only that it is a change; the Raft core checks the rest. */
+/** Parses a membership change. Checks only its shape; the Raft core validates the rest. */
 function changeOf(text: string | null): ConfChange | null {
   if (text === null) return null
   let change: unknown
@@ -147,7 +147,7 @@ function changeOf(text: string | null): ConfChange | null {
   } catch {
     change = null
   }
-  wellFormed(isConfChange(change), 'a change of membership that is none')
+  wellFormed(isConfChange(change), 'an invalid membership change')
   return change
 }
 

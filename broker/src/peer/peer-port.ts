@@ -36,7 +36,9 @@ export function isReachable({ host }: PeerAddress): boolean {
 export interface PeerIdentity {
   /** Null while it belongs to no cluster yet. */
   readonly clusterId: string | null
-  /** Identifies the founding of its cluster. Null while it does not know it, and for releases before 0.3.0. */
+  /**
+   * Distinguishes separate bootstraps of clusters with the same id. Null while unknown, and in releases before 0.3.0.
+   */
   readonly foundingId: string | null
   readonly brokerId: number
   /** Identifies its data directory; changes when the directory is wiped. */
@@ -59,13 +61,13 @@ export interface PeerIdentity {
   readonly listeners?: ReadonlyMap<string, PeerAddress>
 }
 
-/** A broker that was refused: it belongs to another cluster, or to another founding of this one. */
+/** A broker that was rejected because it has a different cluster id or founding id. */
 export interface ForeignPeer {
   readonly brokerId: number
   readonly reason: string
   /** Whether this broker opened the connection, to an address of `brokerId`. */
   readonly isDialled: boolean
-  /** Whether it has this cluster's id. */
+  /** Whether it has this cluster's id but a different founding id. */
   readonly isOtherFounding: boolean
 }
 
@@ -76,21 +78,24 @@ export interface Rejection {
   readonly code: ErrorName
 }
 
-/** Receives what peers send. Called synchronously, must not throw. */
+/** Receives input from peers. Its methods are called synchronously and must not throw. */
 export interface PeerListener {
   /**
-   * Whether this peer's Raft messages are accepted now: whether it is the process that the cluster knows under its id. Called for
-   * every frame. Requests are accepted from every peer that is not refused.
+   * Whether this peer's Raft messages are accepted, which requires it to be the process registered under its id. Called
+   * for every frame. Requests are accepted from every peer that is not rejected.
    */
   mayReplicate(peer: PeerIdentity): boolean
-  /** Why connections with a peer are refused; null if they are not. Called for every hello and every incoming frame. */
+  /** Returns the reason to reject connections with a peer, or null. Called for every hello and every incoming frame. */
   refusal(peer: PeerIdentity): Rejection | null
   onMessage(message: Message<Buffer>): void
-  /** A message could not be sent: its queue was full, or its peer is not connected. Never from within `send`. */
+  /**
+   * Called when a message could not be sent because its queue was full or its peer is not connected. Never called from
+   * within `send`.
+   */
   onSendFailed(message: Message<Buffer>): void
   /** Handles a request; a thrown StratalogError is returned to the requesting broker. */
   onRequest(kind: string, body: Buffer, from: PeerIdentity): Promise<Buffer>
-  /** In order for each connection. */
+  /** Announcements arrive in order on each connection. */
   onAnnouncement(kind: string, body: Buffer, from: number): void
   /** A peer became reachable: both its connections have completed the handshake. */
   onPeerUp(peer: PeerIdentity): void
@@ -103,7 +108,7 @@ export interface PeerListener {
 
 /** The peer network. Each broker has one. */
 export interface Peers extends PeerTransport {
-  /** Stays connected with these, by broker id, and closes connections to others. This broker itself is ignored. */
+  /** Maintains connections to these peers, by broker id, and closes all others. An entry for this broker is ignored. */
   setPeers(peers: ReadonlyMap<number, PeerRoute>): void
   /**
    * Sends a request to a peer. Errors: BROKER_NOT_AVAILABLE, REQUEST_TIMED_OUT, and the peer's errors. @param timeoutMs

@@ -27,7 +27,7 @@ function requests(answer: string | null = null): PeerRequests {
   return all
 }
 
-test('a request and its answer arrive as they were sent, without fields of later releases', async () => {
+test('requests and responses survive a round trip, without fields of later releases', async () => {
   assert.deepEqual(await requests().ask(2, DOUBLE, { number: 21 }), { doubled: 42 })
   assert.deepEqual(await requests().askAt({ host: 'b', port: 1 }, DOUBLE, { number: 4 }), { doubled: 8 })
   assert.deepEqual(await requests('{"doubled":1,"later":true}').ask(2, DOUBLE, { number: 0 }), { doubled: 1 })

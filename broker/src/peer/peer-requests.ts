@@ -38,7 +38,7 @@ export const BYTES_BODY: BodyCodec<Buffer> = { encode: (body) => body, decode: (
 export const EMPTY_BODY: BodyCodec<null> = { encode: () => Buffer.alloc(0), decode: () => null }
 
 interface Handler {
-  /** Takes the decoded request and returns the response as an object. */
+  /** Handles a decoded request without encoding the response; used for requests from this broker itself. */
   readonly handle: (request: never, from: PeerIdentity) => unknown
   readonly receive: (body: Buffer, from: PeerIdentity) => Promise<Buffer>
 }

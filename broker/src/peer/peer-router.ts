@@ -1,7 +1,8 @@
 /**
- * Routes what other brokers send: Raft messages to their group, requests to their handler, announcements to their subscriber.
+ * Routes input from other brokers: Raft messages to their group, requests to their handler, announcements to their
+ * subscriber.
  *
- * Also reports to the Raft groups which brokers can be reached: quiescent groups run no timers of their own.
+ * Also notifies the Raft groups when a broker becomes reachable or unreachable, because quiescent groups run no timers.
  */
 import type { Message } from 'raft-ts'
 import type { RaftGroupTable } from '../replication/raft-group-table.ts'
@@ -25,13 +26,13 @@ export interface PeerRouterOptions {
   readonly requests: Pick<PeerRequests, 'receive'>
   /** Handles an announcement. @returns a description of its defect, or null. */
   readonly onAnnouncement: (kind: string, body: Buffer, from: number) => string | null
-  /** A broker can be reached (again). */
+  /** Called when a broker becomes reachable. */
   readonly onUp: (brokerId: number) => void
   readonly onForeign: (peer: ForeignPeer) => void
   /** See PeerListener. */
   readonly onDecommissioned: (reportedBy: number) => void
   readonly listeners?: ListenerAddresses | undefined
-  /** The set of brokers that can be reached has changed. */
+  /** Called when the set of reachable brokers changes. */
   readonly onChange: () => void
   readonly logger: EventLog
 }
@@ -46,7 +47,7 @@ const ELECTION_DELAY_MS = 15
 export class PeerRouter implements PeerListener {
   readonly #options: PeerRouterOptions
   readonly #up = new Map<number, PeerIdentity>()
-  /** Each is logged once, because a newer release may often send announcements of a kind unknown here. */
+  /** Each defect is logged once, because a newer release may frequently send announcements of an unknown kind. */
   readonly #loggedDefects = new Set<string>()
 
   constructor(options: PeerRouterOptions) {

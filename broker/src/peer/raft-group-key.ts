@@ -12,17 +12,17 @@ const TOPIC_ID_END = PREFIX.length + 2 * TOPIC_ID_BYTES
 /** Partitions are int32 >= 0. */
 const PARTITION_MAX = 0x7fff_ffff
 
-/** `topicId` is left out when it is that of the message before. */
+/** `topicId` is omitted if it equals that of the previous message. */
 export interface GroupFields {
   topicId?: Uint8Array | null
   partition?: number | null
 }
 
-/** One for each frame. */
+/** Encodes the group keys of one frame. */
 export class GroupKeyWriter {
   #topicId = ''
 
-  /** Sets the fields. @param group as `groupKey` makes it; anything else is a broken invariant. */
+  /** Sets the fields. @param group a key from `groupKey`; anything else violates an invariant. */
   write(group: GroupId, fields: GroupFields): void {
     invariant(typeof group === 'string' && group.startsWith(PREFIX), () => `group ${group} is not a partition's`)
     const topicId = group.slice(PREFIX.length, TOPIC_ID_END)
@@ -40,7 +40,7 @@ export class GroupKeyWriter {
   }
 }
 
-/** One for each frame. */
+/** Decodes the group keys of one frame. */
 export class GroupKeyReader {
   #prefix: string | null = null
 

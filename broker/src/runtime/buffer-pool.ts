@@ -82,8 +82,8 @@ function sizeClassOf(bytes: number): number {
 }
 
 /**
- * The memory of one read. A read may need several attempts, of which only the last counts, so each buffer that it takes
- * replaces the one before.
+ * The memory of one read. A read may need several attempts and uses only the last, so each buffer replaces the previous
+ * one.
  */
 export class PooledMemory {
   readonly #pool: BufferPool

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { InvariantError } from '@stratalog/proto'
 import { ByteBudget } from './byte-budget.ts'
 
-test('a budget is over from its limit on; waiters wake at half of it, once, all of them', () => {
+test('a budget is exhausted at its limit, and all waiters are woken once when it falls to half', () => {
   const budget = new ByteBudget(100)
   budget.take(99)
   assert.equal(budget.isOver, false)
@@ -37,7 +37,7 @@ test('a waiter may take and wait again while others are being woken', () => {
   assert.deepEqual(woken, ['greedy', 'patient', 'greedy again'])
 })
 
-test('giving back more than was taken, or waiting for room that is there, is a broken invariant', () => {
+test('releasing too much, or waiting on a budget that is not exhausted, violates an invariant', () => {
   const budget = new ByteBudget(10)
   assert.throws(() => budget.give(1), InvariantError)
   assert.throws(() => new ByteBudget(10).whenHalf(() => {}), InvariantError)

@@ -40,7 +40,7 @@ export class ByteBudget {
 
   give(bytes: number): void {
     this.#usedBytes -= bytes
-    invariant(this.#usedBytes >= 0, () => `${-this.#usedBytes} bytes were given back twice`)
+    invariant(this.#usedBytes >= 0, () => `${-this.#usedBytes} bytes were released twice`)
     if (this.#usedBytes <= this.limitBytes / 2 && this.#waiters.length > 0) {
       const woken = this.#waiters
       this.#waiters = []
@@ -55,7 +55,7 @@ export class ByteBudget {
    */
   whenHalf(wake: () => void): void {
     if (this.#isFull || this.#parent === null) {
-      invariant(this.#isFull, 'waiting for a budget that has room')
+      invariant(this.#isFull, 'waiting for a budget that is not exhausted')
       this.#waiters.push(wake)
     } else {
       this.#parent.whenHalf(wake)

@@ -9,7 +9,7 @@ export class CallMeter {
   readonly operation: string
   /** The number of open streams; null for a unary operation. */
   openStreamCount: number | null = null
-  /** Null until the first call: most operations of most brokers are never used. */
+  /** Null until the first call, because most operations are never used on a given broker. */
   #times: Histogram | null = null
   #errors: Map<string, number> | null = null
 

@@ -43,7 +43,7 @@ test('files that were replaced are used within ten seconds', async (t) => {
   assert.deepEqual(files.problems(), [])
 })
 
-test('bad files change nothing and are a problem until they are good', async (t) => {
+test('invalid files are ignored and reported until they are fixed', async (t) => {
   const { files, folder, lines } = await open(t)
   const before = files.current
   const expired = newServerCertificate(authority, 'late', -1)
@@ -87,7 +87,7 @@ test('a certificate without the advertised hosts is a problem', async (t) => {
   assert.deepEqual(hosts, ['a.example', '10.0.0.1'])
 })
 
-test('a broker starts with an expired certificate, and says so', async (t) => {
+test('a broker starts with an expired certificate and reports it', async (t) => {
   const expired = newServerCertificate(authority, 'late', -1)
   const { lines, files, folder } = await open(t, { cert: expired.certificate, key: expired.key })
   assert.match(lines.join(), /expired on .* clients refuse it/)
@@ -96,7 +96,7 @@ test('a broker starts with an expired certificate, and says so', async (t) => {
   assert.deepEqual(files.problems(), [])
 })
 
-test('files as people have them', async (t) => {
+test('common file layouts are accepted, and unusable files get a specific error', async (t) => {
   const windows = cert.replaceAll('\n', '\r\n')
   const chain = `\ufeffIssuer: somebody\r\n${windows}\r\nSubject: the authority\r\n${ca}`
   const { files } = await open(t, {
@@ -108,9 +108,9 @@ test('files as people have them', async (t) => {
   const damaged = key.replace(/\n..../, '\n!!!!')
   const refused: ReadonlyArray<readonly [object, RegExp]> = [
     [{ key: String(locked) }, /is protected by a passphrase/],
-    [{ key: damaged }, /has a damaged private key/],
+    [{ key: damaged }, /has a corrupt private key/],
     [{ key: cert }, /tls\.key\.file .* has no private key/],
-    [{ cert: cert.replace(/\n......../, '\nAAAAAAAA') }, /has a damaged certificate, number 1/],
+    [{ cert: cert.replace(/\n......../, '\nAAAAAAAA') }, /has a corrupt certificate, number 1/],
   ]
   for (const [contents, message] of refused) {
     await assert.rejects(open(t, contents), { code: 'CERTIFICATE_UNUSABLE', message })

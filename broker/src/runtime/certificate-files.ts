@@ -82,7 +82,7 @@ export class CertificateFiles {
     for (const problem of files.problems()) logger.warn({}, problem)
     if ((mode & 0o007) !== 0) {
       const { setting, path } = paths.key
-      logger.warn({ path }, `every user of this host may read the private key: make the file of ${setting} private`)
+      logger.warn({ path }, `the private key is world-readable: restrict the permissions of ${setting}`)
     }
     return files
   }
@@ -148,7 +148,7 @@ export class CertificateFiles {
     } catch (error) {
       const refusal = messageOf(error)
       if (refusal !== this.#refusal)
-        logger.error({ err: error }, 'the old TLS certificate stays in use: the new files are bad')
+        logger.error({ err: error }, 'keeping the old TLS certificate because the new files are invalid')
       this.#refusal = refusal
     } finally {
       this.#isLoading = false

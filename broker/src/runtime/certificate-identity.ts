@@ -3,7 +3,8 @@ import { createHash, type X509Certificate } from 'node:crypto'
 import { issuerIdOf } from './certificate-issuer.ts'
 
 /**
- * Omits the fingerprint of the whole certificate, because its holder can change that by re-encoding an ECDSA signature.
+ * The fingerprint of the whole certificate is omitted, because its holder can change it by re-encoding an ECDSA
+ * signature.
  */
 export interface CertificateIdentity {
   /** See {@link normalizeSerial}. */

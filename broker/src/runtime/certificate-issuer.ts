@@ -28,7 +28,10 @@ export function authorityIdOf(authority: X509Certificate): string {
   return idOf(authority, (fields) => [fields[FIELD.subject]?.bytes, extensionOf(fields, SUBJECT_KEY_ID)?.content])
 }
 
-/** A part that either id lacks matches anything, so that a certificate without a key identifier does not escape a revocation. */
+/**
+ * Compares two issuer ids. A part that either id lacks matches anything, so that a certificate without a key identifier
+ * does not escape a revocation.
+ */
 export function isSameIssuer(one: string, other: string): boolean {
   return one.startsWith(other) || other.startsWith(one)
 }

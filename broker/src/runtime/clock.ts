@@ -34,7 +34,7 @@ export function pauseOn(clock: { schedule(delayMs: number, task: () => void): un
   return new Promise((resolve) => clock.schedule(ms, resolve))
 }
 
-/** The date at construction plus monotonic time: for deadlines that are stored as dates. */
+/** A clock that adds monotonic time to the date at construction. Used for deadlines that are stored as dates. */
 export class MonotonicTime {
   readonly #clock: Clock
   #anchorMs: number

@@ -83,7 +83,7 @@ export function readElements(bytes: Buffer): DerElement[] {
     const lengthBytes = short < 0x80 ? 0 : short & 0x7f
     const start = position + 2 + lengthBytes
     const end = start + (lengthBytes === 0 ? short : bytes.readUIntBE(position + 2, lengthBytes))
-    if (end > bytes.length) throw new RangeError(`an element of ${end - start} bytes is cut off`)
+    if (end > bytes.length) throw new RangeError(`an element of ${end - start} bytes is truncated`)
     elements.push({ tag, content: bytes.subarray(start, end), bytes: bytes.subarray(position, end) })
     position = end
   }

@@ -16,16 +16,19 @@ import { type Clock, SYSTEM_CLOCK } from './clock.ts'
 import { Listeners } from './listeners.ts'
 import { current, type Live } from './live.ts'
 
-/** The response size that any reader may reach under memory pressure: this fraction of the limit, but at least the minimum. */
+/** Response size that is allowed even under memory pressure, as a fraction of the limit and as an absolute minimum. */
 const SMALL_RESPONSE_FRACTION = 1 / 256
 const SMALL_RESPONSE_BYTES_MIN = 64 * 1024
 /** Connections are checked for stalls at this interval, and only while readers wait. */
 const CHECK_INTERVAL_MS = 1_000
-/** Checks after which a connection with an unsent response is closed if it made no progress. */
+/** Number of checks without progress after which a connection with an unsent response is closed. */
 const STALLED_CHECKS_MAX = 5
-/** Checks after which it is closed despite progress, which may be a trickle or belong to other streams. */
+/**
+ * Number of checks after which such a connection is closed despite progress, which may be a trickle or belong to other
+ * streams.
+ */
 const SENDING_CHECKS_MAX = 60
-/** Pings and heartbeats stay below this. */
+/** Minimum bytes that count as progress. Pings and heartbeats alone stay below it. */
 const PROGRESS_BYTES_MIN = 16 * 1024
 
 interface Waiter {
@@ -160,7 +163,7 @@ export class FetchMemory {
   }
 }
 
-/** The share of one connection in a {@link FetchMemory}. */
+/** One connection's usage of a {@link FetchMemory}. */
 export class FetchAccount {
   readonly memory: FetchMemory
   /** Must close the connection, which releases its reservations. */
@@ -189,7 +192,10 @@ export class FetchAccount {
     return reservation
   }
 
-  /** @param sentBytes counts what one socket of the client has sent. @returns a function that removes the counter. */
+  /**
+   * @param sentBytes returns the bytes sent so far on one of the client's sockets. @returns a function that removes the
+   *   counter.
+   */
   trackProgress(sentBytes: () => number): () => void {
     this.#sentCounters.add(sentBytes)
     return () => this.#sentCounters.delete(sentBytes)
@@ -298,7 +304,7 @@ export class Reservation {
     })
   }
 
-  /** The response is complete: from now on only the client determines when its memory is freed. */
+  /** Marks the response as complete. From now on, its memory is freed only as the client reads it. */
   markSending(): void {
     this.trim()
     if (this.#isSending || this.#heldBytes === 0) return

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { InOrder } from './in-order.ts'
 
-test('what is there is handed on at once, unless something before it is awaited', async () => {
+test('available results are delivered synchronously unless an earlier one is pending', async () => {
   const order = new InOrder()
   const taken: string[] = []
   const take = (result: string): void => {

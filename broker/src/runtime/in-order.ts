@@ -7,7 +7,7 @@ export class InOrder {
   /** Settles when all results so far are delivered; null if they are. */
   #last: Promise<void> | null = null
 
-  /** All results so far are delivered. */
+  /** Whether all results so far are delivered. */
   get isIdle(): boolean {
     return this.#last === null
   }

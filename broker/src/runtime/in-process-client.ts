@@ -1,4 +1,4 @@
-/** The identity in stored state of a client that runs in the broker's process, and so cannot outlive the broker. */
+/** The identity stored for a client that runs in the broker's process and therefore cannot outlive the broker. */
 
 /** Used instead of `host:port`. */
 export const IN_PROCESS_ADDRESS = 'this process'

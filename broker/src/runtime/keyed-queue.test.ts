@@ -23,7 +23,7 @@ function noted() {
   return { queues, begun, step, end }
 }
 
-test('steps of a topic come one after another, those of others concurrently', async () => {
+test('tasks of one key run in order, and those of different keys concurrently', async () => {
   const { queues, begun, step, end } = noted()
   const first = queues.run('a', step('a1'))
   void queues.run('a', step('a2'))
@@ -35,7 +35,7 @@ test('steps of a topic come one after another, those of others concurrently', as
   assert.deepEqual(begun, ['a1', 'b1', 'a2'])
 })
 
-test('a step that runs alone waits for all before it, and all after it wait for it', async () => {
+test('an exclusive task waits for all earlier tasks and blocks all later ones', async () => {
   const { queues, begun, step, end } = noted()
   void queues.run('a', step('a1'))
   void queues.run('b', step('b1'))
@@ -62,7 +62,7 @@ test('a failure reaches only its caller, and later tasks still run', async () =>
   assert.deepEqual(await Promise.all([next, last]), ['next', 'last'])
 })
 
-test('a topic has settled when the steps that it had are done', async () => {
+test('settled() resolves when the current tasks of the key are done', async () => {
   const { queues, step, end } = noted()
   void queues.run('a', step('a1'))
   let isSettled = false

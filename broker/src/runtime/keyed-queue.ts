@@ -2,7 +2,7 @@
 
 export class KeyedQueue {
   readonly #last = new Map<string, Promise<unknown>>()
-  /** The last task that ran alone. */
+  /** The most recent exclusive task. */
   #alone: Promise<unknown> = Promise.resolve()
 
   /** Starts once all earlier tasks of the key have settled; settles as `step` does. */
@@ -17,7 +17,7 @@ export class KeyedQueue {
     return result
   }
 
-  /** Runs `step` alone: after all earlier tasks of all keys, and before later ones. */
+  /** Runs `step` exclusively, after all earlier tasks of all keys and before later ones. */
   runAlone<T>(step: () => Promise<T>): Promise<T> {
     const result = Promise.all([this.#alone, ...this.#last.values()]).then(step)
     this.#alone = result.catch(() => undefined)

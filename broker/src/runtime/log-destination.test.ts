@@ -62,7 +62,9 @@ test('logging to a full disk does not throw', { skip }, () => {
   logger.fatal('nor for this')
 })
 
-test('lines without room are lost and counted, and the log says so once there is room', { skip }, async (t) => {
+test('lines that cannot be written are counted, and the loss is reported once writing succeeds', {
+  skip,
+}, async (t) => {
   const pipe = openPipe(t)
   const logger = createLogger({ level: 'info', brokerId: 1, destination: pipe })
   const padding = 'x'.repeat(5000)

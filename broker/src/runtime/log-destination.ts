@@ -30,7 +30,7 @@ export class LogDestination {
   #lostCount = 0
   #lastLost = ''
   #reason = ''
-  /** Part of a lost line was written: the next line needs a newline first. */
+  /** Set if part of a lost line was written, so that the next line must begin with a newline. */
   #isTorn = false
   #retry: NodeJS.Timeout | null = null
 
@@ -89,7 +89,10 @@ export class LogDestination {
   }
 }
 
-/** Node makes pipes and sockets non-blocking when their stream is first created. A terminal is opened a second time. */
+/**
+ * Returns a non-blocking descriptor. Node makes pipes and sockets non-blocking when their stream is first created; a
+ * terminal has to be reopened.
+ */
 function withoutBlocking(descriptor: number): number {
   if (descriptor === 1) void process.stdout
   if (descriptor === 2) void process.stderr

@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
 import { createLogger } from './logger.ts'
 
-test('lines are in the file at once, with bindings, and errors with code, hint and causes', (t) => {
+test('lines are written synchronously with their bindings, and errors with code, hint and causes', (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'stratalog-logger-'))
   t.after(() => rmSync(folder, { recursive: true }))
   const destination = join(folder, 'broker.log')

@@ -36,7 +36,9 @@ export function createLogger(options: LoggerOptions): Logger {
   )
 }
 
-/** Same as `toISOString`, whose first call maps 8 MB of Node's binary into memory. */
+/**
+ * Formats a time like `toISOString`, which is avoided because its first call maps 8 MB of Node's binary into memory.
+ */
 function utcTime(atMs: number): string {
   const at = new Date(atMs)
   const digits = (value: number, count = 2): string => String(value).padStart(count, '0')
@@ -45,7 +47,7 @@ function utcTime(atMs: number): string {
   return `${day}T${time}.${digits(at.getUTCMilliseconds(), 3)}Z`
 }
 
-/** Includes code, hint and causes. */
+/** Serializes an error with its code, hint and causes. */
 function describeError(error: unknown): unknown {
   if (!(error instanceof Error)) return error
   const { code, hint } = error as { code?: unknown; hint?: unknown }

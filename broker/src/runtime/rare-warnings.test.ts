@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { ManualClock } from '../testing/manual-clock.ts'
 import { RareWarnings } from './rare-warnings.ts'
 
-test('a warning comes once a minute, with the number of those left out', async () => {
+test('a warning is logged once a minute, with the number suppressed', async () => {
   const clock = new ManualClock()
   const lines: unknown[] = []
   const warnings = new RareWarnings({ warn: (fields, message) => void lines.push([message, fields]) }, clock)

@@ -4,7 +4,7 @@ import { settled } from '../testing/manual-clock.ts'
 import { Histogram } from './histogram.ts'
 import { Semaphore } from './semaphore.ts'
 
-test('so many steps run at once, the others in the order of asking, failures or not', async () => {
+test('concurrency is limited and waiting tasks start in order, also after failures', async () => {
   const semaphore = new Semaphore(2)
   const ended: number[] = []
   let runningCount = 0

@@ -24,7 +24,7 @@ test('members are ticked until they are done; with no members left there is no t
   assert.equal(seen.at(-1), 'c@1100')
 })
 
-test('a tick may be asked for earlier; those after it come at the usual interval', async () => {
+test('a tick can be brought forward, and later ticks follow at the usual interval', async () => {
   const clock = new ManualClock(0)
   const ticks = new TickLoop(clock, 100)
   ticks.tickWithin(10)

@@ -20,7 +20,7 @@ export interface CheckedCertificate extends TlsCertificate {
   readonly validFromMs: number
 }
 
-/** A file's content, and how errors name it: `tls.cert.file (/etc/broker.pem)`. */
+/** A file's content, and its name in error messages, such as `tls.cert.file (/etc/broker.pem)`. */
 export interface NamedFile {
   readonly name: string
   readonly bytes: Uint8Array
@@ -41,7 +41,7 @@ export function checkCertificate({ cert, key, ca }: TlsFileContents): CheckedCer
   const [own, ...authorities] = chain as [X509Certificate, ...X509Certificate[]]
   const privateKey = readKey(key)
   if (!own.checkPrivateKey(privateKey)) {
-    throw unusable(key, `is not the key of the first certificate in ${cert.name}: set the two that belong together`)
+    throw unusable(key, `is not the key of the first certificate in ${cert.name}: use a matching certificate and key`)
   }
   if (authorities.length > 0 && !authorities.some((authority) => isIssuedBy(own, authority))) {
     throw unusable(cert, 'has further certificates, but not the one that issued the first: put it second')
@@ -74,7 +74,7 @@ function readCertificates(file: NamedFile): X509Certificate[] {
     try {
       return new X509Certificate(block)
     } catch (error) {
-      throw unusable(file, `has a damaged certificate, number ${index + 1}`, error)
+      throw unusable(file, `has a corrupt certificate, number ${index + 1}`, error)
     }
   })
 }
@@ -87,7 +87,7 @@ function readKey(file: NamedFile): KeyObject {
   } catch (error) {
     const problem = block[0].includes('ENCRYPTED')
       ? 'is protected by a passphrase: write the key without one (openssl pkey -in FILE -out NEW)'
-      : 'has a damaged private key'
+      : 'has a corrupt private key'
     throw unusable(file, problem, error)
   }
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { TokenBucket } from './token-bucket.ts'
 
-test('what was spent beyond the limit is waited for, so that the average holds', () => {
+test('an overdraft delays later callers, so the average rate is maintained', () => {
   let nowMs = 0
   const rate = new TokenBucket({ nowMs: () => nowMs }, 1_000)
   assert.equal(rate.delayMs, 0)
@@ -14,7 +14,7 @@ test('what was spent beyond the limit is waited for, so that the average holds',
   assert.equal(rate.delayMs, 0)
 })
 
-test('a pause saves up no more than a short burst, and a clock that is set back takes nothing away', () => {
+test('idle time allows only a short burst, and setting the clock back removes no tokens', () => {
   let nowMs = 1e6
   const rate = new TokenBucket({ nowMs: () => nowMs }, 1_000)
   nowMs += 1e6

@@ -33,7 +33,7 @@ class Cluster {
   }
 }
 
-test('a refusal names right and topic, and an ACL ends it at once', () => {
+test('a denial names the operation and topic, and a new ACL takes effect immediately', () => {
   const cluster = new Cluster()
   const access = cluster.open('on')
   const before = access.version
@@ -47,13 +47,13 @@ test('a refusal names right and topic, and an ACL ends it at once', () => {
   assert.throws(() => access.assert(ALICE, 'read', 'group', 'g'), { code: 'GROUP_AUTHORIZATION_FAILED' })
 })
 
-test('lists leave out silently', () => {
+test('filtering a list writes nothing to the audit log', () => {
   const cluster = new Cluster()
   assert.equal(cluster.open('on').allows(ALICE, 'describe', 'topic', 't'), false)
   assert.deepEqual(cluster.events, [])
 })
 
-test('the mode log refuses nothing and writes down what would be refused; off does neither', () => {
+test('mode log allows everything and logs would-be denials; mode off logs nothing', () => {
   const cluster = new Cluster()
   assert.equal(cluster.open('off').refusal(ALICE, 'read', 'topic', 't'), null)
   assert.deepEqual(cluster.events, [])
@@ -66,7 +66,7 @@ test('the mode log refuses nothing and writes down what would be refused; off do
   )
 })
 
-test('an ACL for an address looks at the client, without its port', () => {
+test('an ACL host is matched against the client address without its port', () => {
   const cluster = new Cluster()
   cluster.add(acl({ host: '10.0.0.0/24' }))
   const access = cluster.open('on')

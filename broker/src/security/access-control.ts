@@ -123,7 +123,10 @@ export class AccessControl {
     return mode === 'on' ? refused(principal, operation, type, name) : null
   }
 
-  /** For a permission that the whole call needs: an open call is revoked when it loses it. Errors: those of {@link refusal}. */
+  /**
+   * Asserts a permission that the whole call needs. An open call is revoked if it loses the permission. Errors: those
+   * of {@link refusal}.
+   */
   assert(caller: AccessCaller, operation: Operation, type: ResourceType, name: string): void {
     const error = this.refusal(caller, operation, type, name)
     if (error !== null) throw error

@@ -27,7 +27,7 @@ test('without a rule, only super users are allowed anything', () => {
   assert.deepEqual(deny.decide(root, 'alter', { type: 'topic', name: 't' }), { isAllowed: true, by: 'super user' })
 })
 
-test('denying wins, from whatever pattern it comes', () => {
+test('a deny rule wins regardless of its pattern', () => {
   for (const denied of [
     { name: 't' },
     { name: '*' },
@@ -59,7 +59,7 @@ test('with allow.everyone.if.no.acl.found the first rule for any user excludes t
   assert.equal(isAllowed([rule({ principal: 'User:bob', name: '', pattern: 'prefixed' })], 'read', 't', open), false)
 })
 
-test('an operation on any resource needs an allowing rule that nothing covers', () => {
+test('access to any resource requires an allow rule that no deny rule covers', () => {
   const any = (...rules: AccessRule[]): boolean =>
     new AccessRules(rules, SETTINGS).decideAny(ALICE, 'write', 'topic').isAllowed
   const allow = rule({ operation: 'write', name: 'orders' })

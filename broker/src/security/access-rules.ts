@@ -38,7 +38,7 @@ export interface AccessSettings {
 
 const EVERY_NAME = '*'
 const EVERYBODY = 'User:*'
-/** The operation that allowing another one implies. */
+/** Maps an allowed operation to the operation that it implies. */
 const IMPLIED: Partial<Record<Operation | 'all', Operation>> = {
   read: 'describe',
   write: 'describe',

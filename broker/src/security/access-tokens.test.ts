@@ -52,7 +52,7 @@ async function start(keys: object[] = KEYS) {
   return { tokens, source, reads }
 }
 
-test('good tokens: the user, and how long it is', async () => {
+test('a valid token yields its user and expiry', async () => {
   const { tokens } = await start()
   const good = { user: 'alice', expiresAtMs: CLAIMS.exp * 1000 }
   assert.deepEqual(await tokens.check(token()), good)
@@ -95,7 +95,7 @@ test('every other token is refused', async () => {
   tokens.close()
 })
 
-test('an unknown key has the keys read again, once in ten seconds; the old ones stay while that fails', async () => {
+test('an unknown key triggers a reload at most every ten seconds; cached keys stay if it fails', async () => {
   const { tokens, source, reads } = await start([KEYS[0]!])
   assert.ok('refusal' in (await tokens.check(token())))
   assert.equal(reads.length, 1, 'they were just read')

@@ -17,7 +17,7 @@ test('addresses are compared as numbers, however they are written', () => {
   }
 })
 
-test('what is no address is refused, not stored without effect', () => {
+test('an invalid address is rejected', () => {
   for (const text of [
     '',
     'localhost',

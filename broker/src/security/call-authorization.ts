@@ -1,8 +1,9 @@
 /**
- * The authorization of one open call, stream or connection: the session that it runs under and the permissions that it was granted.
+ * The authorization of one open call, stream or connection: the session that it runs under and the permissions that it
+ * was granted.
  *
- * `AccessControl.assert` records each permission here, so handlers do not list them again. `Reauthorizer` re-checks them.
- * Invariant: a revocation is final, and every listener hears of it exactly once.
+ * `AccessControl.assert` records each permission here, so handlers do not list them again. `Reauthorizer` re-checks
+ * them. Invariant: a revocation is final, and every listener is notified exactly once.
  */
 import { type StratalogError, withResolvers } from '@stratalog/proto'
 
@@ -30,12 +31,12 @@ export class CallAuthorization {
     this.#onRelease = onRelease
   }
 
-  /** Why the call must not continue, or null. Does not depend on a timer: a session that expired a moment ago counts. */
+  /** The error that revokes the call, or null. Expiry is checked on access, without waiting for a timer. */
   get revocation(): StratalogError | null {
     return this.#revocation ?? this.#checkIdentity()
   }
 
-  /** The whole call is revoked when `check` fails. @param permission identifies the check, which is kept once. */
+  /** Revokes the whole call when `check` fails. @param permission the key by which checks are deduplicated. */
   require(permission: string, check: Check): void {
     this.#permissions ??= new Map()
     this.#permissions.set(permission, check)
@@ -75,7 +76,7 @@ export class CallAuthorization {
     for (const listener of [...(this.#listeners ?? [])].reverse()) listener(denial)
   }
 
-  /** The call has ended: it is no longer re-checked. Idempotent. */
+  /** Stops re-checking the call once it has ended. Idempotent. */
   release(): void {
     this.#onRelease(this)
   }
@@ -105,9 +106,10 @@ export function assertAuthorized(context: Revocable): void {
 }
 
 /**
- * Settles as `wait` does, but rejects as soon as the call is revoked. `wait` is not cancelled; it ends with the signal of the call.
+ * Settles as `wait` does, but rejects as soon as the call is revoked. `wait` is not cancelled; it ends with the signal
+ * of the call.
  *
- * @param onUndelivered receives a result that the caller does not get, to give back what it holds.
+ * @param onUndelivered receives a result that is not delivered to the caller, to release its resources.
  */
 export function whileAuthorized<Result>(
   context: Revocable,
@@ -131,7 +133,10 @@ export function whileAuthorized<Result>(
   })
 }
 
-/** Happens when the call is revoked, or when a re-check finds that it has lost a part that is authorized separately. */
+/**
+ * Returns an event that fires when the call is revoked, or when a re-check finds that it has lost access to a
+ * separately authorized resource.
+ */
 export function interruptionOf({ authorization }: Revocable, hasLostPart: () => boolean = () => false): Interruption {
   if (!authorization) return () => NOTHING
   return (listener) => {

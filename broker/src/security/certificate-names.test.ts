@@ -74,7 +74,7 @@ test('the subject of a real certificate', () => {
   assert.deepEqual(principal, { kind: 'User', name: 'CN=alice,O=test' })
 })
 
-test('what is no certificate is an error', () => {
+test('bytes that are not a certificate cause an error', () => {
   for (const bytes of [Buffer.alloc(0), sequence(), sequence(sequence()), certificateOf([[CN, 'a']]).subarray(0, -1)]) {
     assert.throws(() => subjectName(bytes), RangeError)
   }

@@ -97,7 +97,8 @@ function resultOfClaims(claims: JWTPayload, rules: TokenRules, nowMs: number): T
   }
   if (!Number.isFinite(expiresAtMs)) return { refusal: `the token's claim "exp" is invalid` }
   if (claims.iat! * 1000 > nowMs + rules.clockSkewMs) return { refusal: 'the token is not valid yet' }
-  // No skew applies here: a session that has expired when it begins would make the client authenticate in a loop.
+  // Allow no clock skew here, because a session that starts already expired would make the client authenticate in a
+  // loop.
   if (expiresAtMs <= nowMs) return { refusal: 'the token has expired' }
   return { user, expiresAtMs }
 }

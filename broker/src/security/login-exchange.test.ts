@@ -51,7 +51,7 @@ test('no mechanism lets a user act as another', async (t) => {
   }
 })
 
-test('a token that is refused is answered without an error, and the login fails at the next message', async (t) => {
+test('a rejected token gets a response without an error, and authentication fails on the next message', async (t) => {
   const { api } = await start(t)
   const exchange = api.begin('OAUTHBEARER')
   const token = new TokenIssuer().tokenFor('alice')

@@ -17,7 +17,7 @@ test('users, client ids, both and addresses can have quotas, and so can all othe
   for (const address of ['10.0.0.1', '::1', null]) assert.equal(faultOf({ address }, 'connection_creation_rate'), '')
 })
 
-test('the refusal of a quota names the field and what it may be', () => {
+test('the error for an invalid quota names the field and its allowed values', () => {
   const alice = { user: 'alice' }
   assert.match(faultOf(alice, 'request_percentage'), /^key: .*not supported: .*processing time/)
   assert.match(faultOf(alice, 'toString'), /^key: there is no quota "toString"; there are producer_byte_rate/)

@@ -33,7 +33,7 @@ test('without a quota of its kind nothing is counted', () => {
   assert.equal(meters.freeMax(user('alice')), Number.POSITIVE_INFINITY)
 })
 
-test('all connections of whom a quota is for share it; others do not notice', () => {
+test('all connections of an entity share its quota, and other entities are unaffected', () => {
   const cluster = new Cluster()
   const meters = cluster.meters()
   cluster.set({ user: 'alice' }, 1_000)

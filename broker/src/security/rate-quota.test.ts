@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
 import { RateQuota } from './rate-quota.ts'
 
-test('two unused requests of five seconds are free, the third waits five seconds, as with Kafka', () => {
+test('as in Kafka, the burst covers two requests of five seconds and the third waits five seconds', () => {
   const quota = new RateQuota(10_000)
   assert.deepEqual(
     [50_000, 50_000, 50_000].map((bytes) => quota.spend(bytes, 0)),
@@ -13,7 +13,7 @@ test('two unused requests of five seconds are free, the third waits five seconds
   assert.equal(quota.waitMs(5_000), 0)
 })
 
-test('a pause gives back what was not used, ten seconds of it at most', () => {
+test('unused quota accumulates for at most ten seconds', () => {
   const quota = new RateQuota(100)
   assert.equal(quota.spend(2_000, 0), 10_000)
   assert.equal(quota.isUnused(19_000), false)
@@ -22,7 +22,7 @@ test('a pause gives back what was not used, ten seconds of it at most', () => {
   assert.equal(quota.spend(100, 60_000), 1_000)
 })
 
-test('another limit holds at once, for what is owed too', () => {
+test('a new limit applies immediately, also to existing debt', () => {
   const quota = new RateQuota(100)
   assert.equal(quota.spend(2_000, 0), 10_000)
   quota.limitPerSecond = 1_000

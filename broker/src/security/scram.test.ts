@@ -63,7 +63,7 @@ test('a last message with another nonce, binding or proof fails', () => {
   assert.throws(() => login().finish(Buffer.from(`c=biws,r=${NONCE},p=${PROOF}`)), LoginError)
 })
 
-test('the first message: names, headers and extensions', () => {
+test('a client that computes its own proof is authenticated, with either digest', () => {
   const users: string[] = []
   const begin = (text: string): Buffer =>
     new ScramLogin({

@@ -125,6 +125,6 @@ function readHeader(text: string): { header: string; authorizationId: string; re
 
 /** `=2C` is a comma and `=3D` an equals sign; any other use of `=` is an error. */
 export function unescapeName(text: string): string {
-  if (/=(?!2C|3D)/.test(text)) throw new LoginError('a name with "=" that is not escaped')
+  if (/=(?!2C|3D)/.test(text)) throw new LoginError('the name contains an unescaped "="')
   return text.replaceAll('=2C', ',').replaceAll('=3D', '=')
 }

@@ -35,7 +35,7 @@ test('keys come from a server whose certificate is trusted', async (t) => {
   assert.deepEqual(asked, ['/keys?x=1'])
 })
 
-test('no server sends the broker elsewhere', async (t) => {
+test('redirects are not followed', async (t) => {
   const elsewhere = await serve(t, (_, response) => response.end(KEYS))
   for (const status of [301, 302, 303, 307, 308]) {
     const { address, asked } = await serve(t, (_, response) => {
@@ -47,7 +47,7 @@ test('no server sends the broker elsewhere', async (t) => {
   assert.deepEqual(elsewhere.asked, [])
 })
 
-test('an answer that is no set of keys ends soon', async (t) => {
+test('an unusable response fails quickly', async (t) => {
   const endless = await serve(t, (_, response) => {
     const timer = setInterval(() => response.write(Buffer.alloc(300_000)), 1)
     response.on('close', () => clearInterval(timer))

@@ -22,7 +22,7 @@ function withUsers(saltsOfUsers: Readonly<Record<string, number>>): SecurityImag
   return draft.image
 }
 
-test('the salt of an unknown user tells nothing: it is always the same, and as long as that of some user', () => {
+test('the salt of an unknown user is stable and as long as that of an existing user', () => {
   let security = withUsers({ admin: 16, alice: 26, bob: 16 })
   const passwords = new UserPasswords(() => ({ security }))
   const strangers = Array.from({ length: 40 }, (_, number) => `stranger ${number}`)
@@ -35,7 +35,7 @@ test('the salt of an unknown user tells nothing: it is always the same, and as l
   )
 })
 
-test('without any user an unknown one looks as the first will', () => {
+test('without any users, a fake verifier has the default shape', () => {
   const { salt, iterations } = new UserPasswords(() => ({ security: EMPTY_SECURITY })).verifier(MECHANISM, 'alice')
   assert.deepEqual([salt.length, iterations], [16, 4096])
 })

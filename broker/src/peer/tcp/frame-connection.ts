@@ -19,7 +19,7 @@ export interface FrameConnectionListener {
   onClosed(reason: string): void
 }
 
-/** Smaller pieces are joined: copying them is cheaper than one more piece to gather. */
+/** Smaller buffers are concatenated, because copying them is cheaper than another entry in the gathered write. */
 const JOINED_BYTES_MAX = 8 * 1024
 /**
  * Read buffer for data that is not read directly into its frame. All connections share it, as it is drained after each
@@ -38,7 +38,7 @@ export class FrameConnection {
   #closeReason: string | null = null
   #protocolVersion: number | null = null
   #receivedBytes = 0
-  /** The part of a frame that the socket reads into; null for `shared`. */
+  /** The region of a frame's buffer that the socket reads into; null if it reads into `shared`. */
   #framePlace: Buffer | null = null
 
   /** @param socket open or connecting. */
@@ -64,7 +64,7 @@ export class FrameConnection {
     return this.#socket.writableLength
   }
 
-  /** Total so far. */
+  /** Total bytes received. */
   get receivedBytes(): number {
     return this.#receivedBytes
   }
@@ -176,7 +176,7 @@ export class FrameConnection {
   }
 }
 
-/** The codes of TLS errors are not descriptive enough. */
+/** Describes a socket error. TLS errors include their message, because their codes are not descriptive enough. */
 function reasonOf(error: NodeJS.ErrnoException): string {
   if (error.code === undefined) return error.message
   return error.syscall === undefined ? `${error.message} (${error.code})` : error.code

@@ -22,7 +22,7 @@ function read(chunks: readonly Buffer[]): { frames: [Buffer, Buffer][]; problem:
   return { frames, problem: null }
 }
 
-test('frames come out whole however the bytes are cut', () => {
+test('frames are reassembled however the input is split', () => {
   const part = fc.uint8Array({ maxLength: 60 })
   fc.assert(
     fc.property(fc.array(fc.tuple(part, part), { maxLength: 8 }), fc.array(fc.nat()), (frames, cuts) => {
@@ -40,7 +40,7 @@ test('frames come out whole however the bytes are cut', () => {
   )
 })
 
-test('a frame has memory of its own: what it came in may be written over', () => {
+test('a frame has its own buffer, so the input chunk can be reused', () => {
   const bytes = frame(Buffer.from('head'), Buffer.alloc(9_000, 1))
   for (const chunks of [[bytes], [bytes.subarray(0, 50), bytes.subarray(50)]]) {
     const [found] = read(chunks.map((chunk) => Buffer.from(chunk))).frames
@@ -52,7 +52,7 @@ test('a frame has memory of its own: what it came in may be written over', () =>
   }
 })
 
-test('the rest of a large frame has a place, and what is read there is not copied', () => {
+test('the rest of a large frame is read directly into its buffer', () => {
   const frames: [Buffer, Buffer][] = []
   const limits = { frameBytesMax: 100_000, headerBytesMax: 1_000 }
   const reader = new FrameReader(limits, (header, payload) => frames.push([header, payload]) > 0)
@@ -71,7 +71,7 @@ test('the rest of a large frame has a place, and what is read there is not copie
   assert.ok(frames[0]?.[1].buffer === place.buffer)
 })
 
-test('sizes beyond the limits, and sizes that contradict one another, are refused by their eight bytes', () => {
+test('oversized and inconsistent lengths are rejected from the 8-byte prefix', () => {
   const prefix = (lengthBytes: number, headerBytes: number) => {
     const bytes = Buffer.alloc(8)
     bytes.writeUInt32BE(lengthBytes, 0)
@@ -86,7 +86,7 @@ test('sizes beyond the limits, and sizes that contradict one another, are refuse
   assert.equal(read([prefix(10_004, 1_000)]).problem, null)
 })
 
-test('after a refusal of its owner nothing more is read', () => {
+test('nothing more is read after the sink returns false', () => {
   let count = 0
   const reader = new FrameReader(LIMITS, () => ++count < 2)
   const one = frame(Buffer.from('h'), Buffer.alloc(0))

@@ -52,7 +52,7 @@ export class FrameReader {
     return this.#frame.subarray(this.#frameFilled)
   }
 
-  /** The next `count` bytes of the stream are in {@link place}. */
+  /** Reports that `count` bytes were read into {@link place}. */
   placed(count: number): void {
     this.#frameFilled += count
     this.#handOnIfWhole()
@@ -89,7 +89,7 @@ export class FrameReader {
     const lengthBytes = this.#prefix.readUInt32BE(0)
     this.#headerBytes = this.#prefix.readUInt32BE(HEADER_LENGTH_BYTES)
     const frameBytes = lengthBytes - HEADER_LENGTH_BYTES
-    if (this.#prefix[0] === TLS_HANDSHAKE) return 'it speaks TLS, and peer.tls is off here'
+    if (this.#prefix[0] === TLS_HANDSHAKE) return 'it uses TLS, but peer.tls is off on this broker'
     if (frameBytes > frameBytesMax) return `a frame of ${frameBytes} bytes exceeds the limit of ${frameBytesMax}`
     if (this.#headerBytes > headerBytesMax) {
       return `a frame header of ${this.#headerBytes} bytes exceeds the limit of ${headerBytesMax}`

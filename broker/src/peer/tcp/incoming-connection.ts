@@ -22,9 +22,9 @@ import { PAUSE, PAUSE_BYTES } from './pause-announcement.ts'
 import { helloFrame, type PeerContext } from './peer-context.ts'
 
 export interface AcceptListener {
-  /** Why a peer with a valid hello may not connect in addition to those that are connected, else null. Called once. */
+  /** Returns the reason to reject a peer with a valid hello, given the existing connections, or null. Called once. */
   admit(channel: ChannelKind, peer: PeerIdentity): Rejection | null
-  /** The first hello, or a later one. */
+  /** Called for every hello, not only the first. */
   onHello(hello: Hello, channel: ChannelKind): void
   /** The peer sent a frame after the handshake, which confirms that it meant to reach this broker. */
   onFirstFrame(connection: IncomingConnection): void
@@ -75,12 +75,12 @@ export class IncomingConnection {
     return this.#silentTicks
   }
 
-  /** One ping interval has passed: closes after `ticksMax` of them without data. */
+  /** Called once per ping interval. Closes the connection after `ticksMax` intervals without data. */
   tick(ticksMax: number): void {
     const { receivedBytes } = this.#connection
     this.#silentTicks = receivedBytes === this.#receivedBytes ? this.#silentTicks + 1 : 0
     this.#receivedBytes = receivedBytes
-    if (this.#silentTicks > ticksMax) this.close('it was silent for too long')
+    if (this.#silentTicks > ticksMax) this.close('idle timeout')
   }
 
   close(reason: string): void {
@@ -123,7 +123,7 @@ export class IncomingConnection {
     }
   }
 
-  /** The checks of the handshake whose result can change while the connection is open. */
+  /** Repeats the handshake checks whose result can change while the connection is open. */
   #currentRejection(peer: PeerIdentity): Rejection | null {
     const { identity, listener } = this.#context
     return revocationRejection(this.#certificate) ?? clusterRejection(peer, identity()) ?? listener.refusal(peer)
@@ -169,7 +169,9 @@ export class IncomingConnection {
     return null
   }
 
-  /** Each Raft node belongs to one broker, so a mismatch means that a broker has the wrong id. */
+  /**
+   * Delivers Raft messages. Each Raft node belongs to one broker, so a mismatch means that a broker has the wrong id.
+   */
   #onMessages(messages: readonly Message<Buffer>[], peer: PeerIdentity): void {
     const { listener, identity, stats } = this.#context
     const ownId = identity().brokerId
@@ -244,7 +246,7 @@ export class IncomingConnection {
 }
 
 /** Reasons that are not logged. */
-export const STOPPING = 'this broker stops'
+export const STOPPING = 'this broker is shutting down'
 const REFUSED = 'it was refused'
 
 function unavailable(reason: string): Rejection {

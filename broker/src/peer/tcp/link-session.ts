@@ -1,6 +1,6 @@
 /**
- * Two connections to one broker: one for small messages such as heartbeats, one for record batches, so that heartbeats are never
- * late. If one fails, both are closed.
+ * Two connections to one broker: one for small messages such as heartbeats and one for record batches, so that batches
+ * do not delay heartbeats. If one fails, both are closed.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { Message } from 'raft-ts'
@@ -41,7 +41,7 @@ export class LinkSession {
   readonly #controlQueue: SendQueue
   readonly #bulkQueue: SendQueue
   #state: 'connecting' | 'up' | 'down' = 'connecting'
-  /** Time by which bulk data in flight may delay a response, ms; as of the last response. */
+  /** Extra delay, in ms, that bulk data in flight may add to a response. Updated at each response. */
   #busyMs = 0
 
   constructor(context: PeerContext, brokerId: number, address: PeerAddress, listener: SessionListener) {
@@ -80,8 +80,8 @@ export class LinkSession {
   }
 
   /**
-   * Queues an announcement for the next flush. Announcements are not retried, so a full queue closes the session: a
-   * broker that reconnects receives the full state.
+   * Queues an announcement for the next flush. Announcements are not retried, so a full queue closes the session, and
+   * the broker receives the full state when it reconnects.
    */
   broadcast(kind: string, body: Buffer): void {
     if (this.#state !== 'up') return
@@ -102,7 +102,7 @@ export class LinkSession {
     })
   }
 
-  /** Passes the turn's messages to the sockets: one frame for each connection. */
+  /** Writes the messages of this event loop turn to the sockets, as one frame per connection. */
   flush(): void {
     if (this.#state !== 'up') return
     this.#controlQueue.flush()

@@ -37,9 +37,9 @@ export class OutgoingConnection {
   #refusal: Rejection | null = null
   #receivedBytes = 0
   #silentTicks = 0
-  /** The last ping interval passed without a ping. */
+  /** Whether the ping was skipped in the last interval. */
   #hasRested = false
-  /** A pong acknowledges everything sent before its ping. */
+  /** Estimates the link rate. A pong acknowledges everything sent before its ping. */
   readonly #line = new LineRate()
   readonly #pings: UnderWay[] = []
   readonly #silence: SilenceLimit

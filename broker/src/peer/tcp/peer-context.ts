@@ -11,7 +11,7 @@ import type { PeerLimits } from './peer-limits.ts'
 import type { RejectionLog } from './rejection-log.ts'
 import type { SocketFactory } from './socket-factory.ts'
 
-/** One for each TcpPeers. */
+/** Each TcpPeers has one context. */
 export interface PeerContext {
   /** Called for every handshake, as the broker may have joined a cluster since the last. */
   readonly identity: () => PeerIdentity
@@ -35,7 +35,7 @@ export function helloFrame(context: PeerContext, channel: ChannelKind | null): P
   }
 }
 
-/** The rejection in a frame of the other side; an unknown code becomes that of any failed connection. */
+/** Decodes the rejection in a peer's frame. An unknown code becomes BROKER_NOT_AVAILABLE. */
 export function refusalIn(frame: Extract<PeerFrame, { kind: 'refusal' }>): Rejection {
   const code = Object.hasOwn(ERRORS, frame.code) ? (frame.code as ErrorName) : 'BROKER_NOT_AVAILABLE'
   return { reason: `it refuses: ${frame.reason}`, code }

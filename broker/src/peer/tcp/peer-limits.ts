@@ -12,23 +12,25 @@ export interface PeerLimits {
   readonly helloFrames: FrameLimits
   /** Bytes that may be queued for one connection. Further data is dropped unless the queue is empty. */
   readonly queuedBytesMax: number
-  /** A turn's messages are split into frames of about this size, so that the receiver can begin early. */
+  /**
+   * The messages of one event loop turn are split into frames of about this size, so that the receiver can begin early.
+   */
   readonly framePayloadBytes: number
-  /** Messages in a frame. */
+  /** Maximum number of messages in a frame. */
   readonly frameMessagesMax: number
-  /** Body of a request, a response or an announcement. */
+  /** Maximum body size of a request, response or announcement. */
   readonly bodyBytesMax: number
   /** Requests in flight per peer; further ones are rejected with OVERLOADED. */
   readonly requestsMax: number
-  /** Connections accepted at one time. */
+  /** Maximum number of open incoming connections. */
   readonly connectionsMax: number
   /** Time between pings; doubled on an idle connection. */
   readonly pingIntervalMs: number
-  /** Longest time for which a peer may leave a ping on its control connection unanswered before it is down; see SilenceLimit. */
+  /** Longest wait for a pong on the control connection before the peer is considered down; see SilenceLimit. */
   readonly peerTimeoutMs: number
   /** The same for a bulk connection, where a pong is delayed by data. */
   readonly bulkTimeoutMs: number
-  /** From the first packet to the end of the handshake. */
+  /** Timeout from the first packet to the end of the handshake. */
   readonly handshakeTimeoutMs: number
   readonly reconnectMinMs: number
   readonly reconnectMaxMs: number

@@ -40,7 +40,7 @@ export class PeerLink {
     this.#connect()
   }
 
-  /** The session that is up. */
+  /** The current session, or null unless it is up. */
   get session(): LinkSession | null {
     return this.#session?.isUp ? this.#session : null
   }

@@ -51,7 +51,7 @@ function unknownFrame(): Buffer {
   return Buffer.concat([prefix, header, payload])
 }
 
-test('a broker of the first release finds the version that it checks for, and is understood', async (t) => {
+test('a broker of the first release gets the version that it expects and can communicate', async (t) => {
   const subject = await start(t)
   const raw = await dialAs(subject, FIRST_RELEASE)
   const { hello } = await raw.heard('hello')
@@ -76,7 +76,7 @@ test('unknown frames from a newer broker do not close the connection', async (t)
   assert.equal(subject.peers.stats.framesIgnored, 1)
 })
 
-test('the broker that dials agrees on the same version, and passes over unknown frames as well', async (t) => {
+test('the dialling broker negotiates the same version and also ignores unknown frames', async (t) => {
   for (const [versions, agreed] of [
     [FIRST_RELEASE, 1],
     [NEWER, PROTOCOL_VERSIONS.highest],
@@ -97,7 +97,7 @@ test('the broker that dials agrees on the same version, and passes over unknown 
   }
 })
 
-test('without a common version either side refuses, and says whom to upgrade first', async (t) => {
+test('without a common version both sides reject the connection and report which broker to upgrade', async (t) => {
   const subject = await start(t)
   const expected = new RegExp(
     `broker 1 speaks the peer protocol up to version ${PROTOCOL_VERSIONS.highest}, broker 2 only from version 3 on: ` +

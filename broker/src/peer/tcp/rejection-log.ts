@@ -1,7 +1,7 @@
 /** Rate-limited logging of why connections close: peers redial several times per second. */
 import type { Logger } from '../../runtime/logger.ts'
 
-/** Reasons that are counted separately; beyond it all counts restart. */
+/** Maximum number of distinct reasons counted. Beyond it, all counts are reset. */
 const REASONS_MAX = 1_000
 
 export class RejectionLog {
@@ -23,7 +23,7 @@ export class RejectionLog {
     if (Number.isInteger(Math.log2(count))) this.#logger.warn({ ...details, reason, count }, what)
   }
 
-  /** Every reason is logged again the next time. */
+  /** Resets the counts, so that the next occurrence of each reason is logged. */
   clear(): void {
     this.#counts.clear()
   }

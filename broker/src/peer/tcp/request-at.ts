@@ -33,7 +33,7 @@ export function requestAt(
           const peer = connection.peer
           if (frame.kind === 'error') error = frame.error
           else if (peer !== null) resolve({ body: frame.body, peer })
-          connection.close('it has answered')
+          connection.close('response received')
         },
         onClosed: (refusal) => {
           cancelTimeout()
@@ -45,11 +45,11 @@ export function requestAt(
     )
     const cancelTimeout = context.clock.schedule(timeoutMs, () => {
       error = timedOut(peerName, kind, timeoutMs)
-      connection.close('it took too long')
+      connection.close('request timed out')
     })
     onBegun(() => {
       error = new StratalogError('SHUTTING_DOWN', `this broker stops before ${peerName} has responded`)
-      connection.close('this broker stops')
+      connection.close('this broker is shutting down')
     })
   })
 }

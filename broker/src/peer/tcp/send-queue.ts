@@ -1,5 +1,5 @@
 /**
- * Collects what one turn of the event loop sends on one connection: the Raft messages become one frame.
+ * Collects the output of one event loop turn for one connection, and combines its Raft messages into one frame.
  *
  * Invariant: the bytes queued here and in the socket stay within the limit, except for one message that is larger by
  * itself.

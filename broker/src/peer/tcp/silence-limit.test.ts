@@ -17,7 +17,7 @@ class AnsweringPeer {
   }
 }
 
-test('a peer that always answers at once may be silent for less than one that sometimes takes long', () => {
+test('a peer that always responds quickly gets a shorter timeout than one that is sometimes slow', () => {
   const peer = new AnsweringPeer()
   peer.answer(1, 9)
   assert.equal(peer.limit.ms, LIMIT_MS, 'a new peer has all the time')
@@ -31,7 +31,7 @@ test('a peer that always answers at once may be silent for less than one that so
   assert.equal(peer.limit.ms, 500, 'what is long past does not count')
 })
 
-test('a peer that has announced a pause has that time in addition, and is no slow peer afterwards', () => {
+test('an announced pause extends the timeout and does not count as a slow response', () => {
   const peer = new AnsweringPeer()
   peer.answer(1, 50)
   peer.limit.pauses(1000, peer.nowMs)

@@ -1,17 +1,17 @@
 /**
- * The adaptive ping timeout after which a peer is considered dead. A hung process or a broken link does not close its
- * connections.
+ * The adaptive ping timeout after which a peer is considered dead. It is needed because a hung process or a broken link
+ * does not close its connections.
  *
- * If pings are always answered immediately, a short timeout is enough. If some responses are slow, as on an overloaded
- * machine, the same delay proves nothing, and declaring a leader dead would only add load. A peer announces intentional
- * pauses. Pure: time is passed in as a number.
+ * A peer that always responds immediately gets a short timeout. One that is sometimes slow, as on an overloaded
+ * machine, gets a longer one, because declaring a leader dead would only add load. A peer announces intentional pauses.
+ * Pure: time is passed in as a number.
  */
 
-/** The slowest response of the last one to two periods counts. */
+/** The timeout is based on the slowest response in the current and the previous period. */
 const PERIOD_MS = 15_000
 /** Until it has sent this many responses, a peer gets the full timeout. */
 const KNOWN_AFTER_ANSWERS = 10
-/** Minimum timeout as a fraction of the limit. Garbage collection and busy disks use part of it, rarely all. */
+/** Minimum timeout as a fraction of the limit. Garbage collection and busy disks rarely stall a peer for that long. */
 const LEAST_SHARE = 0.5
 /** The timeout is this multiple of the slowest response time. */
 const SLOWEST_FACTOR = 4
@@ -24,11 +24,11 @@ export class SilenceLimit {
   #slowestMs = 0
   #lastSlowestMs = 0
   #periodStartMs = 0
-  /** The pause that the peer has announced; 0 once it has answered a later ping. */
+  /** The pause that the peer has announced; 0 once it has responded to a later ping. */
   #pauseMs = 0
   #pauseEndMs = 0
 
-  /** @param limitMs for a peer that is slow, or not known yet. */
+  /** @param limitMs the timeout for a peer that is slow or not measured yet. */
   constructor(limitMs: number) {
     this.#limitMs = limitMs
   }

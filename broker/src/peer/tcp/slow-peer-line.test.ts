@@ -33,7 +33,7 @@ async function start(brokerId: number) {
   return { peers, listener, [Symbol.asyncDispose]: () => peers.close() }
 }
 
-test('bulk data that take long keep no pong from counting, and arrive once', async () => {
+test('a slow bulk transfer causes no ping timeout and is delivered once', async () => {
   await using one = await start(1)
   await using two = await start(2)
   await using line = new SlowLine({ bytesPerSecond: MIB, delayMs: 20 })

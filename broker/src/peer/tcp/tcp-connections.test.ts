@@ -87,7 +87,7 @@ test('an open connection carries nothing more once this broker learns that it be
   assert.deepEqual([subject.listener.messages, subject.listener.announcements], [[], []])
 })
 
-test('a port in use and a foreign address keep a broker from starting, and say so', async (t) => {
+test('a port in use or a non-local address fails startup with a clear error', async (t) => {
   const { peers } = await start(t, 1)
   const logger = pino({ level: 'silent' })
   const startAt = (host: string, port: number) =>
@@ -104,7 +104,7 @@ test('a port in use and a foreign address keep a broker from starting, and say s
   )
 })
 
-test('strangers are refused with a reason in the log; brokers still get in', async (t) => {
+test('invalid connections are rejected and logged, and brokers can still connect', async (t) => {
   const subject = await start(t, 1, { handshakeTimeoutMs: 300 })
   const prefix = (lengthBytes: number, headerBytes: number) => {
     const bytes = Buffer.alloc(8)
@@ -200,7 +200,7 @@ test('random bytes after a good handshake close the connection and nothing else'
   assert.equal((await raw.heard('answer')).body.toString(), 'still here')
 })
 
-test('messages of nodes of another broker, or for another, are not taken', async (t) => {
+test('messages from or to a node of the wrong broker are rejected', async (t) => {
   const subject = await start(t, 1)
   for (const route of [
     { from: 3, to: 1 },
@@ -243,14 +243,14 @@ test('a broker that looks for another one at this address does not close an exis
   assert.deepEqual(one.listener.events, ['up 2'])
 })
 
-test('a broker is found at whichever of its addresses it is, and stays connected when the others change', async (t) => {
+test('a broker is reached at any of its addresses, and stays connected when the others change', async (t) => {
   const one = await start(t, 1, { reconnectMinMs: 10 })
   const [two, three, nobody] = [await start(t, 2), await start(t, 3), await start(t, 4)]
   await nobody.peers.close()
   const alternatives = [nobody.peers.address, two.peers.address]
   one.peers.setPeers(new Map([[2, { ...three.peers.address, alternatives }]]))
   await waitFor(() => one.peers.isUp(2), 'up')
-  assert.ok(one.reasons.some((reason) => /broker 3 answers at the address of broker 2/.test(reason)))
+  assert.ok(one.reasons.some((reason) => /broker 3 responds at the address of broker 2/.test(reason)))
   one.peers.setPeers(new Map([[2, two.peers.address]]))
   await new Promise((resolve) => setImmediate(resolve))
   assert.deepEqual(one.listener.events, ['up 2'])
@@ -259,16 +259,16 @@ test('a broker is found at whichever of its addresses it is, and stays connected
   assert.deepEqual([one.listener.events, one.peers.isUp(2)], [['up 2', 'down 2'], false])
 })
 
-test('a broker that has moved says where it is when it connects', async (t) => {
+test('a broker that has moved advertises its new address when it connects', async (t) => {
   const one = await start(t, 1, { reconnectMinMs: 60_000, reconnectMaxMs: 60_000 })
   const [two, former] = [await start(t, 2), await start(t, 3)]
   one.peers.setPeers(new Map([[2, former.peers.address]]))
-  await waitFor(() => one.reasons.some((reason) => /broker 3 answers/.test(reason)), 'a failed attempt')
+  await waitFor(() => one.reasons.some((reason) => /broker 3 responds/.test(reason)), 'a failed attempt')
   two.peers.setPeers(new Map([[1, one.peers.address]]))
   await waitFor(() => one.peers.isUp(2) && two.peers.isUp(1), 'up')
 })
 
-test('of two processes under one id the one that the metadata knows is talked to', async (t) => {
+test('of two processes with one id, the one registered in the metadata is used', async (t) => {
   const subject = await start(t, 1)
   subject.listener.knows = ({ directoryId }) => directoryId === 'directory-2'
   const stranger = await RawPeer.dial(subject.peers.address)
@@ -291,7 +291,7 @@ test('of two processes under one id the one that the metadata knows is talked to
   assert.equal(subject.peers.isUp(3), false)
 })
 
-test('connections beyond the limit are closed; when one ends there is room again', async (t) => {
+test('connections beyond the limit are closed until another one ends', async (t) => {
   const subject = await start(t, 1, { connectionsMax: 2 })
   const [first] = [await shaken(subject, 2), await shaken(subject, 3)]
   const third = await RawPeer.dial(subject.peers.address)
@@ -305,7 +305,7 @@ test('connections beyond the limit are closed; when one ends there is room again
   }, 'room')
 })
 
-test('what comes before the beginning is held until then', async (t) => {
+test('connections accepted before begin() wait for it', async (t) => {
   const logger = pino({ level: 'silent' })
   const options = { host: '127.0.0.1', port: 0, identity: () => rawIdentity(1), logger, random: random.fraction }
   const peers = await TcpPeers.start(options)
@@ -344,7 +344,7 @@ test('a peer is down when its sockets break or it falls silent, and up again aft
   assert.ok(subject.reasons.some((reason) => /silent for \d+ ms/.test(reason)))
 })
 
-test('a peer that has announced a pause may be silent for so much longer', async (t) => {
+test('an announced pause extends the timeout of a peer', async (t) => {
   const pauseMs = 600
   const subject = await start(t, 1, { pingIntervalMs: 20, peerTimeoutMs: 100 })
   let isSilent = false
@@ -365,7 +365,7 @@ test('a peer that has announced a pause may be silent for so much longer', async
   assert.ok(performance.now() - silentSinceMs >= pauseMs)
 })
 
-test('a peer that takes no data: appends beyond the limit are reported as dropped, heartbeats are still sent', async (t) => {
+test('if a peer reads nothing, appends beyond the limit are reported as dropped and heartbeats are still sent', async (t) => {
   const subject = await start(t, 1, { queuedBytesMax: 4 * MIB })
   const broker = await rawBroker(t, (peer) => peer.say({ kind: 'pong' }))
   subject.peers.setPeers(new Map([[2, broker.address]]))
@@ -394,7 +394,7 @@ test('a peer that takes no data: appends beyond the limit are reported as droppe
   assert.equal(subject.peers.stats.messagesUnsent, messagesUnsent)
 })
 
-test('no announcement is missing: a connection without room for one ends, and the next begins with all', async (t) => {
+test('an announcement that does not fit the queue closes the connection instead of being lost', async (t) => {
   const subject = await start(t, 1, { queuedBytesMax: MIB, peerTimeoutMs: 60_000 })
   const broker = await rawBroker(t, (peer) => peer.say({ kind: 'pong' }))
   subject.peers.setPeers(new Map([[2, broker.address]]))
@@ -407,7 +407,7 @@ test('no announcement is missing: a connection without room for one ends, and th
   await waitFor(() => subject.peers.isUp(2), 'up again')
 })
 
-test('a message larger than the queue goes when nothing else waits', async (t) => {
+test('a message larger than the queue limit is sent if the queue is empty', async (t) => {
   const [one, two] = [await start(t, 1, { queuedBytesMax: MIB }), await start(t, 2)]
   one.peers.setPeers(new Map([[2, two.peers.address]]))
   await waitFor(() => one.peers.isUp(2), 'up')
@@ -447,7 +447,7 @@ test('a turn with very many messages or bytes is cut into frames, in order', asy
   assert.ok(one.peers.stats.raftFramesSent >= 10)
 })
 
-test('a peer that appears is dialled when it dials, not after a pause', async (t) => {
+test('a peer is dialled as soon as it connects, without backoff', async (t) => {
   const one = await start(t, 1, { reconnectMinMs: 60_000, reconnectMaxMs: 60_000 })
   const gone = await start(t, 2)
   const { address } = gone.peers
@@ -462,7 +462,7 @@ test('a peer that appears is dialled when it dials, not after a pause', async (t
   await waitFor(() => one.peers.isUp(2) && two.isUp(1), 'up')
 })
 
-test('requests are bounded: more than may wait are refused', async (t) => {
+test('requests beyond the in-flight limit are rejected', async (t) => {
   const [one, two] = [await start(t, 1, { requestsMax: 3, bodyBytesMax: 1_000 }), await start(t, 2, { requestsMax: 2 })]
   one.peers.setPeers(new Map([[2, two.peers.address]]))
   await waitFor(() => one.peers.isUp(2), 'up')

@@ -194,7 +194,7 @@ export class TcpPeers implements PeerNetwork {
     if (peer !== null && !listener.mayReplicate(peer)) link.restart('another process is registered under its id now')
   }
 
-  /** The listener is called after the caller is done. */
+  /** Removes a link. Closing is deferred, so that the listener is not called from within the caller. */
   #drop(link: PeerLink, reason: string): void {
     this.#links.delete(link.brokerId)
     queueMicrotask(() => link.close(reason))
@@ -206,7 +206,7 @@ export class TcpPeers implements PeerNetwork {
     this.#acceptor.tick()
   }
 
-  /** After all callbacks of this turn, those of other sockets included. */
+  /** Schedules a flush after all I/O callbacks of this event loop turn, including those of other sockets. */
   #flushLater(): void {
     this.#flush ??= setImmediate(() => this.#flushNow())
   }

@@ -111,7 +111,7 @@ async function logged({ reasons }: Subject, reason: RegExp): Promise<void> {
   await waitFor(() => reasons.some((each) => reason.test(each)), `${reason} in ${reasons.join('; ')}`)
 }
 
-test('brokers with their certificates exchange messages of every size, requests and answers', async (t) => {
+test('brokers with valid certificates exchange messages of every size, requests and responses', async (t) => {
   const [one, two] = [await start(t, 1), await start(t, 2)]
   connectAll(one, two)
   await waitFor(() => one.peers.isUp(2) && two.peers.isUp(1), 'both connections')
@@ -132,7 +132,7 @@ test('a peer that cannot prove the identity in its hello is rejected, and both s
   // Rejected peers must not leak sockets, which would count against the limit.
   const subject = await start(t, 1, { limits: { connectionsMax: 3 } })
   const cases: readonly [RegExp, KeyedCertificate | null][] = [
-    [/says that it is broker 2, but its certificate is not for broker-2\.c\.stratalog/, ofBroker(3)],
+    [/claims to be broker 2, but its certificate is not for broker-2\.c\.stratalog/, ofBroker(3)],
     [/is not for broker-2/, ofBroker(2, { clusterId: 'other' })],
     [/is not for broker-2/, ofOther('alice')],
     [/is not for broker-2/, ofOther('broker-2.c.stratalog')],
@@ -155,7 +155,7 @@ test('a peer that cannot prove the identity in its hello is rejected, and both s
   assert.deepEqual(subject.listener.events, [])
 })
 
-test('a broker that dials sends nothing to one that cannot prove to be the broker it wants', async (t) => {
+test('a dialling broker sends nothing to a peer that cannot prove the expected identity', async (t) => {
   const dialler = await start(t, 1)
   const cases: readonly [RegExp, KeyedCertificate][] = [
     [/ERR_TLS_CERT_ALTNAME_INVALID/, ofBroker(3)],
@@ -175,7 +175,7 @@ test('a broker that dials sends nothing to one that cannot prove to be the broke
   }
 })
 
-test('an address without a known broker: any broker of the cluster may answer, a user may not', async (t) => {
+test('a request to an address accepts any broker certificate of the cluster, but no client certificate', async (t) => {
   const joining = await start(t, 4, { identity: { clusterId: null } })
   const [member, user] = [await start(t, 2), await start(t, 3, { certificate: ofOther('alice') })]
   const ask = ({ peers }: Subject) => joining.peers.requestAt(peers.address, 'echo', Buffer.from('hello'), TIMEOUT_MS)
@@ -186,7 +186,7 @@ test('an address without a known broker: any broker of the cluster may answer, a
   await assert.rejects(ask(founder), /neither side belongs to a cluster yet/)
 })
 
-test('from plain connections to TLS: neighbouring steps work together, others are refused', async (t) => {
+test('during a migration to TLS, adjacent modes interoperate and others are rejected', async (t) => {
   const steps = ['off', 'accept', 'dial', 'required'] as const
   for (const [index, step] of steps.entries()) {
     for (const [nextIndex, next] of steps.entries()) {
@@ -197,17 +197,17 @@ test('from plain connections to TLS: neighbouring steps work together, others ar
         await waitFor(() => one.peers.isUp(2) && two.peers.isUp(1), `${step} with ${next}`)
         assert.equal((await one.peers.request(2, 'echo', Buffer.from('x'), TIMEOUT_MS)).toString(), 'x')
       } else if (next === 'required') {
-        await logged(one, /it refuses: it speaks without TLS, and peer\.tls is required here/)
-        await logged(two, /it speaks without TLS/)
+        await logged(one, /it refuses: it does not use TLS, but this broker requires peer\.tls/)
+        await logged(two, /it does not use TLS/)
       } else {
-        await logged(one, /peer\.tls is off here/)
+        await logged(one, /peer\.tls is off on this broker/)
       }
       await Promise.all([one.peers.close(), two.peers.close()])
     }
   }
 })
 
-test('a new certificate counts for new connections, and ends none', async (t) => {
+test('a new certificate applies to new connections and closes no open ones', async (t) => {
   const [one, two] = [await start(t, 1), await start(t, 2)]
   connectAll(one, two)
   await waitFor(() => one.peers.isUp(2) && two.peers.isUp(1), 'both connections')

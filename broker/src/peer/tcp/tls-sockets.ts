@@ -25,7 +25,7 @@ import type { PeerAddress } from '../peer-port.ts'
 import { TLS_HANDSHAKE } from './frame-reader.ts'
 import { type AcceptedSockets, PLAIN_SOCKETS, type SocketFactory } from './socket-factory.ts'
 
-/** PEM; they may be replaced at any time. */
+/** Certificate, key and CA in PEM. They can be replaced at any time. */
 export interface PeerCredentials {
   readonly current: { readonly cert: string; readonly key: string; readonly ca: string | undefined }
   /** @returns removes the listener. */
@@ -62,7 +62,7 @@ export class TlsSockets implements SocketFactory {
 
   acceptor(listener: AcceptedSockets, timeoutMs: number): (socket: Socket) => void {
     const { mode, credentials } = this.#options
-    // Never listens: it is handed the sockets that begin with a TLS handshake.
+    // This server never listens. It is passed the sockets that begin with a TLS handshake.
     const server = createServer({
       ...this.#contextOptions(),
       requestCert: true,
@@ -82,7 +82,7 @@ export class TlsSockets implements SocketFactory {
       onFirstByte(socket, (first) => {
         socket.setTimeout(0)
         if (first === TLS_HANDSHAKE) server.emit('connection', socket)
-        else if (mode === 'required') refuse(socket, 'it speaks without TLS, and peer.tls is required here', listener)
+        else if (mode === 'required') refuse(socket, 'it does not use TLS, but this broker requires peer.tls', listener)
         else listener.onReady(socket, null)
       })
     }
@@ -140,7 +140,9 @@ export class TlsSockets implements SocketFactory {
   }
 }
 
-/** Calls `listener` in the same turn in which the socket can be handed on, with all its bytes still to be read. */
+/**
+ * Peeks at the first byte. Calls `listener` synchronously after pushing it back, so the socket can be passed on unread.
+ */
 function onFirstByte(socket: Socket, listener: (first: number | undefined) => void): void {
   const look = (): void => {
     const head = socket.read() as Buffer | null

@@ -19,7 +19,7 @@ const broker = issueBrokerCertificate(authority, {
   hosts: ['a.example', '10.0.0.7', '2001:db8::7', '::ffff:10.0.0.7', 'bücher.example'],
 })
 
-test('a broker proves its number, its hosts and nothing else', () => {
+test('a broker certificate is valid for its id and hosts only', () => {
   const certificate = new X509Certificate(broker.certificate)
   const options = { subject: 'never', wildcards: false } as const
   for (const name of ['broker-7.Orders_1.stratalog', 'a.example', 'xn--bcher-kva.example']) {

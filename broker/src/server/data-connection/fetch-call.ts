@@ -118,7 +118,7 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
     const startMs = clock.monotonicMs()
     writeFrame(socket, dataFrame(message), (error) => {
       if (bytes >= BACKLOG_BYTES) this.#isLineFast = clock.monotonicMs() - startMs < FAST_LINE_MS
-      // After an error the socket may still read from them.
+      // After an error the socket may still reference the buffers, so they are not returned to the pool.
       if (!error) for (const memory of memories) memory.release()
       this.#flushed(bytes)
     })

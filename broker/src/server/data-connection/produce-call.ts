@@ -29,7 +29,7 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
   readonly #connections: Pick<DataConnections, 'expect'>
   readonly #messageBytesMax: number
   readonly #waiting: Buffer[] = []
-  /** The data connection message that is being delivered. */
+  /** The message from the data connection that is being delivered. */
   #passing: Buffer | null = null
   #socket: Socket | null = null
   #onHalfClose: () => void = () => {}
@@ -124,7 +124,7 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
 
   #move(): void {
     if (this.#socket === null || this.#hasMoved) {
-      throw new StratalogError('INVALID_REQUEST', 'data_moves must follow data_ready, and come once')
+      throw new StratalogError('INVALID_REQUEST', 'data_moves must be sent exactly once, after data_ready')
     }
     this.#hasMoved = true
     this.#passOn()

@@ -16,9 +16,9 @@ export interface ClientCall {
 
 export class CallContext implements RequestContext {
   readonly connection: ClientConnection
-  /** Set before a handler sees it. */
+  /** Set before the handler runs. */
   principal: Principal = ANONYMOUS
-  /** Set before a handler sees it, except in calls that need no authentication. */
+  /** Set before the handler runs, except in calls that need no authentication. */
   authorization: CallAuthorization | null = null
   readonly #call: ClientCall
   readonly #onEnd: (listener: () => void) => void
@@ -46,7 +46,7 @@ export class CallContext implements RequestContext {
     return Number.isFinite(deadlineMs) ? deadlineMs : null
   }
 
-  /** For unary calls. */
+  /** Calls `listener` if a unary call ends without its response having been sent. */
   onResponseLost(listener: () => void): void {
     this.#onEnd(() => {
       if (!wasResponseSent(this.#call)) listener()

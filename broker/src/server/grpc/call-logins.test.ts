@@ -78,7 +78,7 @@ function codeOf(error: ServiceError): string | undefined {
   return packed instanceof Buffer ? decodeStatusDetails(packed)?.code : undefined
 }
 
-test('calls act for the user of their header; health is open to all', async (t) => {
+test('calls run as the user in their header, and health checks need no authentication', async (t) => {
   const { client, callers } = await start(t)
   await call(client, HealthService.check)
   await call(client, MetadataService.describeCluster, headerOf('alice', 'secret'))
@@ -92,7 +92,7 @@ test('calls act for the user of their header; health is open to all', async (t) 
   assert.deepEqual(callers, ['alice'])
 })
 
-test('nothing but the login says for whom a call acts', async (t) => {
+test('only authentication determines the principal of a call', async (t) => {
   const { client, callers } = await start(t)
   const names = ['principal', 'user', 'x-user', 'x-forwarded-user', 'kafka-principal', 'stratalog-principal']
   const claims = new Metadata()
@@ -128,7 +128,7 @@ test('a stream keeps its user, receives its session lifetime, and ends with its 
   assert.deepEqual(callers, ['alice'])
 })
 
-test('a stream whose client says all at once loses nothing to its login', async (t) => {
+test('messages sent while a stream is being authenticated are not lost', async (t) => {
   const { client } = await start(t)
   const { path, requestSerialize, responseDeserialize } = ProduceService.produceStream
   const stream = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, headerOf('alice', 'secret'))

@@ -103,7 +103,7 @@ export class CallLogins {
     })
   }
 
-  /** Optional authentication for open calls: they are never rejected, but credentials are used if present. */
+  /** Optional authentication for public methods. The call is never rejected, but credentials are used if present. */
   #greet(context: CallContext, metadata: Metadata): Promise<void> | null {
     const { newcomer } = context.connection
     newcomer?.mayStay()
@@ -134,7 +134,7 @@ export class CallLogins {
   }
 }
 
-/** Null: the session does not expire, or its client does not re-authenticate. */
+/** Returns null if the session does not expire or its client does not re-authenticate. */
 function renewalKeyOf({ principal, mechanism, endsAtMs }: Session, metadata: Metadata): string | null {
   const sessionId = endsAtMs === null ? undefined : metadata.get(SESSION_HEADER)[0]
   return sessionId === undefined ? null : JSON.stringify([sessionId, mechanism, principal.kind, principal.name])

@@ -5,7 +5,7 @@ import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { bytesOf, open, REPLAY } from '../../testing/clients/fetch-stream.ts'
 import { TestAcls } from '../../testing/open-access.ts'
 
-test('a start is answered at once with the bounds, then with data up to the credit', async () => {
+test('a start gets the bounds immediately, then data up to the credit', async () => {
   const { partition, request, settle } = open()
   partition('a', 50)
   request({ starts: [{ handle: 1, topic: 'a', offset: 10, creditBytes: 1000 }] })
@@ -56,7 +56,7 @@ test('commits are pushed; control batches move the reader on without data', asyn
   assert.equal(bytesOf(await settle()), 200)
 })
 
-test('a leader that knows less than the reader sends it away or to wait, and never to another offset', async () => {
+test('a leader that is behind the reader redirects it or makes it wait, and never changes its offset', async () => {
   const { partition, request, settle } = open()
   partition('a', 4).uncommittedCount = 2
   request({
@@ -92,7 +92,7 @@ test('a bounded read ends at its end, by position', async () => {
   assert.equal(call.ending, null)
 })
 
-test('an offset outside of the log is refused with what was asked, what exists and why', async () => {
+test('the error for an out-of-range offset has the requested offset, the valid range and the cause', async () => {
   const { partition, request, settle } = open()
   partition('a', 10).logStartOffset = 5
   request({
@@ -127,7 +127,7 @@ test('an offset outside of the log is refused with what was asked, what exists a
   })
 })
 
-test('retention that overtakes a reader, a partition that goes away and a failed read end their handle only', async () => {
+test('retention, a removed partition and a failed read end only the affected handle', async () => {
   const { partition, request, settle } = open()
   const slow = partition('slow', 10)
   const gone = partition('gone', 10)
@@ -168,7 +168,7 @@ test('retention that overtakes a reader, a partition that goes away and a failed
   assert.equal(bytesOf(data), 100)
 })
 
-test('handles: used twice fails the call, never started is an answer, credit after the end is ignored', async () => {
+test('a reused handle fails the call, an unknown one gets an error, and late credit is ignored', async () => {
   const { partition, request, settle } = open()
   partition('a', 1)
   request({ credits: [{ handle: 9, bytes: 1 }] })
@@ -228,7 +228,7 @@ test('partitions take turns and messages stay near their target', async () => {
   for (const message of call.received) assert.ok(bytesOf(message.data ?? []) <= 2 << 20)
 })
 
-test('a silent handle gets a sign of life every few seconds', async () => {
+test('an idle handle gets a heartbeat every few seconds', async () => {
   const { partition, request, settle, session, clock } = open()
   partition('a', 0)
   request({ starts: [{ handle: 1, topic: 'a', offset: 0, creditBytes: 100 }] })
@@ -244,7 +244,7 @@ test('a silent handle gets a sign of life every few seconds', async () => {
   )
 })
 
-test('a half-closed stream ends when no more can come; a failed one listens to nothing', async () => {
+test('a half-closed stream ends when nothing more can be sent; a failed one removes its listeners', async () => {
   const { partition, request, settle, call } = open()
   partition('a', 5)
   request({ starts: [{ handle: 1, topic: 'a', offset: 0, creditBytes: 300 }] })
@@ -260,7 +260,7 @@ test('a half-closed stream ends when no more can come; a failed one listens to n
   assert.equal(log.listenerCount, 0)
 })
 
-test('a reader that takes any replica gets the one here; what it lacks is not available yet', async () => {
+test('a reader that accepts any replica reads the local one, where missing offsets are not available yet', async () => {
   const { partition, request, settle } = open()
   const replica = partition('a', 5)
   replica.unavailable = new StratalogError('NOT_LEADER_OR_FOLLOWER')

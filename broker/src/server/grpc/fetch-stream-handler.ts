@@ -40,10 +40,10 @@ interface Handle {
   readonly id: number
   readonly reader: PartitionReader
   creditBytes: number
-  /** Nothing more is sent for it. */
+  /** Set when nothing more may be sent for this partition. */
   isEnded: boolean
   lastSentMs: number
-  /** When it was last checked whether a follower should serve it. */
+  /** Time of the last check whether a follower should serve the partition. */
   lastSelectedMs: number
   /** Set while a read waits for fetch memory. */
   waiting: Reservation | null
@@ -69,7 +69,7 @@ export class FetchStreamHandler {
   readonly #readyReplays = new Set<Handle>()
   readonly #outbox: FetchOutbox
   #readCount = 0
-  /** Number of delayed errors. */
+  /** Number of error responses that are being delayed. */
   #delayedCount = 0
   readonly #wake = (): void => this.#schedule()
   #isTurnScheduled = false

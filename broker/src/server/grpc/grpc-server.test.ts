@@ -110,7 +110,7 @@ test('a client may send the whole window of a stream, and of a connection, befor
   assert.ok((session.state.remoteWindowSize ?? 0) <= CONNECTION_WINDOW_BYTES - STREAM_WINDOW_BYTES + 65_535)
 })
 
-test('answers have no date', async (t) => {
+test('responses have no date header', async (t) => {
   const { server, client } = await start(t)
   server.serverStream(HealthService.watch, (_request, stream) => stream.write({ status: 1 }, 1))
   const { path, requestSerialize, responseDeserialize } = HealthService.watch
@@ -139,7 +139,7 @@ test('a paused stream reads one message ahead at most', async (t) => {
   duplex.cancel()
 })
 
-test('errors: ours keep their name, others are named, a broken invariant is reported', async (t) => {
+test('a StratalogError keeps its code, other errors are converted, and a broken invariant is reported', async (t) => {
   const { server, client, broken } = await start(t)
   const failures: unknown[] = [
     new StratalogError('OVERLOADED', 'too much', { metadata: { limit: '5' } }),
@@ -246,7 +246,7 @@ test('a client that connects before the broker is ready is served once it is', a
   assert.equal((await answer).status, 1)
 })
 
-test('a client that is silent for too long is gone; one that says anything is not', async (t) => {
+test('an unresponsive client is disconnected, and one that sends anything is not', async (t) => {
   const { clientPort, host, port } = await start(t, { silenceMs: 300 })
   const [mute, talker] = [connectTcp({ host, port }), connectTcp({ host, port })]
   for (const socket of [mute, talker]) socket.on('error', () => {}).resume()

@@ -75,7 +75,7 @@ function open(
   return { call, session, produced, send, answers, budget, clock, quotas }
 }
 
-test('batches go to the partition with their options; answers of one turn share a message', async () => {
+test('batches are appended with their options, and acknowledgements of one turn share a message', async () => {
   const { call, produced, send } = open()
   send(1, { timeoutMs: 99_999_999 })
   send(2, {
@@ -122,7 +122,7 @@ test('a bad batch is rejected by its number and the stream continues', async () 
   assert.equal(call.ending, null)
 })
 
-test('nothing of a partition is answered before a delayed error of it', async () => {
+test('a delayed error holds back later responses for its partition', async () => {
   const delayed: (() => void)[] = []
   const { produced, send, answers } = open({
     report: (error, done) => {
@@ -150,7 +150,7 @@ test('nothing of a partition is answered before a delayed error of it', async ()
   )
 })
 
-test('acks none: silence, unless the batch is refused', async () => {
+test('with acks none, only a rejected batch gets a response', async () => {
   const { send, answers, produced } = open()
   send(1, { acks: stratalog.v1.Acks.ACKS_NONE })
   send(2, { acks: stratalog.v1.Acks.ACKS_NONE })
@@ -163,7 +163,7 @@ test('acks none: silence, unless the batch is refused', async () => {
   )
 })
 
-test('acks that do not exist fail the call', () => {
+test('an unknown acks value fails the call', () => {
   const { send } = open()
   assert.throws(
     () => send(1, { acks: 9 as stratalog.v1.Acks }),
@@ -188,7 +188,7 @@ test('reading pauses above a budget and resumes at half of it', async () => {
   }
 })
 
-test('a client that does not take its answers is not read', async () => {
+test('a stream is paused while its client does not read responses', async () => {
   const { call, send, produced } = open()
   let sent = 0
   while (!call.isPaused && sent < 100_000) {
@@ -203,7 +203,7 @@ test('a client that does not take its answers is not read', async () => {
   assert.equal(call.isPaused, false)
 })
 
-test('what arrives after the client is gone is dropped, and the budgets come back', () => {
+test('results after a disconnect are dropped, and the budgets are released', () => {
   const { call, send, produced, budget } = open()
   send(1)
   call.disconnect()
@@ -212,7 +212,7 @@ test('what arrives after the client is gone is dropped, and the budgets come bac
   assert.equal(budget.usedBytes, 0)
 })
 
-test('a half-closed stream ends once everything is answered', async () => {
+test('a half-closed stream ends once all batches are acknowledged', async () => {
   const { call, send, produced } = open()
   send(1)
   call.halfClose()

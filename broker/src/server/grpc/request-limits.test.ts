@@ -30,7 +30,7 @@ test('bytes and fields are counted, nested ones where asked', () => {
   assert.equal(isRefused(batches(4), { ...SHAPE, depth: 2, fieldCountMax: 12 }), true)
 })
 
-test('any bytes are passed or refused, never anything else, and empty fields by the million are refused at once', () => {
+test('any input is accepted or rejected cleanly, and millions of empty fields are rejected quickly', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), fc.constantFrom<1 | 2>(1, 2), (bytes, depth) => {
       isRefused(bytes, { ...SHAPE, depth })

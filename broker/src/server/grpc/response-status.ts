@@ -1,16 +1,19 @@
-/** Whether the response of a unary call has been handed to its connection, which grpc-js does not report to handlers. */
+/**
+ * Detects whether the response of a unary call was written to its connection, which grpc-js does not report to
+ * handlers.
+ */
 import type { ServerHttp2Stream } from 'node:http2'
 import { invariant } from '@stratalog/proto'
 import { LocalUnaryCall } from './local-channel.ts'
 
-/** The calls of grpc-js, each of which wraps the next. */
+/** One of the nested call objects of grpc-js. */
 interface CallLayer {
   readonly call?: CallLayer
   readonly nextCall?: CallLayer
   readonly stream?: ServerHttp2Stream
 }
 
-/** Call it after the call has ended. The trailers follow the last byte of the message. */
+/** Must be called after the call has ended. Checks the trailers, which follow the last byte of the message. */
 export function wasResponseSent(call: object): boolean {
   if (call instanceof LocalUnaryCall) return call.wasResponseSent
   let layer = (call as CallLayer).call

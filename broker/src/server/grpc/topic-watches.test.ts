@@ -24,7 +24,7 @@ function open() {
   return { call, watches, watchers, change, seen }
 }
 
-test('the topics come at once, and again after a change', () => {
+test('topics are sent immediately and after each change', () => {
   const { call, change, seen } = open()
   call.take()
   assert.deepEqual(seen(), [0])
@@ -33,7 +33,7 @@ test('the topics come at once, and again after a change', () => {
   assert.deepEqual(seen(), [0, 1])
 })
 
-test('a client that takes nothing has one message waiting, and gets the newest once it has taken it', () => {
+test('a client that does not read has one message pending, then receives the latest state', () => {
   const { call, change, seen } = open()
   for (let i = 0; i < 5; i++) change()
   assert.equal(call.written.length, 1)
@@ -42,7 +42,7 @@ test('a client that takes nothing has one message waiting, and gets the newest o
   assert.deepEqual(seen(), [0, 5])
 })
 
-test('a watch that has ended is forgotten; a stop ends the others', () => {
+test('an ended watch is removed, and shutdown ends the others', () => {
   const first = open()
   first.call.disconnect()
   first.change()

@@ -14,7 +14,7 @@ function opened() {
   return { sent, outbox: new WorkOutbox({ write: (message) => sent.push(message) }) }
 }
 
-test('what a worker gets in one turn is one message, in which refusals name their results', async () => {
+test('the output of one turn is one message, in which rejections identify their results', async () => {
   const { sent, outbox } = opened()
   const lost = new StratalogError('LOCK_LOST')
   outbox.addSettled([null, lost])
@@ -40,7 +40,7 @@ test('what a worker gets in one turn is one message, in which refusals name thei
   )
 })
 
-test('the loss of a job comes after the job', () => {
+test('a lost-job notice is sent after the job itself', () => {
   const { sent, outbox } = opened()
   outbox.addJobs([delivery(5)], false)
   outbox.sendNow({ lost: [delivery(5)] }, 0)

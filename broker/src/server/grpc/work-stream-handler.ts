@@ -96,7 +96,7 @@ export class WorkStreamHandler {
     if (want + wantAhead > 0) {
       this.#wantCount += want + wantAhead
       if (this.#wantCount > WANT_MAX) {
-        throw invalidField('want', `the worker has room for ${this.#wantCount} jobs; at most ${WANT_MAX} is allowed`)
+        throw invalidField('want', `the worker requested ${this.#wantCount} jobs; the limit is ${WANT_MAX}`)
       }
       queue.want(worker, want, wantAhead)
     }
@@ -145,14 +145,14 @@ export class WorkStreamHandler {
     this.#call.fail(error)
   }
 
-  /** Leaves without waiting for the call to close, which a client that does not read can delay. */
+  /** Removes the worker without waiting for the call to close, which a client that does not read can delay. */
   #onRevoked(): void {
     this.#isRevoked = true
     this.#leave()
     this.#outbox.flush()
   }
 
-  /** Unsent jobs do not use up a delivery attempt. */
+  /** Removes the worker from the queue. Its unsent jobs are released without counting as a delivery attempt. */
   #leave(): void {
     if (this.#session === null) return
     const { queue, worker } = this.#session

@@ -8,7 +8,7 @@ const RULES: BrowserRules = {
   isCertified: () => false,
 }
 
-test('a broker answers only by names that a stranger cannot have', () => {
+test('only host names that an attacker cannot own are accepted', () => {
   for (const host of [
     '127.0.0.1:9400',
     '[::1]:9400',
@@ -41,7 +41,7 @@ test('a browser is recognized without Fetch Metadata, and programs are not taken
   }
 })
 
-test('only the own page, an allowed one and programs may change something', () => {
+test('only the console, allowed origins and non-browser clients may make changes', () => {
   const host = 'a.example:9400'
   for (const headers of [
     { host },
@@ -61,7 +61,7 @@ test('only the own page, an allowed one and programs may change something', () =
   }
 })
 
-test('a page behind a proxy on this host is not taken for one that is looked at here', () => {
+test('a browser behind a local proxy is not treated as local', () => {
   const host = 'localhost:9400'
   assert.equal(isOnThisHost('127.0.0.1', { host, origin: 'http://localhost:9400' }), true)
   assert.equal(isOnThisHost('::1', { host: '[::1]:9400' }), true)

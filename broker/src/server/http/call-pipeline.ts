@@ -81,7 +81,7 @@ export class CallPipeline {
     if (this.#isDraining) throw new StratalogError('SHUTTING_DOWN')
     const { host } = request.headers
     if (isKnownHost(host, this.#options.browsers)) return
-    throw new HttpError(421, `this broker is not called ${host}; if it should be, add its address to http.origins`)
+    throw new HttpError(421, `unknown host ${host}; to allow it, add its address to http.origins`)
   }
 
   #sendError(call: HttpCall, error: StratalogError): void {

@@ -44,7 +44,7 @@ export class HttpApp {
       routerOptions: { maxParamLength: PATH_PARAMETER_LENGTH_MAX },
       trustProxy: trustedProxies.length > 0 && [...trustedProxies],
       frameworkErrors: (error, request, reply) => {
-        // These errors come before the hook of the CORS plugin.
+        // These errors occur before the hook of the CORS plugin runs.
         reply.headers(corsHeaders(request.headers.origin, options.browsers.origins))
         reject(error, request, reply)
       },

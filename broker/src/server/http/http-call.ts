@@ -63,7 +63,7 @@ export class HttpCall implements RequestContext {
       socket.off('close', end)
       this.#end.abort()
     }
-    // Also after a complete response, which releases the memory that was reserved for it.
+    // `close` also fires after a complete response, and releases the memory that was reserved for it.
     response.once('close', end)
     // A pipelined response that is still queued does not report that its connection has closed.
     if (response.socket === null) socket.setMaxListeners(0).once('close', end)

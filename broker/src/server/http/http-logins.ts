@@ -56,7 +56,7 @@ export class HttpLogins {
     call.session = session
     // With `auth = off` no password is checked, and there is no session to remember.
     if (session.credential === null) return
-    // The browser forgets the cookie that is replaced, and could never log it out.
+    // End the session of the cookie being replaced, because the browser discards it and could never log it out.
     const replaced = tokenOf(call)
     if (replaced !== null) await this.#sessions.end(replaced)
     const { token, lifetimeMs } = this.#sessions.issue(session.credential, session.endsAtMs)
@@ -87,7 +87,8 @@ function tokenOf({ request }: HttpCall): string | null {
 }
 
 function setCookie({ connection, request, response }: HttpCall, token: string, ageS: number): void {
-  // A proxy need not be trusted for this: the attribute only restricts the sender's own cookie. The first entry of a list is the browser's.
+  // `x-forwarded-proto` need not come from a trusted proxy here, because `Secure` only restricts the sender's own
+  // cookie. If the header is a list, its first entry describes the browser's connection.
   const isHttps = connection.isEncrypted || /^\s*https\b/i.test(String(request.headers['x-forwarded-proto']))
   const attributes = `Max-Age=${ageS}; Path=/; HttpOnly; SameSite=Strict${isHttps ? '; Secure' : ''}`
   response.setHeader('set-cookie', `${SESSION_COOKIE}=${token}; ${attributes}`)

@@ -8,7 +8,7 @@ export const HEADER_BYTES_MAX: number = 16 * 1024
 /** Longest time for which further input is discarded; closing with unread input would reset the connection before the response is read. */
 const LINGER_MS_MAX = 2_000
 
-/** @param calls those in flight on this connection. */
+/** @param calls the requests in flight on this connection. */
 export function rejectMalformed(cause: NodeJS.ErrnoException, socket: Duplex, calls: readonly HttpCall[]): void {
   // A failed parser accepts nothing more, so lingering cannot lead to a request being served.
   const mayLinger = cause.code?.startsWith('HPE_') === true && calls.length === 0

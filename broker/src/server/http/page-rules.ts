@@ -6,7 +6,7 @@ import type { HttpServerOptions } from './call-pipeline.ts'
 import type { HttpCall } from './http-call.ts'
 import { isReadOnly } from './http-logins.ts'
 
-/** Operations outside the area `records` that return the contents of records. */
+/** Operations outside the `records` area that return record contents. */
 const JOB_READS = new Set(['listSchedules', 'listDelayedJobs', 'peekJobs', 'takeJobs', 'listJobs', 'getJob'])
 
 /** Errors: CLUSTER_AUTHORIZATION_FAILED. */
@@ -19,11 +19,11 @@ export function assertPageMay(
   if (!settings.showsRecords && (area === 'records' || JOB_READS.has(id))) {
     throw refusedPage('console.records is false: this broker shows no records to web pages')
   }
-  // A browser hides other responses from a foreign page, but not the messages of a WebSocket.
+  // Browsers hide a cross-origin GET response from the page, but not WebSocket messages.
   if (method === 'GET' && call.openWebSocket === null) return
   if (!mayChange(call.request.headers, browsers)) {
-    const what = method === 'GET' ? 'open no WebSocket' : 'change nothing'
-    throw refusedPage(`pages of other origins may ${what} here, unless http.origins lists them`)
+    const what = method === 'GET' ? 'open WebSockets' : 'make changes'
+    throw refusedPage(`cross-origin pages may not ${what} unless http.origins lists them`)
   }
   if (method === 'GET') return
   if (!isOpen && isReadOnly(settings.console, call)) {

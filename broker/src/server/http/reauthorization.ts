@@ -16,7 +16,10 @@ export function watchCall(reauthorizer: Reauthorizer, call: HttpCall, session: S
   assertAuthorized(call)
 }
 
-/** A client is authenticated before its body is read, and can take its time to send it. These handlers check it again afterwards. */
+/**
+ * Wraps handlers so that they check authorization again. A client is authenticated before its body is read, and its
+ * access can be revoked while it is still sending.
+ */
 export function onlyIfAuthorized(handlers: Readonly<Record<string, Handler>>): Readonly<Record<string, Handler>> {
   const guarded = Object.entries(handlers).map(([id, handler]): [string, Handler] => [
     id,

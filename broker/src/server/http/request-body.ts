@@ -4,7 +4,10 @@ import { createGunzip, createInflate } from 'node:zlib'
 import { invalidField } from '../../service/invalid-field.ts'
 import { HttpError } from './error-answer.ts'
 
-/** Both have a window of 32 KiB. Brotli and zstd let the sender choose one of many MiB, outside the memory budgets. */
+/**
+ * gzip and deflate have a 32 KiB window. Brotli and zstd are not supported, because the sender could choose a window of
+ * many MiB, which the memory budgets do not cover.
+ */
 const DECODERS = new Map([
   ['gzip', createGunzip],
   ['x-gzip', createGunzip],

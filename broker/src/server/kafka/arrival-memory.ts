@@ -51,7 +51,7 @@ export class ArrivalMemory {
     return this.#usedBytes >= current(this.#limitBytes)
   }
 
-  /** @param bytes that the connection holds now; 0 = the request is being processed, or the connection is closed. */
+  /** @param bytes the connection's current usage; 0 once the request is being processed or the connection is closed. */
   hold(request: ArrivingRequest, bytes: number): void {
     const held = this.#held.get(request)
     const before = held?.bytes ?? 0

@@ -5,7 +5,7 @@
 import { KAFKA_ERRORS, type KafkaErrorName } from '@stratalog/kafka'
 import { ERRORS, type ErrorName, isStratalogError, messageOf, type StratalogError } from '@stratalog/proto'
 
-/** Codes that Kafka does not have. Its clients retry after the first four. */
+/** Translations of codes that Kafka does not have. Kafka clients retry after the first four. */
 const TRANSLATED: Readonly<Partial<Record<ErrorName, KafkaErrorName>>> = {
   OVERLOADED: 'REQUEST_TIMED_OUT',
   SHUTTING_DOWN: 'NOT_LEADER_OR_FOLLOWER',
@@ -41,10 +41,10 @@ const KNOWN_TO_SHARE_CONSUMERS: ReadonlySet<number> = new Set([
   KAFKA_ERRORS.UNKNOWN_TOPIC_ID,
 ])
 const OWN_CODES_MIN = 1000
-/** At three bytes per character this fits into a string of the protocol. */
+/** At three bytes per character, a message of this length fits into a Kafka protocol string. */
 const MESSAGE_CHARS_MAX = 10_000
 
-/** Truncated, because a message may quote an id that is as long as a string of the protocol can be. */
+/** Returns the message truncated, because it may quote an id that already has the maximum protocol string length. */
 export function errorMessageOf(error: unknown): string {
   return messageOf(error).slice(0, MESSAGE_CHARS_MAX)
 }
@@ -55,7 +55,10 @@ export function kafkaErrorCode(error: unknown): number {
   return code < OWN_CODES_MIN ? code : KAFKA_ERRORS[TRANSLATED[error.code] ?? 'UNKNOWN_SERVER_ERROR']
 }
 
-/** For a partition of a ShareFetch response. An error that consumers do not expect becomes one after which they retry. */
+/**
+ * Returns the error code for a partition of a ShareFetch response. Codes that consumers do not expect are mapped to a
+ * retriable one.
+ */
 export function shareFetchErrorCode(error: StratalogError): number {
   const code = kafkaErrorCode(error)
   return KNOWN_TO_SHARE_CONSUMERS.has(code) ? code : KAFKA_ERRORS.NOT_LEADER_OR_FOLLOWER

@@ -61,8 +61,8 @@ const ITEMS_MAX = 100_000
 /** Unread response bytes at which no further requests are started. */
 const UNSENT_BYTES_MAX = 1024 * 1024
 /**
- * Receives bytes that are not read directly into a request. All connections share it, because it is emptied after each
- * read.
+ * Read buffer for bytes that are not read directly into a request. All connections share it, because it is emptied
+ * after each read.
  */
 const shared: Buffer = Buffer.allocUnsafeSlow(64 * 1024)
 const NO_HEADER: RequestHeader = { apiKey: -1, apiVersion: 0, correlationId: 0, clientId: null }
@@ -77,7 +77,7 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
   readonly #shareSessions = new ShareSessions()
   #isNewcomer: boolean
   readonly #quotaPause: QuotaPause
-  /** The part of a request that the socket reads into; null for `shared`. */
+  /** The region of a request's buffer that the socket reads into; null if it reads into `shared`. */
   #place: Buffer | null = null
   #unsentBytes = 0
   /** Bytes of this connection that are counted in `arrivals`. */
@@ -276,7 +276,10 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
     return false
   }
 
-  /** Writes in flight are still acknowledged. The client learns the reason when it authenticates again, as Kafka has no response for it. */
+  /**
+   * Closes the connection after acknowledging the writes in flight. Kafka has no response for a revocation, so the
+   * client learns the reason when it authenticates again.
+   */
   #onRevoked(reason: string): void {
     if (!this.#isDraining) this.#refuse(reason, true)
   }
@@ -295,7 +298,7 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
     if (this.#isNewcomer && !this.#login.isNeeded) this.#welcome()
     this.#countMemory()
     if (this.#isDraining) {
-      if (this.#queue.length === 0) this.end('the broker stops')
+      if (this.#queue.length === 0) this.end('the broker is shutting down')
       return
     }
     const mustWait = this.#mustWait()
@@ -345,14 +348,14 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
     else if (this.#unsentBytes > 0 && isStalled) {
       this.close('the client does not read its responses')
     } else if (isStalled && this.#reader.isWithinRequest && !this.#isPaused) {
-      this.close('the client has stopped within a request')
+      this.close('the client stalled in the middle of a request')
     } else if (silentMs >= idleMs && this.#queue.length === 0 && !this.#quotaPause.isOn) this.end('the client is idle')
     else this.#socket.setTimeout(this.#periodMs)
   }
 
   #log(reason: string): void {
     const { logger } = this.#options
-    if (!this.#isEnding) logger.debug({ peer: this.#connection.clientAddress, reason }, 'a Kafka connection is closed')
+    if (!this.#isEnding) logger.debug({ peer: this.#connection.clientAddress, reason }, 'closing a Kafka connection')
   }
 
   #release(): void {

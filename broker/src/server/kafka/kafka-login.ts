@@ -85,7 +85,7 @@ export class KafkaLogin {
     return this.#options.connection
   }
 
-  /** Watches a request that waits, under the present session. */
+  /** Watches a long-polling request for revocation of the current session. */
   watchRequest(request: Identity): CallAuthorization {
     invariant(this.#session !== null, 'requests that wait are served only within a session')
     return this.#options.logins.reauthorizer.watch(request, this.#session)

@@ -110,7 +110,7 @@ test('ApiVersions lists what has a handler, in every version, and is never a rea
   assert.equal((await client.call(ApiVersions, 5, { ...software, clusterId: 'here', nodeId: 7 })).errorCode, 0)
 })
 
-test('Produce is begun as it comes, all else in turn; answers keep the order of the requests', async (t) => {
+test('Produce starts on arrival and other requests serially; responses keep request order', async (t) => {
   const gate = new Gate()
   const { connect } = await start(t, [
     kafkaHandler(Heartbeat, [0, 4], async (_, { groupId }) => {
@@ -150,7 +150,7 @@ test('Produce is begun as it comes, all else in turn; answers keep the order of 
   await Promise.all(all)
 })
 
-test('a request that wants no answer gets none; a refused one closes the connection, after earlier answers', async (t) => {
+test('a request without a response gets none; a rejected one closes the connection after earlier responses', async (t) => {
   const { connect } = await start(t, [
     kafkaHandler(Produce, [3, 13], (_, { acks, topicData }) => {
       if (topicData[0]!.name === 'refused') throw new StratalogError('NOT_LEADER_OR_FOLLOWER')
@@ -174,7 +174,7 @@ test('a request that wants no answer gets none; a refused one closes the connect
   await closed(client)
 })
 
-test('what is not served, and what is no request, closes the connection after earlier answers', async (t) => {
+test('unsupported and malformed requests close the connection after earlier responses', async (t) => {
   const { connect } = await start(t, [kafkaHandler(Heartbeat, [2, 4], async () => ({}))])
   const header = { correlationId: 1, clientId: 'x' }
   const frame = (...bytes: number[]) => [Buffer.from([0, 0, 0, bytes.length]), Buffer.from(bytes)]
@@ -196,7 +196,7 @@ test('what is not served, and what is no request, closes the connection after ea
   }
 })
 
-test('bytes behind the last field are passed over, as by Kafka', async (t) => {
+test('bytes after the last field are ignored, as in Kafka', async (t) => {
   const { connect } = await start(t, [kafkaHandler(Heartbeat, [2, 4], async () => ({}))])
   const client = await connect()
   const tooLong = Buffer.concat([
@@ -256,7 +256,7 @@ test('requests of any size, in pieces of any size', async (t) => {
   await answer
 })
 
-test('a client that never reads is given a bounded number of answers, then cut off; buffers come back', async (t) => {
+test('a client that never reads gets a bounded number of responses, is disconnected, and frees its buffers', async (t) => {
   let [begunCount, sentCount] = [0, 0]
   const records = Buffer.alloc(MIB)
   const { connect, port } = await start(
@@ -281,7 +281,7 @@ test('a client that never reads is given a bounded number of answers, then cut o
   assert.equal(sentCount, begunCount)
 })
 
-test('silence ends a connection: soon within a request, later between requests, never while the broker works', async (t) => {
+test('a connection times out early within a request, later between requests, and never while one is handled', async (t) => {
   const gate = new Gate()
   const heartbeat = kafkaHandler(Heartbeat, [0, 4], async (_, { groupId }) => {
     await gate.pass(groupId)
@@ -300,7 +300,7 @@ test('silence ends a connection: soon within a request, later between requests, 
   assert.equal((await answer).errorCode, 0)
 })
 
-test('a stop answers what was received, then ends the connections', async (t) => {
+test('shutdown completes received requests, then closes the connections', async (t) => {
   const gate = new Gate()
   const heartbeat = kafkaHandler(Heartbeat, [0, 4], async (_, { groupId }) => {
     await gate.pass(groupId)
@@ -322,7 +322,7 @@ test('a stop answers what was received, then ends the connections', async (t) =>
   await port.stop(60_000)
 })
 
-test('a connection is not read while its batches are not answered', async (t) => {
+test('a connection is not read while its batches are unacknowledged', async (t) => {
   const gate = new Gate()
   let count = 0
   const produce = kafkaHandler(

@@ -23,7 +23,7 @@ export class KafkaRequest implements KafkaContext {
   readonly correlationId: number
   readonly deadlineMs: number | null = null
   takesQuotaErrors = false
-  /** Null unless its handler waits. */
+  /** Null unless the handler can wait; see `KafkaHandler.waits`. */
   authorization: CallAuthorization | null = null
   /** Throttle time after the response, in ms. */
   throttleMs = 0

@@ -9,7 +9,7 @@ import { meteredHandlers } from './metered-handlers.ts'
 const { NOT_LEADER_OR_FOLLOWER, REBALANCE_IN_PROGRESS } = KAFKA_ERRORS
 const context = {} as KafkaContext
 
-test('requests are timed until their answer, and errors are found in the answer and in each partition of it', async () => {
+test('requests are timed until their response, and its top-level and partition errors are counted', async () => {
   let nowMs = 0
   const calls = new CallMeters()
   const partitionResponses = [
@@ -31,7 +31,7 @@ test('requests are timed until their answer, and errors are found in the answer 
   assert.deepEqual([ofProduce.times?.count, ofProduce.times?.sum, ofHeartbeat.times?.count], [1, 0.04, 1])
 })
 
-test('a handler that throws, at once or later, counts with its error and still throws', async () => {
+test('an error that a handler throws or rejects with is counted and propagated', async () => {
   const calls = new CallMeters()
   const fail = (): never => {
     throw new StratalogError('OVERLOADED')

@@ -11,7 +11,7 @@ function start() {
   return { clock, ends, pause }
 }
 
-test('a client waits as long as its request wants; the longest of several counts', async () => {
+test('a client is paused for its throttle time, and the longest of several applies', async () => {
   const { clock, ends, pause } = start()
   assert.equal(pause.begin(0), 0)
   assert.equal(clock.alarmCount, 0)
@@ -46,7 +46,7 @@ test('a member of a group can heartbeat in time; the rest of the wait follows la
   assert.deepEqual(ends, [2_000, 4_500, 5_000])
 })
 
-test('the session time-out that the member has named counts', () => {
+test('the session timeout that the member specified applies', () => {
   const { pause } = start()
   pause.heartbeatsWithin(30_000)
   pause.heartbeatsWithin(0)

@@ -21,9 +21,9 @@ export interface AnswerSink {
   refusalOf(request: KafkaRequest, apiKey: number): string | null
   /** Called for each response. @returns the throttle time to report, in ms. */
   throttle(request: KafkaRequest): number
-  /** Called when a response is ready. {@link RequestQueue.advance} must follow. */
+  /** Called when a response is ready. The sink must call {@link RequestQueue.advance}. */
   resume(): void
-  /** `request.sent()` must follow. */
+  /** Writes a response. The sink must call `request.sent()` afterwards. */
   send(pieces: readonly Uint8Array[], request: KafkaRequest): void
   /** Rejects a request by closing the connection after what was already sent. */
   refuse(request: KafkaRequest, reason: string): void
@@ -132,7 +132,7 @@ export class RequestQueue {
     try {
       request.answer = message === null ? null : encodeResponse(api, request.apiVersion, request.correlationId, message)
     } catch (error) {
-      request.answer = { closeReason: this.#toClientError(error, `encoding the answer to ${api.name}`).message }
+      request.answer = { closeReason: this.#toClientError(error, `encoding the response to ${api.name}`).message }
     }
   }
 

@@ -130,6 +130,6 @@ export class RequestReader {
 
   #refusal(): string {
     const { produceBytesMax, otherBytesMax } = this.#limits
-    return `a request of ${this.#size} bytes; Produce may have ${produceBytesMax}, others ${otherBytesMax}`
+    return `invalid request size ${this.#size}; limits are ${produceBytesMax} for Produce, ${otherBytesMax} for others`
   }
 }

@@ -36,7 +36,7 @@ test('a client that must authenticate is served one ApiVersions, then the SASL r
   for (const { key } of [ApiVersions, ApiVersions, Produce]) assert.equal(state.refusalOf(key), null)
 })
 
-test('a mechanism that is not offered ends it; names are case sensitive', () => {
+test('an unsupported mechanism ends authentication; names are case sensitive', () => {
   for (const mechanism of ['plain', 'OAUTHBEARER', '']) {
     const state = new SaslState(null, false)
     assert.deepEqual(state.handshake(mechanism, OFFERED, 0), { error: 'UNSUPPORTED_SASL_MECHANISM', begins: false })
@@ -82,7 +82,7 @@ test('a session without a limit is not renewed; one with a limit at most once a 
   assert.equal(state.handshake('PLAIN', OFFERED, 1_100).begins, true)
 })
 
-test('a login again is of the same user and mechanism', () => {
+test('re-authentication must use the same user and mechanism', () => {
   const state = loggedIn()
   state.handshake('PLAIN', OFFERED, 0)
   assert.equal(state.changeOfMechanism, null)
@@ -96,7 +96,7 @@ test('a login again is of the same user and mechanism', () => {
   assert.match(other.changeOfMechanism!, /from PLAIN to SCRAM-SHA-256/)
 })
 
-test('after the end of a session only a login is served', () => {
+test('after a session expires only re-authentication is served', () => {
   const state = loggedIn({ isOver: true })
   assert.match(state.refusalOf(Produce.key)!, /session has ended/)
   assert.match(state.refusalOf(ApiVersions.key)!, /session has ended/)

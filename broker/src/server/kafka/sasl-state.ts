@@ -120,7 +120,10 @@ export class SaslState {
     this.#phase = 'ended'
   }
 
-  /** Null before the first SASL authentication, which may be for any user regardless of the certificate. */
+  /**
+   * The session of the last SASL authentication. Null before the first, which may be for any user regardless of the
+   * certificate.
+   */
   get #lastLogin(): SaslSession | null {
     const mechanism = this.#session?.mechanism ?? 'certificate'
     return mechanism === 'certificate' ? null : this.#session

@@ -92,7 +92,7 @@ function resultsOf(
   return results
 }
 
-/** Whether the batches ascend, and have one known type for all their records or for each. */
+/** Whether the batches are in ascending order, and each has either one valid type or one per record. */
 function areValid(batches: readonly AcknowledgementBatch[], mayRenew: boolean): boolean {
   const isAllowed = (type: number): boolean =>
     OUTCOMES[type] !== undefined && (mayRenew || OUTCOMES[type].kind !== 'extend')

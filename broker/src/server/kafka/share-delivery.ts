@@ -40,11 +40,11 @@ interface AcquiredRecord extends ShareRecord {
 interface ReadPartition extends SharePlace {
   readonly batches: readonly Buffer[]
   readonly sizeBytes: number
-  /** Those in the batches, ascending. */
+  /** The acquired records in these batches, in ascending order. */
   readonly records: readonly AcquiredRecord[]
 }
 
-/** Locks of which more than this fraction has passed during the read are renewed before the records are sent. */
+/** Locks are renewed before the records are sent if the read took more than this fraction of the lock duration. */
 const RENEWAL_FRACTION = 0.1
 
 export class ShareDelivery {
@@ -53,7 +53,7 @@ export class ShareDelivery {
   readonly #session: ShareSession
   readonly #sink: ShareResponseSink
   readonly #reservation: Reservation
-  /** Acquired, and neither sent nor settled. */
+  /** Records that are acquired but neither sent nor settled. */
   readonly #pending = new Set<AcquiredRecord>()
 
   constructor(services: Services, context: KafkaContext, session: ShareSession, sink: ShareResponseSink) {
@@ -65,7 +65,10 @@ export class ShareDelivery {
     context.onSent(() => this.#reservation.release())
   }
 
-  /** @param mayWait called after partitions were refused: false if the response has something to report. Errors: those of the coordinator. */
+  /**
+   * @param mayWait called after partition errors were added; returns false if the response already has something to
+   *   report. Errors: those of the coordinator.
+   */
   async run(request: ShareFetchRequest, mayWait: () => boolean): Promise<void> {
     const { shares } = this.#services
     const untilMs = shares.nowMs() + request.maxWaitMs
@@ -157,7 +160,7 @@ export class ShareDelivery {
         this.#sink.refuse({ topicId, partition }, error)
       }
     }
-    // The coordinator read these before they were removed, and would offer them again.
+    // These records were deleted after the coordinator read them. Acknowledge them, or it would deliver them again.
     for (const record of removed) this.#pending.delete(record)
     await this.#settle(removed, { kind: 'done' })
     return found
@@ -172,7 +175,7 @@ export class ShareDelivery {
       .filter(({ records }) => records.length > 0)
   }
 
-  /** Synchronous, so that the check of the member's access still holds when the response is sent. */
+  /** Adds the records to the response. Synchronous, so that the authorization check still holds when it is sent. */
   #send(read: readonly ReadPartition[]): void {
     const { shares } = this.#services
     const lockedUntilMs = shares.nowMs() + this.#session.lockMs
@@ -191,7 +194,9 @@ export class ShareDelivery {
     shares.spend(this.#context, sentBytes)
   }
 
-  /** Topics with the partitions that this broker leads. The others are refused with the reason. */
+  /**
+   * Returns the topics with the partitions that this broker leads, and adds an error to the response for the others.
+   */
   #readableTopics(): readonly ReadableTopic[] {
     const { topicNames, shares } = this.#services
     const topics = new Map<string, ReadableTopic>()
@@ -209,7 +214,7 @@ export class ShareDelivery {
     return [...topics.values()]
   }
 
-  /** Why the member must not get records of this topic now, or null. */
+  /** Returns the error that denies the member this topic's records, or null. */
   #denialOf(topicId: string): StratalogError | null {
     const name = revocationOf(this.#context) ?? this.#services.topicNames.of(this.#context, 'read', topicId)
     return isStratalogError(name) ? name : null
@@ -220,7 +225,7 @@ export class ShareDelivery {
   }
 }
 
-/** By topic, partition and offset. */
+/** Expands the acquired ranges into records, ordered by topic, partition and offset. */
 function recordsOf(topics: readonly ReadableTopic[], taken: SharedJobs): readonly AcquiredRecord[] {
   const records: AcquiredRecord[] = []
   for (const [index, { epoch, runs }] of taken.topics.entries()) {

@@ -28,7 +28,7 @@ test('requests continue a session one by one, until it is closed', () => {
   assert.equal(sessions.find('g', 'm', 3), KAFKA_ERRORS.SHARE_SESSION_NOT_FOUND)
 })
 
-test('with its connection, or a successor, a session ends and gives back what it held', () => {
+test('a session ends and releases its records when its connection closes or it is replaced', () => {
   const sessions = new ShareSessions()
   const released: number[] = []
   sessions.onEnd((session) => {
@@ -59,7 +59,7 @@ test('a session acquires about twice as many records as fit into its responses',
   assert.deepEqual([0, 999, 999, 999].map(respond), [200, 200, 400, 500])
 })
 
-test('a record is forgotten when its lock is over, unless that was extended', () => {
+test('a record is dropped when its lock expires, unless it was extended', () => {
   const session = opened(new ShareSessions())
   add(session, 0, 1, 100)
   add(session, 2, 2, 150)

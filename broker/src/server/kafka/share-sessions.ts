@@ -44,9 +44,15 @@ export class ShareSession {
   lockMs = 30_000
   /** Whether the member may renew its locks, as the coordinator reported last. */
   allowsRenew = true
-  /** The most records to acquire for one response. It follows what fits, because records that do not fit must be given back. */
+  /**
+   * Maximum number of records to acquire for one response. It adapts to how many fit, because the rest must be
+   * released.
+   */
   countMax: number = Number.POSITIVE_INFINITY
-  /** Resolves when the coordinator has the records that the last response gave back, so that newer ones do not overtake them. */
+  /**
+   * Resolves when the records that did not fit into the last response are released at the coordinator, so that newer
+   * ones do not overtake them.
+   */
   givingBack: Promise<unknown> = Promise.resolve()
   /** Response counter, used to rotate which partition comes first. */
   turn = 0
@@ -81,8 +87,9 @@ export class ShareSession {
   }
 
   /**
-   * Adapts {@link countMax} to a response that had capacity for `sentCount` of `acquiredCount` records. It covers all that were given back:
-   * the coordinator queues them behind earlier ones, so acquiring only a part would reorder them.
+   * Adapts {@link countMax} to a response that had capacity for `sentCount` of `acquiredCount` records. The new limit
+   * covers all released records, because the coordinator queues them behind earlier ones and acquiring only some would
+   * reorder them.
    */
   noteResponse(acquiredCount: number, sentCount: number): void {
     if (sentCount === acquiredCount) this.countMax *= 2
@@ -126,7 +133,7 @@ export class ShareSession {
     }
   }
 
-  /** Forgets all records. @returns them. */
+  /** Removes all held records from the session and returns them. */
   release(): readonly ShareRecord[] {
     const released = [...this.#partitions.values()].flatMap(({ topicId, partition, held }) => {
       return [...held].map(([offset, { epoch, attempt }]) => ({ topicId, partition, offset, epoch, attempt }))

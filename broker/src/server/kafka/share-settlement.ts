@@ -1,4 +1,4 @@
-/** Outcomes of share group records that the broker decides, not the member. */
+/** Settles share group records on the broker's own initiative, without an acknowledgement from the member. */
 import { isStratalogError } from '@stratalog/proto'
 import type { ClientServices } from '../../service/client-services.ts'
 import type { RequestContext } from '../../service/request-context.ts'
@@ -35,7 +35,7 @@ export async function settleRecords(
   return new Set(settled.flat())
 }
 
-/** The groups, and the items of each, keep their order. */
+/** Groups items by key, preserving the order of groups and items. */
 export function groupedBy<Item>(items: readonly Item[], keyOf: (item: Item) => string): Item[][] {
   const groups = new Map<string, Item[]>()
   for (const item of items) {

@@ -5,7 +5,7 @@ import { ANY_TOPIC_ID } from './named-topic.ts'
 
 const TOPIC_IDS_SINCE = 13
 
-/** As in Kafka, a partition that is listed twice keeps its first place and its last values. */
+/** As in Kafka, a partition that is listed twice keeps its first position and its last values. */
 export function wantedPartitions(
   request: FetchRequest,
   apiVersion: number,
@@ -26,7 +26,7 @@ export function wantedPartitions(
         topic,
         partition,
         offset: fetchOffset,
-        // Unlike other requests, Fetch takes any negative epoch as unknown.
+        // Unlike other requests, Fetch treats any negative epoch as unknown.
         leaderEpoch: Math.max(-1, currentLeaderEpoch),
         lastEpoch: lastFetchedEpoch,
         maxBytes: partitionMaxBytes,
@@ -39,7 +39,7 @@ export function wantedPartitions(
   return { usesTopicIds, wanted, forgotten }
 }
 
-/** A copy, because a session would keep the whole pool of `Buffer.from` in memory. */
+/** Returns a copy, because a fetch session would otherwise pin the whole pool of `Buffer.from` in memory. */
 function idBytesOf(topicId: string): Uint8Array {
   return new Uint8Array(Buffer.from(topicId, 'hex'))
 }

@@ -101,7 +101,7 @@ export class ClientPort {
     return [...this.#connections.values()].filter((connection) => !this.#unidentified.has(connection))
   }
 
-  /** For the metrics. */
+  /** Connection counts for the metrics. */
   get figures(): ConnectionFigures {
     const counts = new Map(Array.from(this.#servers.keys(), (protocol) => [protocol as string, 0]))
     for (const { protocol } of this.#connections.values()) {
@@ -117,9 +117,9 @@ export class ClientPort {
   }
 
   /**
-   * Accepts connections; they are served from {@link admit} on.
+   * Starts accepting connections. They are served once {@link admit} is called.
    *
-   * @param address port 0 = any free one. Errors: StartupError PORT_IN_USE, LISTEN_FAILED.
+   * @param address port 0 selects any free port. Errors: StartupError PORT_IN_USE, LISTEN_FAILED.
    */
   listen({ host, port }: HostPort, listener: Listener = defaultListener(null)): Promise<HostPort> {
     const server = createServer({ noDelay: true }, (socket) => this.#onConnection(socket, listener))
@@ -161,7 +161,7 @@ export class ClientPort {
     }
   }
 
-  /** Finds a connection by its addresses. One that has just closed gets a substitute with its own budgets. */
+  /** Finds a connection by its addresses. If it has just closed, returns a placeholder with its own budgets. */
   find(ends: ConnectionEnds): ClientConnection {
     return this.#connections.get(connectionKey(ends)) ?? new PortConnection(null, defaultListener(null), this.#limits)
   }
@@ -281,7 +281,7 @@ export class ClientPort {
     this.#unidentified.delete(connection)
     const { clientAddress: peer } = connection
     if (protocolOf(head) === 'tls' && this.#tls === null) {
-      this.#warnings.warn({ peer }, 'refused a client that speaks TLS: tls = off here')
+      this.#warnings.warn({ peer }, 'refused a TLS client because tls = off')
     } else {
       this.#logger.debug({ peer, firstBytes: head.toString('latin1', 0, 16) }, 'unsupported protocol')
     }

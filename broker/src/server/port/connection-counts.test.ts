@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ConnectionCounts } from './connection-counts.ts'
 
-test('one address cannot take the connections of all', () => {
+test('one address cannot use up all connections', () => {
   const warnings: object[] = []
   const logger = { info: () => {}, warn: (fields: object) => warnings.push(fields), error: () => {} }
   const counts = new ConnectionCounts({ connectionsMax: 5, addressConnectionsMax: 3 }, logger)

@@ -43,7 +43,7 @@ export class ConnectionCounts {
   /** Counts and logs a rejection. @param limit the limit that was exceeded. */
   refuse(limit: object): false {
     this.refusedCount++
-    // Powers of two: a flood of connections must not become a flood of log lines.
+    // Log only at powers of two, so that a flood of connections does not flood the log.
     if (Number.isInteger(Math.log2(this.refusedCount))) {
       this.#logger.warn({ ...limit, refusedCount: this.refusedCount }, 'too many connections: refused one')
     }

@@ -3,7 +3,10 @@ import { DATA_CONNECTION_START } from '@stratalog/proto'
 
 export type Protocol = 'grpc' | 'kafka' | 'http' | 'data'
 
-/** HTTP/2 begins with `PRI * HTTP/2.0`; methods of HTTP/1.1 begin with P, too. */
+/**
+ * Prefixes that identify a protocol. HTTP/2 begins with `PRI * HTTP/2.0`; one byte is not enough, because HTTP/1.1
+ * methods can begin with P too.
+ */
 const STARTS: readonly (readonly [string, Protocol])[] = [
   ['PRI ', 'grpc'],
   [DATA_CONNECTION_START, 'data'],

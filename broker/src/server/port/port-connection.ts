@@ -47,9 +47,11 @@ export class PortConnection implements ClientConnection {
   certificate: CertificateIdentity | null = null
   /** Null until the protocol is identified. */
   protocol: Protocol | null = null
-  /** Whether silence closes the connection: its protocol has pings or is not identified yet. */
+  /**
+   * Whether the connection is closed when it receives nothing. True if its protocol has pings or is not identified yet.
+   */
   mustTalk = true
-  /** Checks that have found no protocol yet. */
+  /** Number of liveness checks at which the protocol was still unidentified. */
   unidentifiedChecks = 0
   readonly #tcpSocket: Socket | null
   #newcomer: WaitingClient | null = null
@@ -108,7 +110,7 @@ export class PortConnection implements ClientConnection {
 
   /** @returns the number of consecutive checks that found no new input. */
   checkSilence(): number {
-    // HTTP/2 and TLS read from the socket's handle, which has the count.
+    // HTTP/2 and TLS read directly from the socket's handle without `data` events, but the handle counts the bytes.
     const receivedBytes = this.#tcpSocket?.bytesRead ?? 0
     this.#silentChecks = receivedBytes === this.#receivedBytes ? this.#silentChecks + 1 : 0
     this.#receivedBytes = receivedBytes
@@ -116,7 +118,7 @@ export class PortConnection implements ClientConnection {
   }
 }
 
-/** A dual-stack socket has `::ffff:10.0.0.1` for what an IPv4 client knows as 10.0.0.1. */
+/** Strips the IPv4-mapped prefix: a dual-stack socket reports 10.0.0.1 as `::ffff:10.0.0.1`. */
 export function withoutIpv4Mapping(address: string): string {
   return address.startsWith('::ffff:') ? address.slice('::ffff:'.length) : address
 }

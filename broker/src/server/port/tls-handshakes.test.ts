@@ -163,7 +163,7 @@ async function helloTo(line: Socket) {
   return { hello, answer: once(line, 'data').then(([chunk]) => chunk as Buffer) }
 }
 
-test('only TLS is served where it is required, and the log names the missing setting once', async (t) => {
+test('tls = required rejects plaintext and logs the missing client setting once', async (t) => {
   const { accepted, warnings, plain, secure } = await start(t, { isRequired: true })
   for (let count = 0; count < 3; count++) {
     assert.equal((await echoOf(plain(), KAFKA)).length, 0)
@@ -223,7 +223,7 @@ test('a client that never finishes the handshake or sends nothing is disconnecte
   assert.equal(talking.destroyed, false)
 })
 
-test('a client with pings that has gone silent is cut off, one that talks is not', async (t) => {
+test('a client with pings is disconnected when it stops sending, and not while it is active', async (t) => {
   const { accepted, secure } = await start(t, { silenceMs: 900, hasPings: true })
   const [silent, talking] = [secure(), secure()]
   await echoOf(silent, KAFKA)

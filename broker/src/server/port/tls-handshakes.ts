@@ -63,7 +63,7 @@ export class TlsHandshakes {
       ...this.#secureContext(),
       ALPNProtocols: Object.keys(PROTOCOLS),
       requestCert: tls.clientCertificates !== 'none',
-      // Decided below, where the reason is known.
+      // Certificates are checked in `#onSecure`, which can report the reason.
       rejectUnauthorized: false,
     })
     this.#server.on('secureConnection', (socket) => this.#onSecure(socket))
@@ -130,7 +130,7 @@ export class TlsHandshakes {
   }
 }
 
-/** After a failed handshake only the TCP socket below remembers the address. */
+/** Returns the client's address. After a failed handshake only the underlying TCP socket still has it. */
 function peerOf(socket: TLSSocket): string {
   const { _parent: below } = socket as { readonly _parent?: Socket }
   const { remoteAddress, remotePort } = below ?? socket

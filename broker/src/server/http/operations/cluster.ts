@@ -96,7 +96,7 @@ function changeAsJson(broker: BrokerDescription | null): BrokerChange {
   }
 }
 
-/** Some hosts' clocks report fractions of a millisecond. */
+/** Rounds to whole milliseconds, because some hosts' clocks report fractions. */
 function whole(timeMs: number | null): number | null {
   return timeMs === null ? null : Math.round(timeMs)
 }

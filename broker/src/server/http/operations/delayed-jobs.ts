@@ -8,7 +8,7 @@ import { whileAuthorized } from '../../../service/request-context.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 import type { HttpCall } from '../http-call.ts'
 
-/** By level. */
+/** Indexed by priority level. */
 const PRIORITY_NAMES = ['normal', 'high', 'low'] as const
 
 export function delayedJobHandlers({ services }: HandlerOptions): Handlers<DelayedOperations> {

@@ -92,7 +92,7 @@ function detailsAsJson(details: Details, stalls: GroupProgress['stalls']): Group
   }
 }
 
-/** The service layer uses -1 for unknown values. */
+/** Converts the service layer's -1 for unknown values to null. */
 function known(value: number): number | null {
   return value < 0 ? null : Math.round(value)
 }

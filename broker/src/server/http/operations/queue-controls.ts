@@ -1,4 +1,4 @@
-/** The list of queues, and the pause, rate limit and bindings of their groups. */
+/** Handlers that list queues, and that pause queue groups and set their rate limits and bindings. */
 import type {
   Binding,
   ControlsOperations,

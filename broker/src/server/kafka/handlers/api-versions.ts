@@ -28,7 +28,7 @@ const FEATURES = {
   })),
   finalizedFeatures: FEATURE_LEVELS.map(([name, level]) => ({ name, maxVersionLevel: level, minVersionLevel: level })),
 }
-/** Letters, digits, dots and hyphens; neither of the latter at an end. */
+/** Letters, digits, dots and hyphens, starting and ending with a letter or digit. */
 const SOFTWARE_PATTERN = /^(?![.-])[a-zA-Z0-9.-]+(?<![.-])$/
 
 /**

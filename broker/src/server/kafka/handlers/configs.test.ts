@@ -151,7 +151,7 @@ test('AlterConfigs replaces what was set; a check alone changes nothing', async 
   await core.stop()
 })
 
-test('settings that brokers do not have are refused, and what a tool removes after its work may go', async () => {
+test('unknown broker settings are rejected, and the cleanup of admin tools is accepted', async () => {
   const { core, call } = await started()
   const change = async (configOperation: number, value: string | null): Promise<number> => {
     const configs = [{ name: 'ssl.keystore.location', configOperation, value }]

@@ -30,7 +30,7 @@ const GROUP = 32
 /** Also includes broker loggers and client metrics, which do not exist here. */
 const RESOURCE_TYPES: ReadonlySet<number> = new Set([TOPIC, BROKER, GROUP, 8, 16])
 
-/** By the numbers of Kafka's AlterConfigOp. */
+/** Indexed by Kafka's AlterConfigOp. */
 const OPERATIONS: readonly ConfigChange['operation'][] = ['set', 'unset', 'append', 'subtract']
 
 interface Resource {

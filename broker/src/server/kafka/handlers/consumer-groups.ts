@@ -50,7 +50,7 @@ function heartbeatHandler({ groups, access }: Services): KafkaHandler {
   })
 }
 
-/** Fields that have not changed are null. */
+/** Converts the request, in which unchanged fields are null. */
 function heartbeatOf(request: ConsumerGroupHeartbeatRequest, memberId: string, clientId: string): GroupHeartbeat {
   const { groupId, memberEpoch, instanceId, topicPartitions } = request
   const changes = changesOf(request)

@@ -18,7 +18,10 @@ type PartitionAnswer = Draft<FetchResponse['responses'][number]['partitions'][nu
 /** First version with the current leader fields. */
 const LEADERS_SINCE = 12
 const ENDPOINTS_SINCE = 16
-/** The version of librdkafka 2.0, which stays with a follower after NOT_LEADER_OR_FOLLOWER unless the response also names another replica. */
+/**
+ * The Fetch version that librdkafka 2.0 uses. That client stays with a follower after NOT_LEADER_OR_FOLLOWER unless the
+ * response also names another replica.
+ */
 const REDIRECTED_ERRORS_VERSION = 11
 
 /** Any other error is fatal to consumers. */
@@ -68,7 +71,8 @@ async function fetch(
   if (typeof fetched === 'string') return { errorCode: KAFKA_ERRORS[fetched] }
   context.onSent(fetched.release)
   const leaders = new NamedLeaders(addresses, context)
-  // After an expiry the client may re-authenticate on this connection, so it gets no error, but no records either.
+  // If the session has expired, return neither records nor an error, because the client may re-authenticate on this
+  // connection.
   const hasAuthenticationExpired = revocationOf(context) !== null
   const ignoresFollowerErrors = context.apiVersion === REDIRECTED_ERRORS_VERSION && request.rackId !== ''
   const responseOf = ({ wanted, found }: FetchedPartition): PartitionAnswer => {
@@ -89,7 +93,7 @@ async function fetch(
   return { sessionId: fetched.sessionId, responses, nodeEndpoints }
 }
 
-/** Versions below 7 have no error code for the whole request, so each partition has it too. */
+/** Builds an error response. Each partition repeats the code, because versions below 7 have no top-level error code. */
 function failedRequest({ topics }: FetchRequest, errorCode: number): Draft<FetchResponse> {
   const responses = topics.map(({ topic, topicId, partitions }) => ({
     topic,

@@ -119,7 +119,10 @@ function leaveHandler(groups: ClassicGroupApi): KafkaHandler {
   })
 }
 
-/** A member whose session has ended joins again, which it can do only after it has re-authenticated. */
+/**
+ * Returns the error code for a waiting JoinGroup or SyncGroup. If the SASL session has ended, the member is made to
+ * rejoin, which requires it to re-authenticate first.
+ */
 function waitErrorCode(context: KafkaContext, error: unknown): number {
   const hasSessionEnded = revocationOf(context) !== null && !isStratalogError(error, 'GROUP_AUTHORIZATION_FAILED')
   return hasSessionEnded ? KAFKA_ERRORS.REBALANCE_IN_PROGRESS : coordinatorErrorCode(error)

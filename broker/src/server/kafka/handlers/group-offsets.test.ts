@@ -25,14 +25,14 @@ async function refused(code: 'NOT_COORDINATOR' | 'UNKNOWN_MEMBER_ID', version: n
   return [group.errorCode, group.topics[0]?.partitions[0]?.errorCode ?? null]
 }
 
-test('a broker that does not coordinate the group has clients ask the other one', async () => {
+test('a broker that is not the coordinator makes clients retry at the coordinator', async () => {
   for (const version of [7, 9])
     deepEqual(await refused('NOT_COORDINATOR', version), [NOT_COORDINATOR, UNSTABLE_OFFSET_COMMIT])
   deepEqual(await refused('NOT_COORDINATOR', 6), [NOT_COORDINATOR, null])
   deepEqual(await refused('NOT_COORDINATOR', 1), [0, NOT_COORDINATOR])
 })
 
-test('other errors of the group are named once', async () => {
+test('other group errors are not repeated per partition', async () => {
   deepEqual(await refused('UNKNOWN_MEMBER_ID', 7), [UNKNOWN_MEMBER_ID, null])
 })
 

@@ -147,7 +147,7 @@ async function fetchGroup(
   }
 }
 
-/** @param wanted null = all, by topic. */
+/** Groups the results by topic. @param wanted the requested topics; null for all. */
 function topicsOf(
   results: readonly OffsetResult[],
   wanted: readonly WantedTopic[] | null,

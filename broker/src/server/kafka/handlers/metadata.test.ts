@@ -22,7 +22,7 @@ async function started(createsTopics = true): Promise<{ core: BrokerCore; call: 
   return { core, call: kafkaCalls(metadataHandlers(core.clients)) }
 }
 
-test('every version of Metadata says where partitions are, by the address at which the client came', async () => {
+test('every version of Metadata reports partition locations, with the address that the client connected to', async () => {
   const { core, call } = await started()
   await core.createTopic('orders', 3)
   for (let version = 0; version <= 13; version++) {
@@ -44,7 +44,7 @@ test('every version of Metadata says where partitions are, by the address at whi
   await core.stop()
 })
 
-test('no topics are asked for by an empty list, and all by none, or by the empty list of the first version', async () => {
+test('an empty list requests no topics; null, or an empty list in version 0, requests all', async () => {
   const { core, call } = await started()
   await core.createTopic('b')
   await core.createTopic('a')
@@ -101,7 +101,7 @@ test('a response waits two seconds for a new topic while creation continues; a s
   await stopped
 })
 
-test('a broker whose settings say so creates no topic by itself', async () => {
+test('no topic is auto-created if the broker disables it', async () => {
   const { core, call } = await started(false)
   const { topics } = await call(Metadata, 5, { topics: [{ name: 'new' }], allowAutoTopicCreation: true })
   assert.equal(topics[0]?.errorCode, KAFKA_ERRORS.UNKNOWN_TOPIC_OR_PARTITION)

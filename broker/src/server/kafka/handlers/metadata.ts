@@ -63,9 +63,10 @@ async function metadata(
   const topics = isForAll
     ? locator.all(context)
     : await locator.find(context, references, request.allowAutoTopicCreation)
-  // After the topics, so that no leader is missing among the brokers.
+  // Read the brokers after the topics, so that the list includes every leader.
   const { brokers, clusterId, controllerId } = locator.members(context)
-  // Clients forget the brokers that are not listed, so a broker that is cut off would trap them.
+  // A broker that is cut off from the majority lists all brokers. Clients forget unlisted brokers, and could otherwise
+  // reach only this one.
   const isCutOff = 2 * brokers.filter(({ isUp }) => isUp).length < brokers.length
   return {
     brokers: brokers
@@ -140,7 +141,7 @@ function describeCluster(
   { endpointType, includeClusterAuthorizedOperations, includeFencedBrokers }: DescribeClusterRequest,
 ): Draft<DescribeClusterResponse> {
   if (endpointType !== BROKERS) {
-    const errorMessage = 'clients reach brokers only: there are no endpoints of controllers'
+    const errorMessage = 'controller endpoints are not supported; clients connect to brokers only'
     return { errorCode: KAFKA_ERRORS.MISMATCHED_ENDPOINT_TYPE, errorMessage }
   }
   const { brokers, clusterId, controllerId } = locator.members(context)

@@ -78,7 +78,9 @@ async function listOffsets(
   return { topics }
 }
 
-/** Null for a partition that is named more than once: a client could not tell the results apart. */
+/**
+ * Maps each partition to its query, or to null if it is repeated, because a client could not tell the results apart.
+ */
 function byPartition<Query extends { readonly partitionIndex: number }>(
   queries: readonly Query[],
 ): Map<number, Query | null> {

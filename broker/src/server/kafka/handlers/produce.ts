@@ -44,8 +44,7 @@ const JOINING_SINCE = 12
 const TRANSLATED: Readonly<Partial<Record<StratalogError['code'], KafkaErrorName>>> = {
   // Some clients treat a duplicate as success, but this batch is too old for its offset to be known.
   DUPLICATE_SEQUENCE_NUMBER: 'OUT_OF_ORDER_SEQUENCE_NUMBER',
-  // Coordinator errors that a transaction can cause. Clients do not expect them from Produce, but retry after the
-  // replacement.
+  // Transaction coordinator errors. Clients do not expect them from Produce, so most are mapped to a retriable code.
   CONCURRENT_TRANSACTIONS: 'NOT_ENOUGH_REPLICAS',
   NOT_COORDINATOR: 'NOT_ENOUGH_REPLICAS',
   COORDINATOR_NOT_AVAILABLE: 'NOT_ENOUGH_REPLICAS',

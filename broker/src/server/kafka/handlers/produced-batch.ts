@@ -21,7 +21,7 @@ const SHARE_MIN = 1 / 4
 
 /**
  * Returns null if the bytes are exactly one batch; its contents are validated later.
- * @param transactionalId of the request.
+ * @param transactionalId the transactional id of the request.
  */
 export function refusalOf(
   records: Buffer | null,

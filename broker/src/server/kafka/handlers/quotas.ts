@@ -100,12 +100,12 @@ function filterOf({ components, strict }: DescribeClientQuotasRequest): QuotaFil
       throw invalidField('match_type', `match_type is ${matchType}; it must be 0, 1 or 2`)
     }
     if ((matchType === EXACT) !== (match !== null)) {
-      throw invalidField('match', 'a name to match belongs to match_type 0, and to no other')
+      throw invalidField('match', 'match must be set if and only if match_type is 0')
     }
     names[fieldOf(entityType, names)] = matchType === SPECIFIED ? 'any' : { name: matchType === DEFAULT ? null : match }
   }
   if (names.address !== undefined && (names.user !== undefined || names.clientId !== undefined)) {
-    throw invalidField('components', 'no quota is for an ip and a user or client-id')
+    throw invalidField('components', 'ip cannot be combined with user or client-id')
   }
   return { names, isStrict: strict }
 }
@@ -116,6 +116,6 @@ function fieldOf(entityType: string, taken: object): keyof QuotaEntity {
     const text = `entity_type is ${JSON.stringify(entityType)}; it must be ${[...FIELDS.keys()].join(', ')}`
     throw invalidField('entity_type', text)
   }
-  if (Object.hasOwn(taken, field)) throw invalidField('entity_type', `${entityType} is there twice`)
+  if (Object.hasOwn(taken, field)) throw invalidField('entity_type', `duplicate entity type ${entityType}`)
   return field
 }

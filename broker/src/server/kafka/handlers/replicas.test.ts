@@ -27,7 +27,7 @@ async function started(): Promise<{ core: BrokerCore; call: KafkaCall }> {
   return { core, call: kafkaCalls([...replicaHandlers(core.clients), ...logDirHandlers(core.clients.replicas)]) }
 }
 
-test('partitions that cannot move, or do not, say why', async () => {
+test('a rejected reassignment reports the reason', async () => {
   const { core, call } = await started()
   await core.createTopic('orders')
   for (let version = 0; version <= 1; version++) {

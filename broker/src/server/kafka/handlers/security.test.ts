@@ -54,7 +54,7 @@ const EVERY = {
   permissionType: ANY,
 }
 
-test('ACLs are created, found by what they touch, and deleted, in every version', async () => {
+test('ACLs are created, found by filter and deleted, in every version', async () => {
   const { core, call } = await started()
   const creations = [
     ACL,
@@ -96,7 +96,7 @@ test('ACLs are created, found by what they touch, and deleted, in every version'
   await core.stop()
 })
 
-test('an ACL that makes no sense has its own error, and the others are created', async () => {
+test('an invalid ACL has its own error, and the others are created', async () => {
   const { core, call } = await started()
   const creations = [
     { ...ACL, resourceName: '' },
@@ -252,7 +252,7 @@ test('quotas are set for users and client ids, found by filters, and removed', a
   await core.stop()
 })
 
-test('a quota that no broker would keep to is refused with the reason', async () => {
+test('an unenforceable quota is rejected with the reason', async () => {
   const { core, call } = await started()
   const entry = (entity: readonly object[], ...ops: readonly (readonly [string, number])[]) => {
     return { entity, ops: ops.map(([key, value]) => ({ key, value, remove: false })) }
@@ -284,7 +284,7 @@ test('a quota that no broker would keep to is refused with the reason', async ()
   await core.stop()
 })
 
-test('without the right nothing is shown or changed, not even what is wrong with the request', async () => {
+test('without permission nothing is shown or changed, and validation errors are hidden', async () => {
   const { core, call } = await started('on')
   const refused = KAFKA_ERRORS.CLUSTER_AUTHORIZATION_FAILED
   const upsertions = [await upsertion('alice', 1, 'x')]

@@ -164,7 +164,7 @@ class ShareRequest {
       // The coordinator is changing, or its queue was closed: the client retries.
       if (!error.retriable) return { errorCode: kafkaErrorCode(error), errorMessage: errorMessageOf(error) }
     }
-    // After the end of its session the client gets no error: it may re-authenticate on this connection.
+    // An expired SASL session is not reported as an error, because the client may re-authenticate on this connection.
     const revocation = revocationOf(this.#context)
     if (revocation?.code !== 'GROUP_AUTHORIZATION_FAILED') return null
     return { errorCode: kafkaErrorCode(revocation), errorMessage: errorMessageOf(revocation) }

@@ -89,7 +89,7 @@ test('each topic of a request has its own error, and the others are created', as
   await core.stop()
 })
 
-test('a request that only validates creates nothing, and answers as if it had', async () => {
+test('a validate-only request creates nothing but returns the same response', async () => {
   const { core, call } = await started()
   const { topics } = await call(CreateTopics, 5, { topics: [{ name: 'new', ...DEFAULTS }], validateOnly: true })
   assert.deepEqual([topics[0]!.errorCode, topics[0]!.numPartitions, topics[0]!.replicationFactor], [0, 1, 1])

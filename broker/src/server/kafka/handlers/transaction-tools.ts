@@ -98,8 +98,8 @@ function producersHandler({ descriptions }: TransactionServices): KafkaHandler {
 }
 
 /**
- * Makes the coordinator abort and send the markers, because a marker that contradicts its decision would break
- * atomicity.
+ * Aborts through the coordinator, which sends the markers, because a marker that contradicts the coordinator's decision
+ * would break atomicity.
  */
 function markersHandler({ api }: TransactionServices): KafkaHandler {
   const abort = async (context: KafkaContext, producerId: number, producerEpoch: number): Promise<number> => {

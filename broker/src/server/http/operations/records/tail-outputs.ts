@@ -100,7 +100,7 @@ export class TailSocket implements TailOutput {
       unanswered = 0
     })
     socket.on('close', () => clearInterval(timer))
-    // The socket has already been closed with the reason.
+    // After an error, `ws` has already closed the socket with a matching close code.
     socket.on('error', () => undefined)
     socket.on('message', () => socket.close(UNSUPPORTED_DATA, 'this WebSocket takes no messages'))
   }

@@ -8,7 +8,10 @@ import type { PlainRecord } from '../../../../service/plain-records/record-types
 
 const TRACEPARENT = /^(?!ff)[\da-f]{2}-(?!0{32})[\da-f]{32}-(?!0{16})[\da-f]{16}-[\da-f]{2}(-.*)?$/
 
-/** The headers to add to a record that has `own`: none if it has a trace. An invalid `traceparent` is ignored, as the standard requires. */
+/**
+ * Returns the trace headers to add to a record with the headers `own`; none if it already has a trace context. An
+ * invalid `traceparent` is ignored, as the standard requires.
+ */
 export function traceHeaders(headers: IncomingHttpHeaders, own: readonly RecordHeader[] = []): RecordHeader[] {
   const { traceparent, tracestate } = headers
   if (typeof traceparent !== 'string' || !TRACEPARENT.test(traceparent) || hasTrace(own)) return []
@@ -21,7 +24,7 @@ function hasTrace(headers: Readonly<NonNullable<PlainRecord['headers']>>): boole
   return headers.some(({ key }) => key === 'traceparent')
 }
 
-/** A record with a trace of its own keeps it. */
+/** Adds the request's trace context to each record that does not have one. */
 export function withTrace(records: readonly PlainRecord[], headers: IncomingHttpHeaders): readonly PlainRecord[] {
   const trace = traceHeaders(headers)
   if (trace.length === 0) return records

@@ -160,7 +160,7 @@ async function* batchesOf(call: HttpCall): AsyncGenerator<readonly Line[], void,
   }
 }
 
-/** The body. A revocation ends it even while the client sends nothing. */
+/** Yields the chunks of the body. A revocation interrupts it even while the client is not sending. */
 async function* chunksOf(call: HttpCall): AsyncGenerator<Buffer, void, undefined> {
   const chunks: AsyncIterator<Buffer> = call.body.decoded()
   try {
