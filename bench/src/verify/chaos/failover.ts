@@ -24,7 +24,7 @@ const HEALTH_TIMEOUT_MS = 60_000
 /** How long each event is watched, ms. */
 const DEATH_WINDOW_MS = 4000
 const TRANSFER_WINDOW_MS = 1000
-/** Highest allowed p99 of a leader's death and of a planned transfer, ms. */
+/** Highest allowed p99 of the write gap after a leader failure and after a planned transfer, ms. */
 const DEATH_BAR_MS = 300
 const TRANSFER_BAR_MS = 50
 
@@ -42,7 +42,7 @@ export async function runFailover(options: FailoverOptions): Promise<number> {
     await sleep(TRANSFER_WINDOW_MS)
     const calm: Window[] = []
     for (let round = 0; round < rounds; round++) calm.push(await windowOf(probe, TRANSFER_WINDOW_MS, async () => {}))
-    log(renderGaps('seconds without a fault, what the machine adds', gapsOf(calm)))
+    log(renderGaps('baseline without faults', gapsOf(calm)))
     const transfers: Window[] = []
     if (brokerCount > 1) {
       for (let round = 0; round < rounds; round++) {
@@ -55,7 +55,7 @@ export async function runFailover(options: FailoverOptions): Promise<number> {
       deaths.push(await windowOf(probe, DEATH_WINDOW_MS, () => leader.kill()))
       await leader.start()
       await waitForHealth(cluster, [PARTITION], HEALTH_TIMEOUT_MS)
-      log(`death ${round + 1} of broker ${leader.brokerId}: ${deaths.at(-1)!.gapMs.toFixed(0)} ms`)
+      log(`kill ${round + 1} of broker ${leader.brokerId}: ${deaths.at(-1)!.gapMs.toFixed(0)} ms`)
     }
     return summary(transfers, deaths, probe.counts, log)
   } finally {
@@ -91,11 +91,11 @@ function summary(
   log: (line: string) => void,
 ): number {
   if (transfers.length > 0) log(renderGaps('planned transfers', gapsOf(transfers)))
-  log(renderGaps("leaders' deaths", gapsOf(deaths)))
+  log(renderGaps('leader failures', gapsOf(deaths)))
   const transferErrors = transfers.flatMap(({ errorCodes }) => errorCodes)
   const deathErrors = deaths.flatMap(({ errorCodes }) => errorCodes)
   log(
-    `values: ${JSON.stringify(counts)}; failed in transfers ${transferErrors.length}, in deaths ${deathErrors.length}`,
+    `values: ${JSON.stringify(counts)}; failed in transfers ${transferErrors.length}, in leader failures ${deathErrors.length}`,
   )
   const isMet =
     percentile(gapsOf(deaths), 0.99) <= DEATH_BAR_MS &&
@@ -103,8 +103,8 @@ function summary(
     transferErrors.length === 0
   log(
     isMet
-      ? 'the bars are met'
-      : `MISSED a bar: deaths ${DEATH_BAR_MS} ms, transfers ${TRANSFER_BAR_MS} ms and no error`,
+      ? 'the targets are met'
+      : `MISSED a target: leader failures ${DEATH_BAR_MS} ms, transfers ${TRANSFER_BAR_MS} ms and no error`,
   )
   return isMet ? 0 : 1
 }

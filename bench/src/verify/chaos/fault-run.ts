@@ -23,15 +23,15 @@ import type { ClientJob } from './workload/job.ts'
 export interface FaultRunOptions {
   readonly seed: number
   readonly brokerCount: number
-  /** The run ends after this many faults ... */
+  /** Maximum number of faults in the run. */
   readonly faultCount: number
-  /** ... or after this time, ms. */
+  /** Maximum duration of the fault phase, ms. */
   readonly durationMs: number
   /** Names of faults; null = all applicable ones. */
   readonly faults: readonly string[] | null
   /** Runs the named faults in order, once each, instead of drawing from them. */
   readonly isFixedOrder: boolean
-  /** Longest time until every broker runs and every replica has caught up after a fault, ms. */
+  /** Maximum time after a fault until every broker is running and every replica has caught up, ms. */
   readonly healthTimeoutMs: number
   /** Directory for data, logs and histories; emptied first. */
   readonly folder: string
@@ -56,7 +56,7 @@ export interface FaultPlan<Context> {
   readonly recovered: (after: string) => Promise<unknown>
   /** Receives an event at the beginning and at the end of each fault. */
   readonly history: { append(event: Untimed<FaultEvent>): number; flush(): void }
-  /** Shortest time that the last fault holds, ms. */
+  /** Minimum duration of the last fault, ms. */
   readonly lastHoldMsMin?: number
 }
 
@@ -78,7 +78,7 @@ export class FaultRun implements AsyncDisposable {
     this.cluster = cluster
   }
 
-  /** Starts the brokers in an empty directory. @param partitions that have to be served after each fault */
+  /** Starts the brokers in an empty directory. `partitions` must be available again after each fault. */
   static async start(
     options: FaultRunOptions,
     partitions: readonly WatchedPartition[],
@@ -95,7 +95,7 @@ export class FaultRun implements AsyncDisposable {
     return join(this.#options.folder, 'history', `${name}.ndjson`)
   }
 
-  /** Starts a client process; its failure is a problem of the run. */
+  /** Starts a client process. If it fails, the failure is added to `problems`. */
   async startClient(name: string, job: NewJob): Promise<ClientProcess> {
     const whole = { ...job, bootstrap: this.cluster.bootstrap, historyPath: this.historyPath(name) } as ClientJob
     const client = await ClientProcess.start(name, whole, join(this.#options.folder, 'logs', `${name}.log`))
@@ -125,7 +125,7 @@ export class FaultRun implements AsyncDisposable {
     }
   }
 
-  /** Waits until every broker runs and every replica has caught up; a problem when that takes too long. */
+  /** Waits until every broker is running and every replica has caught up. Records a problem on timeout. */
   async clusterRecovered(after: string): Promise<Recovery> {
     const { healthTimeoutMs } = this.#options
     const recovery = await untilHealthy(this.cluster, this.#partitions, healthTimeoutMs)

@@ -1,10 +1,10 @@
-/** Gaps in ms as percentiles and as a histogram in text. */
+/** Renders write gaps (ms) as percentiles and a text histogram. */
 import { percentile } from '../../perf/results/statistics.ts'
 
 const BOUNDS_MS = [5, 10, 20, 50, 100, 200, 500, 1000, 1500, 2000, 3000, 5000, 10_000] as const
 const BAR_LENGTH_MAX = 40
 
-/** One line of figures, then one for each bucket from the first to the last that holds something. */
+/** Returns a line of percentiles, then one line per bucket from the first to the last non-empty one. */
 export function renderGaps(title: string, gapsMs: readonly number[]): string {
   const [p50, p99, max] = [0.5, 0.99, 1].map((share) => percentile(gapsMs, share).toFixed(1))
   const counts = Array.from({ length: BOUNDS_MS.length + 1 }, () => 0)

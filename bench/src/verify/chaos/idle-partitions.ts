@@ -43,7 +43,7 @@ export class IdlePartitions implements AsyncDisposable {
     this.#producer = createProducer({ bootstrap, clientId: 'chaos-idle' })
   }
 
-  /** Creates them. */
+  /** Creates the topic. */
   static async create(
     bootstrap: string,
     { partitionCount, replicationFactor }: { readonly partitionCount: number; readonly replicationFactor: number },
@@ -54,19 +54,19 @@ export class IdlePartitions implements AsyncDisposable {
     return new IdlePartitions(bootstrap, random, partitionCount, performance.now() - startedMs)
   }
 
-  /** Writes a record to every second one. */
+  /** Writes a record to every second partition. */
   async fill(): Promise<void> {
     await this.#writeEach((partition) => partition % 2 === 0)
   }
 
-  /** From now on one after another gets a record, until {@link finish}. */
+  /** Starts writing records to random partitions, until {@link finish} is called. */
   wake(): void {
     this.#woken = this.#wakeSome()
-    // Reported by finish.
+    // `finish` reports the error.
     this.#woken.catch(() => {})
   }
 
-  /** Errors: a record was not written in two minutes, or what was read is not what was written. */
+  /** Writes to every partition and reads all back. Throws if a write takes over two minutes or the records differ. */
   async finish(): Promise<IdleReport> {
     this.#waking.abort()
     const wokenCount = await this.#woken

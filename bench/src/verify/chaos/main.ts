@@ -1,4 +1,6 @@
-/** `npm run chaos`: runs the failure suite on real processes, prints what was found, and exits with 1 on a violation. */
+/**
+ * `npm run chaos`: runs the failure suite on real processes, prints what was found, and exits with 1 on a violation.
+ */
 import { randomInt } from 'node:crypto'
 import { once } from 'node:events'
 import { rm } from 'node:fs/promises'
@@ -61,7 +63,7 @@ const IDLE_PARTITION_COUNT = 10_000
 const RESTARTS = Object.keys(PROCESS_FAULTS).filter((name) => name !== 'power-loss')
 const POWER_LOSS_ROUNDS = 50
 const FAILOVER_ROUNDS = 30
-/** Longest time in which a cluster recovers from any fault, ms. */
+/** Maximum time for a cluster to recover from any fault, ms. */
 const HEALTH_TIMEOUT_MS = 180_000
 const GROUPS_HEALTH_TIMEOUT_MS = 60_000
 const SESSION_TIMEOUT_MS = 6000
@@ -74,10 +76,10 @@ const TRANSACTIONS = {
   copierCount: 2,
   sessionTimeoutMs: SESSION_TIMEOUT_MS,
 }
-/** Three at a time take partitions from one another. */
+/** Three concurrent processes, so that rebalances move partitions between them. */
 const SERVICES = { serviceCount: 3, sessionTimeoutMs: 1000, rate: 200 }
 const SERVICE_KILLS = 200
-/** A value with its share of batch, index and history, roughly. */
+/** Approximate disk usage per value, including its share of batch header, index and history. */
 const VALUE_BYTES = 700
 const DISK_BYTES_MIN = 128 * 1024 * 1024
 /** Set in the environment of a process that may mount disks. */
@@ -100,7 +102,7 @@ const program = new Command('chaos')
     libraryNames,
     ['stratalog'],
   )
-  .option('--rounds <n>', 'end after that many faults; services: after that many kills', positive)
+  .option('--rounds <n>', 'number of faults to inject; services: number of kills', positive)
   .option('--rate <n>', 'values written per second', positive, 2000)
   .option('--lossy <chance>', 'probability that a broker loses unsynced data at a power cut, 0..1', fraction)
   .addOption(
@@ -211,7 +213,10 @@ async function services({ rounds = SERVICE_KILLS }: Flags, options: FaultRunOpti
   return report
 }
 
-/** The scenarios `chaos`, `power-loss`, `full-disk` and `partitions`, which differ in their faults, disks and idle partitions. */
+/**
+ * The scenarios `chaos`, `power-loss`, `full-disk` and `partitions`, which differ in their faults, disks and idle
+ * partitions.
+ */
 async function chaos(flags: Flags, options: FaultRunOptions): Promise<FaultRunReport> {
   const { scenario, lossy, rate, clients: libraries, rounds = POWER_LOSS_ROUNDS, idlePartitions = 0 } = flags
   const own = {
@@ -234,7 +239,7 @@ async function chaos(flags: Flags, options: FaultRunOptions): Promise<FaultRunRe
   return report
 }
 
-/** Space for all that is written in a run, and for the free space below which a broker warns. */
+/** Returns enough disk space for everything a run writes, plus the broker's low-space warning threshold. */
 function diskBytesFor({ rate, minutes }: Flags): number {
   return Math.ceil(rate * (minutes + 1) * 60 * VALUE_BYTES + DISK_BYTES_MIN)
 }
@@ -259,25 +264,25 @@ function list(kinds: object): string {
 function libraryNames(text: string): readonly LibraryName[] {
   return text.split(',').map((name) => {
     const known = LIBRARY_NAMES.find((each) => each === name)
-    if (known === undefined) throw new InvalidArgumentError(`clients are ${LIBRARY_NAMES.join(', ')}`)
+    if (known === undefined) throw new InvalidArgumentError(`valid clients are ${LIBRARY_NAMES.join(', ')}`)
     return known
   })
 }
 
 function whole(text: string): number {
   const value = Number(text)
-  if (!Number.isInteger(value) || value < 0) throw new InvalidArgumentError('a whole number from 0 is needed')
+  if (!Number.isInteger(value) || value < 0) throw new InvalidArgumentError('must be a non-negative integer')
   return value
 }
 
 function positive(text: string): number {
   const value = Number(text)
-  if (!(value > 0)) throw new InvalidArgumentError('a number above 0 is needed')
+  if (!(value > 0)) throw new InvalidArgumentError('must be a positive number')
   return value
 }
 
 function fraction(text: string): number {
   const value = Number(text)
-  if (!(value >= 0 && value <= 1)) throw new InvalidArgumentError('a number from 0 to 1 is needed')
+  if (!(value >= 0 && value <= 1)) throw new InvalidArgumentError('must be a number from 0 to 1')
   return value
 }

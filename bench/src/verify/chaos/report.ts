@@ -15,7 +15,7 @@ export interface ChaosReport extends FaultRunReport {
   readonly notes: Readonly<Record<string, number>>
   readonly comparedBatches: number
   readonly comparedBytes: number
-  /** Null without idle partitions, and when they failed. */
+  /** Null if the run has no idle partitions or their check failed. */
   readonly idle: IdleReport | null
 }
 
@@ -27,8 +27,8 @@ export function renderReport(report: ChaosReport): string {
     '',
     faultsLine(report, faults.length, new Set(faults.map(({ fault }) => fault)).size),
     `${totals.invoked} values sent: ${totals.ok} acknowledged, ${totals.failed} refused, ${totals.unknown} unknown (${totals.unknownRead} of them read)`,
-    `${totals.read} records read; ${totals.events} events checked; ${notes['duplicates'] ?? 0} retries found their record written`,
-    `${notes['seeks'] ?? 0} seeks, ${notes['subscriptions'] ?? 0} subscriptions, ${notes['answers'] ?? 0} answers on where partitions end`,
+    `${totals.read} records read; ${totals.events} events checked; ${notes['duplicates'] ?? 0} retries deduplicated`,
+    `${notes['seeks'] ?? 0} seeks, ${notes['subscriptions'] ?? 0} subscriptions, ${notes['answers'] ?? 0} end offset responses`,
     `${comparedBatches} batches (${(comparedBytes / 1e6).toFixed(1)} MB) compared between replicas`,
     ...(report.idle === null ? [] : [idleLine(report.idle)]),
     '',

@@ -34,7 +34,7 @@ export interface ChaosOptions extends FaultRunOptions {
 }
 
 const RECORD_BYTES_MAX = 64 * 1024
-/** Numbers of the consumers. */
+/** The consumer numbers in the history. */
 const READERS = [1, 2, 3]
 /**
  * With faults that destroy data, segments are scrubbed continuously: a flipped bit must be found before the next fault.
@@ -49,7 +49,7 @@ const PARTITIONS = TOPICS.flatMap(({ name, partitionCount }) => partitionsOf(nam
   (each, number) => ({ number, ...each }),
 )
 
-/** Errors: the run could not be set up or executed. */
+/** Runs the scenario. Throws if the run cannot be set up or executed. */
 export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
   const { brokerCount, lossyChance, seed, diskBytes = null } = options
   const random = seededRandom(seed ^ 0x5eed)
@@ -177,7 +177,7 @@ class ChaosRun {
     if (isHealthy) this.#recoveriesMs.push({ fault: after, tookMs })
   }
 
-  /** Brokers that hold a replica, by the number of the partition. */
+  /** Fills `replicas` with the ids of the brokers that hold a replica, by partition number. */
   async #noteReplicas(replicas: Map<number, readonly number[]>): Promise<void> {
     const { admin } = this.#run.cluster.client
     const described = await admin.describePartitions({ topics: TOPICS.map(({ name }) => name) })
@@ -189,7 +189,7 @@ class ChaosRun {
 
   async #ended(clients: readonly ClientProcess[]): Promise<void> {
     for (const client of clients) {
-      await this.#run.attempt(`the end of ${client.name}`, async () => {
+      await this.#run.attempt(`stopping ${client.name}`, async () => {
         for (const [name, count] of Object.entries(await client.stop())) {
           this.#notes[name] = (this.#notes[name] ?? 0) + count
         }

@@ -3,19 +3,19 @@ import { parseArgs } from 'node:util'
 
 export interface FuzzArguments {
   readonly seed: number
-  /** Over all targets; Infinity when time is the limit. */
+  /** Total over all targets; Infinity if only time is limited. */
   readonly inputCount: number
   readonly minutes: number
   /** Name prefixes; none = all targets. */
   readonly targets: readonly string[]
-  /** Only this input, of one target; null = as many as there is time for. */
+  /** Runs only this input of one target; null = run inputs until the limit. */
   readonly inputIndex: number | null
 }
 
 export const USAGE = `npm run fuzz -- [--seed N] [--minutes M | --inputs N] [TARGET...]
-npm run fuzz -- --seed N --input I TARGET     one input again, with its bytes
+npm run fuzz -- --seed N --input I TARGET     replay one input and print its bytes
 
-Without a limit it runs for a minute, with a seed of its own. TARGET is the beginning of a name, such as records/ or files/log.`
+Without a limit it runs for a minute, with a random seed. TARGET is a name prefix, such as records/ or files/log.`
 
 /** Parses the command line. Throws an Error with the problem and the usage. */
 export function parseArguments(argv: readonly string[], randomSeed: () => number): FuzzArguments {

@@ -1,5 +1,5 @@
 /**
- * Parses in a thread of its own: a parser that hangs or fills the heap ends the thread and not the run.
+ * Runs parsers in a worker thread, so that a hang or a full heap terminates only the thread and not the run.
  *
  * The thread writes the number of each input to shared memory before it parses it, so that the input at fault is known.
  */
@@ -7,10 +7,7 @@ import { parentPort, Worker, workerData } from 'node:worker_threads'
 import { type FuzzFinding, type FuzzStretch, type FuzzTally, runInputs } from './run-inputs.ts'
 import { FUZZ_TARGETS } from './targets.ts'
 
-/**
- * An input that takes longer is a finding. Parsers need microseconds, but other load of the machine may stop them for
- * long.
- */
+/** An input that takes longer counts as a hang. Parsers need microseconds, but a loaded machine can stall them. */
 const INPUT_MS_MAX = 5_000
 const LOOK_EVERY_MS = 500
 const HEAP_MB_MAX = 256
@@ -19,7 +16,7 @@ export class FuzzThread {
   readonly #current = new Float64Array(new SharedArrayBuffer(8))
   #worker: Worker | null = null
 
-  /** Runs a range of inputs. After each input that ended the thread a new one continues. */
+  /** Runs a range of inputs. If an input terminates the thread, a new thread continues with the next one. */
   async run(stretch: FuzzStretch): Promise<FuzzTally> {
     const end = stretch.fromIndex + stretch.count
     const tallies: FuzzTally[] = []
@@ -60,7 +57,7 @@ export class FuzzThread {
           seen = inputIndex
           seenMs = performance.now()
         } else if (inputIndex >= 0 && performance.now() - seenMs > INPUT_MS_MAX) {
-          end({ kind: 'hang', text: `no end after ${INPUT_MS_MAX} ms` })
+          end({ kind: 'hang', text: `not finished after ${INPUT_MS_MAX} ms` })
         }
       }, LOOK_EVERY_MS)
       const settle = (tally: FuzzTally): void => {
@@ -69,7 +66,8 @@ export class FuzzThread {
         resolve(tally)
       }
       /**
-       * The thread has failed at the input that it noted last. Its counts are lost, except for the number of inputs.
+       * Handles a thread failure at the input that it recorded last. Its counts are lost, except for the number of
+       * inputs.
        */
       const end = ({ kind, text }: Pick<FuzzFinding, 'kind' | 'text'>): void => {
         const inputIndex = Math.max(stretch.fromIndex, this.#current[0]!)

@@ -21,7 +21,7 @@ async function accept(target: FuzzTarget, sample: Buffer): Promise<void> {
 }
 
 for (const target of FUZZ_TARGETS) {
-  test(`${target.name} accepts its samples, and parses or refuses what is made of them`, async () => {
+  test(`${target.name} accepts its samples, and parses or rejects their mutations`, async () => {
     for (const sample of await target.samples()) await accept(target, sample)
     const count = Math.ceil(INPUT_COUNT / (target.weight ?? 1))
     try {
@@ -44,7 +44,7 @@ const faulty = (parse: (input: Buffer) => unknown): FuzzTarget => ({
   isRefusal: (error) => error instanceof SyntaxError,
 })
 
-test('errors that are no refusals and claims of memory are findings, and a seed repeats them', async () => {
+test('unexpected errors and large allocations are findings, and a seed reproduces them', async () => {
   const stretch = { seed: SEED, target: 'test/faulty', fromIndex: 0, count: 300 }
   const careless = faulty((input) => JSON.parse(input.toString()).a.toFixed())
   const first = await runInputs(careless, stretch, () => {})
@@ -67,7 +67,7 @@ test('errors that are no refusals and claims of memory are findings, and a seed 
   )
 })
 
-test('the thread runs stretch after stretch', async () => {
+test('the thread runs several input ranges', async () => {
   const thread = new FuzzThread()
   const stretch = { seed: SEED, target: 'files/meta-properties', count: 50 }
   try {
@@ -80,7 +80,7 @@ test('the thread runs stretch after stretch', async () => {
   }
 })
 
-test('arguments say what to run, and what is wrong with them', () => {
+test('arguments are parsed, and invalid ones are explained', () => {
   const args = parseArguments(['--seed', '5', '--inputs', '100', 'records/'], () => 9)
   assert.deepEqual(args, { seed: 5, inputCount: 100, minutes: Infinity, targets: ['records/'], inputIndex: null })
   assert.deepEqual(

@@ -19,7 +19,7 @@ function chosen(names: readonly string[]): readonly FuzzTarget[] {
   const targets = FUZZ_TARGETS.filter(({ name }) => names.length === 0 || names.some((each) => name.startsWith(each)))
   if (targets.length > 0) return targets
   throw new Error(
-    `there is no target ${names.join(' or ')}; there are\n${FUZZ_TARGETS.map(({ name }) => `  ${name}`).join('\n')}`,
+    `unknown target ${names.join(' or ')}; valid targets:\n${FUZZ_TARGETS.map(({ name }) => `  ${name}`).join('\n')}`,
   )
 }
 
@@ -52,7 +52,7 @@ async function runMany(args: FuzzArguments, targets: readonly FuzzTarget[]): Pro
   return printTotals(totals)
 }
 
-/** Prints the first finding of each kind: the same fault occurs a thousand times. */
+/** Counts a finding, and prints only the first of each kind, because one bug may be hit thousands of times. */
 function note(total: Totals, finding: FuzzFinding, seed: number): void {
   const [message = '', ...stack] = finding.text.split('\n')
   const place = stack.find((line) => line.includes('/src/') || line.includes('/dist/')) ?? message
@@ -63,7 +63,7 @@ function note(total: Totals, finding: FuzzFinding, seed: number): void {
   }
   total.findings.set(`${finding.kind} ${place}`, { first: finding, count: 1 })
   console.log(`\n${finding.target}: ${finding.kind}: ${[message, ...stack.slice(0, 4)].join('\n')}`)
-  console.log(`again: npm run fuzz -- --seed ${seed} --input ${finding.inputIndex} ${finding.target}`)
+  console.log(`to replay: npm run fuzz -- --seed ${seed} --input ${finding.inputIndex} ${finding.target}`)
 }
 
 function printTotals(totals: ReadonlyMap<string, Totals>): number {
@@ -88,7 +88,7 @@ async function runOne({ seed }: FuzzArguments, target: FuzzTarget, inputIndex: n
   console.log(`${target.name}, ${input.length} bytes, as base64:\n${input.toString('base64')}`)
   const { findings } = await runInputs(target, { seed, target: target.name, fromIndex: inputIndex, count: 1 }, () => {})
   await target.close?.()
-  console.log(findings[0] === undefined ? 'parsed or refused, as it should be' : findings[0].text)
+  console.log(findings[0] === undefined ? 'parsed or rejected, as expected' : findings[0].text)
   return findings.length === 0 ? 0 : 1
 }
 

@@ -31,7 +31,7 @@ const MUTATIONS: readonly Mutation[] = [
   replaceValue,
 ]
 
-/** Begins with one of the samples, or with nothing. */
+/** Returns a mutated sample or, occasionally, random bytes. */
 export function mutated(random: Random, samples: readonly Buffer[]): Buffer {
   if (samples.length === 0 || random(20) === 0) return noise(random, random(RANDOM_BYTES_MAX))
   let bytes: Buffer = Buffer.from(samples[random(samples.length)]!)
@@ -59,7 +59,7 @@ function writeByte(random: Random, bytes: Buffer): Buffer {
   return bytes
 }
 
-/** A number at one of its limits, of 2, 4 or 8 bytes and either order. */
+/** Writes a boundary value of 2, 4 or 8 bytes, in either byte order. */
 function writeLimit(random: Random, bytes: Buffer): Buffer {
   const width = [2, 4, 8][random(3)]!
   if (bytes.length < width) return bytes

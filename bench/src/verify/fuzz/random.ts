@@ -1,6 +1,6 @@
-/** Random numbers by seed: the same everywhere, and cheap to start for each input. */
+/** Seeded random numbers that are the same on every platform, and cheap to initialize for each input. */
 
-/** Whole numbers of [0, below). */
+/** Returns an integer in [0, below). */
 export type Random = (below: number) => number
 
 /** Mulberry32. Source: Tommy Ettinger's generator of 32 bits of state. */

@@ -1,5 +1,5 @@
 /**
- * Runs a parser on its inputs, one after another, and separates refusals from findings.
+ * Runs a parser on its inputs, one after another, and separates expected rejections from findings.
  *
  * A finding is any outcome other than a parse or the parser's own typed error, and any input for which it allocates
  * more than {@link BUFFER_BYTES_MAX}. That is counted where Buffers are created: a gigabyte that is allocated and never
@@ -16,7 +16,7 @@ export interface FuzzFinding {
   readonly target: string
   readonly inputIndex: number
   readonly kind: 'error' | 'memory' | 'hang'
-  /** The error with its stack, or a sentence. */
+  /** The error with its stack, or a description. */
   readonly text: string
 }
 

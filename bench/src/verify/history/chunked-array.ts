@@ -6,7 +6,7 @@ const CHUNK_MASK = CHUNK_LENGTH - 1
 /** Initial length of a chunk: with many partitions, most have few records. */
 const CHUNK_LENGTH_MIN = 64
 
-/** Unsigned 32-bit numbers by index, below 2^32 too; what was never set reads as the fill value. */
+/** Unsigned 32-bit numbers, indexed from 0 to 2^32 - 1. Unset indexes return the fill value. */
 export class ChunkedNumbers {
   readonly #fill: number
   readonly #chunks: (Uint32Array | undefined)[] = []

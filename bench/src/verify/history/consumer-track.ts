@@ -8,7 +8,7 @@ interface Gap {
   readonly isInternal: boolean
 }
 
-/** Gaps are few: control batches, one or two for each change of leader. */
+/** Keeps all gaps in memory. There are few: one or two control batches for each leader change. */
 export class ConsumerTrack {
   readonly #consumer: number
   readonly #partition: PartitionLedger
@@ -23,7 +23,7 @@ export class ConsumerTrack {
     this.#anomalies = anomalies
   }
 
-  /** The next read begins at `offset`, or anywhere (-1). */
+  /** Sets the offset at which the next read must begin; -1 allows any. */
   place(offset: number): void {
     this.#last = offset < 0 ? null : offset - 1
   }

@@ -120,7 +120,7 @@ const VIOLATIONS: Record<string, { readonly kind: AnomalyKind; readonly events: 
     kind: 'poll-skip',
     events: [...sent(1, 0, 0, 3), poll(0, [0, 1, 0, 1]), poll(0, [2, 1, 2, 1]), poll(1, [0, 1, 0, 3])],
   },
-  'a consumer begins behind where it was placed': {
+  'a consumer begins after its seek position': {
     kind: 'poll-skip',
     events: [...sent(1, 0, 0, 2), place(0, 0), poll(0, [1, 1, 1, 1]), poll(1, [0, 1, 0, 2])],
   },
@@ -132,7 +132,7 @@ const VIOLATIONS: Record<string, { readonly kind: AnomalyKind; readonly events: 
     kind: 'nonmonotonic-poll',
     events: [...sent(1, 0, 0), poll(0, [0, 1, 0, 1]), poll(0, [0, 1, 0, 1])],
   },
-  'values lie in another order than they were sent': {
+  'values are stored out of send order': {
     kind: 'nonmonotonic-send',
     events: [invoke(1, 0), invoke(1, 1), ok(1, 0, 1), ok(1, 1, 0), poll(0, [0, 1, 1, 1], [1, 1, 0, 1])],
   },
@@ -140,7 +140,7 @@ const VIOLATIONS: Record<string, { readonly kind: AnomalyKind; readonly events: 
     kind: 'realtime-order',
     events: [...sent(1, 0, 5), ...sent(2, 0, 3), poll(0, [3, 2, 0, 1]), poll(0, [5, 1, 0, 1])],
   },
-  'an acknowledgement promises less': {
+  'an acknowledgement has weaker durability': {
     kind: 'weak-acknowledgement',
     events: [invoke(1, 0), { ...ok(1, 0, 0), durability: 'memory' }, poll(0, [0, 1, 0, 1])],
   },
@@ -234,7 +234,7 @@ test('a leader that was replaced may report a stale end, which is noted', () => 
   assert.equal(verdict.valid, true)
 })
 
-test('histories that make no sense are refused', () => {
+test('malformed histories are rejected', () => {
   assert.throws(() => check([invoke(1, 1)]), HistoryFormatError)
   assert.throws(() => check([bounds(1)]), HistoryFormatError)
   const checker = new HistoryChecker()

@@ -1,5 +1,5 @@
 /**
- * Checks a history: those of Jepsen's Kafka checks that apply, and ours (anomaly.ts lists them with their meanings).
+ * Checks a history with the applicable checks of Jepsen's Kafka workload and our own. anomaly.ts lists them all.
  *
  * Events come in order of time over all clients (merge-events.ts). Checks that need the whole log wait for `finish`.
  * Memory grows with values, about 25 bytes each.
@@ -37,19 +37,19 @@ export class HistoryChecker {
   readonly #transactions = new TransactionLedger()
   readonly #groupOffsets: GroupOffset[] = []
   /**
-   * Highest offset known when a client asked for the end of a partition, and the leader epoch there; by client and partition.
+   * By client and partition: the highest known offset when the client requested the end offset, and its leader epoch.
    */
   readonly #questions = new Map<string, { readonly offset: number; readonly leader: number }>()
   #lastAt = Number.NEGATIVE_INFINITY
   #eventCount = 0
   #readCount = 0
 
-  /** @param durability that acknowledgements by all replicas must have; null = any */
+  /** @param durability the durability that `acks=all` acknowledgements must report; null = any */
   constructor(durability: string | null = null) {
     this.#durability = durability
   }
 
-  /** Events come in order of time. Errors: HistoryFormatError. */
+  /** Adds an event. Events must be in time order. Throws HistoryFormatError. */
   add(event: HistoryEvent): void {
     if (event.at < this.#lastAt)
       throw new HistoryFormatError(`event at ${event.at} ms follows one at ${this.#lastAt} ms`)
@@ -107,7 +107,7 @@ export class HistoryChecker {
     }
   }
 
-  /** Checks what needs the whole history. To be called once, after the last event. */
+  /** Runs the checks that need the whole history. Call it once, after the last event. */
   finish(): Verdict {
     const totals = { invoked: 0, ok: 0, failed: 0, unknown: 0, unknownRead: 0 }
     for (const writer of this.#writers.values()) {
@@ -184,13 +184,14 @@ export class HistoryChecker {
   #bounds(event: BoundsEvent): void {
     const { partition, asker, epoch = Number.POSITIVE_INFINITY, visibleEnd, highWatermark, logStart } = event
     const known = this.#questions.get(`${asker}/${partition}`)
-    if (known === undefined) throw new HistoryFormatError(`asker ${asker} got bounds of ${partition} without asking`)
-    const answer = `asker ${asker} received the response that partition ${partition} is ${logStart}..${visibleEnd}, high watermark ${highWatermark}, by the leader of epoch ${epoch}`
+    if (known === undefined)
+      throw new HistoryFormatError(`client ${asker} got bounds of ${partition} without a request`)
+    const answer = `client ${asker} received the response that partition ${partition} is ${logStart}..${visibleEnd}, high watermark ${highWatermark}, by the leader of epoch ${epoch}`
     if (visibleEnd <= known.offset) {
       this.#anomalies.add(
         epoch < known.leader ? 'stale-end' : 'read-above-end',
         () =>
-          `${answer}, and offset ${known.offset} was known from the leader of epoch ${known.leader} before it asked`,
+          `${answer}, and offset ${known.offset} was known from the leader of epoch ${known.leader} before the request`,
       )
     }
     if (visibleEnd > highWatermark || logStart !== 0) this.#anomalies.add('end-order', () => answer)

@@ -7,7 +7,7 @@ import { randomHistory } from './test/random-history.ts'
 import { randomTransactions } from './test/random-transactions.ts'
 import { decodeValue, encodeValue, VALUE_BYTES_MIN } from './value-bytes.ts'
 
-test('an event survives its line', () => {
+test('an event round-trips through NDJSON', () => {
   const numbers = [0.1, 0.7, 0.3, 0.95, 0.55, 0.02]
   let index = 0
   const random = (): number => numbers[index++ % numbers.length]!
@@ -18,7 +18,7 @@ test('an event survives its line', () => {
   for (const event of events) assert.deepEqual(parseEvent(JSON.stringify(event)), event)
 })
 
-test('lines that are no events are refused', () => {
+test('lines that are not events are rejected', () => {
   for (const line of [
     '',
     '{',

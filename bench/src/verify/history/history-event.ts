@@ -3,8 +3,10 @@
  *
  * A value is (producer, partition, sequence): producers number their values by partition from 0, so that consecutive
  * sends, acknowledgements and reads are one event with a count. `at` is milliseconds of the host's monotonic clock, the
- * same for all processes. Invariant: an invocation is written before its call, an outcome after it: an operation's
- * interval in the history contains the real one, so any order violation in the history is real.
+ * same for all processes.
+ *
+ * Invariant: an invocation is written before its call, and an outcome after it. An operation's interval in the history
+ * therefore contains the real one, so any order violation in the history is real.
  */
 
 interface Timed {
@@ -25,7 +27,7 @@ interface Values extends OfPartition {
 /** The values are about to be sent, in this order. */
 export interface InvokeEvent extends Values {
   readonly kind: 'invoke'
-  /** Number of the producer's transaction that sends them; unset = none does. */
+  /** Number of the transaction that sends the values; unset outside a transaction. */
   readonly transaction?: number
 }
 
@@ -41,7 +43,7 @@ export interface OkEvent extends Values {
   readonly leader?: number
 }
 
-/** `fail`: refused, none of them may ever be read. `info`: of unknown outcome, each may be in the log once, or not. */
+/** `fail`: rejected, so no value may ever be read. `info`: outcome unknown, so each is in the log at most once. */
 export interface UnacknowledgedEvent extends Values {
   readonly kind: 'fail' | 'info'
   readonly error: string
@@ -63,8 +65,8 @@ export interface PollEvent extends OfConsumer {
 }
 
 /**
- * `strange`: a record that holds no value of any producer for this partition. `refused`: a consumer was refused an offset
- * that it had reached by reading, or by seeking to where it had been.
+ * `strange`: a record that holds no value of any producer for this partition. `refused`: a consumer was refused an
+ * offset that it had reached by reading, or by seeking to where it had been.
  */
 export interface FaultyReadEvent extends OfConsumer {
   readonly kind: 'strange' | 'refused'
@@ -119,11 +121,11 @@ export interface CommitEvent extends OfTransaction {
   readonly kind: 'commit'
   /** The offset ranges that it has read, each up to the next offset to read. */
   readonly reads: readonly OffsetRange[]
-  /** The consumer group that has processed these records with the transaction; null = none has. */
+  /** The consumer group that processed these records in the transaction, or null. */
   readonly group: string | null
 }
 
-/** `failed`: nothing of it is committed, for certain. A later event of the same transaction replaces an earlier one. */
+/** `failed` means definitely not committed. A later event of the same transaction replaces an earlier one. */
 export interface EndedEvent extends OfTransaction {
   readonly kind: 'ended'
   readonly outcome: TransactionOutcome

@@ -1,4 +1,4 @@
-/** Histories of several clients as one, by time. Each input must be in order of `at`; ties keep the inputs' order. */
+/** Merges the histories of several clients by time. Each input must be sorted by `at`; ties keep the input order. */
 import type { HistoryEvent } from './history-event.ts'
 
 /** Holds one event of each input. */

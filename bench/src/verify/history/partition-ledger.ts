@@ -1,7 +1,7 @@
 /**
  * One partition as the history shows it: which value each offset holds, by acknowledgements and reads together.
  *
- * Invariant: the first value known of an offset stays; another one is an anomaly and is not kept.
+ * Invariant: the first value seen at an offset is kept. A different one is reported as an anomaly.
  */
 import type { AnomalyLedger } from './anomaly.ts'
 import { ChunkedNumbers } from './chunked-array.ts'
@@ -33,8 +33,8 @@ export class PartitionLedger {
   }
 
   /**
-   * Lowest epoch of a leader that reported {@link highest}; infinite while no leader gave its epoch. A leader of a lower
-   * epoch may not know that the offset is committed, whatever the epoch of its batch: its successor has committed it.
+   * Lowest epoch of a leader that reported {@link highest}; infinite if none reported its epoch. A leader of a lower
+   * epoch may not know that the offset is committed, whatever the batch's epoch, because a later leader committed it.
    */
   get highestLeader(): number {
     return this.#highestLeader
@@ -108,7 +108,7 @@ export class PartitionLedger {
       if (epoch < before) {
         this.#anomalies.add(
           'epoch-order',
-          () => `partition ${this.partition} offset ${offset}: epoch ${epoch - 1} behind epoch ${before - 1}`,
+          () => `partition ${this.partition} offset ${offset}: epoch ${epoch - 1} after epoch ${before - 1}`,
         )
       } else highestEpoch = epoch
     }

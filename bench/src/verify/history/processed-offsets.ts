@@ -10,7 +10,7 @@ import type { PartitionLedger } from './partition-ledger.ts'
 export interface GroupOffset {
   readonly group: string
   readonly partition: number
-  /** The next one to be read. */
+  /** The next offset to read. */
   readonly offset: number
 }
 
@@ -89,7 +89,7 @@ function checkTrack(track: Track, { anomalies, partition, nameOf }: ProcessedCon
   if (last !== null && last.end > groupOffset && log.valueBetween(groupOffset - 1, last.end) !== null) {
     const { transaction, end } = last
     anomalies.add('torn-transaction', () => {
-      return `${nameOf(transaction)} has processed partition ${track.partition} up to ${end}, and group ${group} stands at ${groupOffset}`
+      return `${nameOf(transaction)} has processed partition ${track.partition} up to ${end}, and group ${group} has committed ${groupOffset}`
     })
   } else checkPassed(last?.end ?? 0, groupOffset)
 }

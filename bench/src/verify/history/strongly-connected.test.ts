@@ -16,7 +16,7 @@ function reachable(targets: readonly (readonly number[])[], from: number): Set<n
   return found
 }
 
-test('components are the nodes that reach one another, and each has a way around', () => {
+test('components are the nodes that reach one another, and each has a cycle', () => {
   const graphs = fc.integer({ min: 1, max: 12 }).chain((nodeCount) => {
     return fc.array(fc.array(fc.nat(nodeCount - 1), { maxLength: 3 }), { minLength: nodeCount, maxLength: nodeCount })
   })

@@ -1,4 +1,4 @@
-/** A directed graph, and the nodes in it that reach one another. */
+/** A directed graph and its strongly connected components. */
 import { ChunkedNumbers } from './chunked-array.ts'
 
 /** Nodes are numbers from 0. Memory: 8 bytes a node and 4 an edge. */
@@ -33,7 +33,7 @@ export class Graph {
 /**
  * The strongly connected components of two nodes or more: in each, every node reaches every other one.
  *
- * Tarjan's algorithm, with a path of its own instead of recursion: chains of transactions are longer than the call stack.
+ * Uses Tarjan's algorithm with an explicit stack, because chains of transactions would overflow the call stack.
  */
 export function stronglyConnected(graph: Graph): number[][] {
   const { nodeCount } = graph

@@ -41,7 +41,7 @@ const VALID: Record<string, readonly Event[]> = {
   'its client was killed as it was to be committed': [...BOTH, ...BOTH_READ],
   'its client was killed before that': [send(1, 0, 0, 0)],
   'its function threw': [send(1, 0, 0, 0), ended(1, 0, 'failed')],
-  'its outcome was asked for later': [...BOTH, ended(1, 0, 'unknown'), ended(1, 0, 'failed')],
+  'its outcome was queried later': [...BOTH, ended(1, 0, 'unknown'), ended(1, 0, 'failed')],
   'the next one of the producer follows a failed one': [
     send(1, 0, 0, 0),
     ended(1, 0, 'failed'),
@@ -104,7 +104,7 @@ const VIOLATIONS: Record<
   },
   'a value is read whose client was killed before it committed': {
     kinds: ['aborted-read'],
-    says: /transaction 0 of producer 1 was never to be committed/,
+    says: /transaction 0 of producer 1 was never committed/,
     events: [send(1, 0, 0, 0), poll(0, [4, 1, 0, 1])],
   },
   'a value is read before its transaction is committed': {
@@ -164,7 +164,7 @@ const VIOLATIONS: Record<
     says: /group copiers, partition 0: offset 1 was processed by transaction 0 of producer 2 and by transaction 0 of producer 3/,
     events: [...INPUT, copy(2, 0, [[0, 0, 2]]), ended(2, 0), copy(3, 0, [[0, 1, 3]]), ended(3, 0)],
   },
-  'a group passes over a value': {
+  'a group skips a value': {
     kinds: ['not-processed'],
     says: /group copiers, partition 0: it went from offset 1 to 2, and 1 holds a value/,
     events: [...INPUT, copy(2, 0, [[0, 0, 1]]), ended(2, 0), copy(3, 0, [[0, 2, 3]]), ended(3, 0)],
@@ -176,7 +176,7 @@ const VIOLATIONS: Record<
   },
   'the offsets of a committed transaction are not': {
     kinds: ['torn-transaction'],
-    says: /transaction 0 of producer 2 has processed partition 0 up to 3, and group copiers stands at 0/,
+    says: /transaction 0 of producer 2 has processed partition 0 up to 3, and group copiers has committed 0/,
     events: [...INPUT, copy(2, 0, [[0, 0, 3]]), ended(2, 0), groupOffset(0, 0)],
   },
 }
@@ -256,7 +256,7 @@ const MUTATIONS: Record<string, (events: HistoryEvent[], pick: Pick) => boolean>
   },
   'a committed transaction is reported as failed': (events, pick) => reportInstead(events, pick, 'ok', 'failed'),
   'a failed transaction is reported as committed': (events, pick) => reportInstead(events, pick, 'failed', 'ok'),
-  'the group stands before what it has processed': (events, pick) => {
+  'the group offset is below what it has processed': (events, pick) => {
     const [read] = someCopy(events, pick)?.reads ?? []
     const at = events.findIndex((event) => event.kind === 'group-offset' && event.partition === read?.[0])
     if (read === undefined) return false

@@ -17,7 +17,7 @@ export interface TransactionCounts {
   readonly ok: number
   readonly failed: number
   readonly unknown: number
-  /** Transactions of unknown outcome of which a value was read. */
+  /** Number of transactions with an unknown outcome and at least one value that was read. */
   readonly unknownCommitted: number
 }
 
@@ -109,7 +109,7 @@ export class TransactionChecker {
     }
   }
 
-  /** The transactions that have sent what lies in a range. */
+  /** Yields the transactions that wrote the values in an offset range. */
   *#sources({
     partition,
     first,

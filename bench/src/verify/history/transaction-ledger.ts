@@ -1,8 +1,8 @@
 /**
  * The transactions of a history: their producers, reads and outcomes.
  *
- * Each has an index, over all producers. Memory: 16 bytes a transaction and 20 for each range of offsets that one has
- * read.
+ * Each transaction has an index that is unique across producers. Memory: 16 bytes per transaction, and 20 per offset
+ * range that it read.
  */
 import { ChunkedNumbers } from './chunked-array.ts'
 import type { CommitEvent, EndedEvent, TransactionOutcome } from './history-event.ts'
@@ -21,7 +21,7 @@ export interface TransactionRead {
   readonly first: number
   /** Exclusive. */
   readonly end: number
-  /** The group that has processed it so; null = none. */
+  /** The group that processed the range in this transaction, or null. */
   readonly group: string | null
 }
 
@@ -31,7 +31,9 @@ export class TransactionLedger {
   readonly #producers = new ChunkedNumbers(0)
   readonly #numbers = new ChunkedNumbers(0)
   readonly #states = new ChunkedNumbers(OPEN)
-  /** For each range that was read: transaction, partition, first offset, end, and the group as its place in `#groups` + 1, or 0. */
+  /**
+   * Five numbers per range read: transaction, partition, first offset, end, and index in `#groups` + 1 (0 = no group).
+   */
   readonly #reads = new ChunkedNumbers(0)
   readonly #groups: string[] = []
 
@@ -68,7 +70,7 @@ export class TransactionLedger {
     this.#states.set(this.indexOf(producer, transaction), STATES[outcome])
   }
 
-  /** Whether it is still sending: it may not be committed yet. */
+  /** Whether the transaction is still sending, so its commit has not been requested. */
   isOpen(index: number): boolean {
     return this.#states.get(index) === OPEN
   }
@@ -83,13 +85,13 @@ export class TransactionLedger {
     return `transaction ${this.#numbers.get(index)} of producer ${this.#producers.get(index)}`
   }
 
-  /** Why nothing of it may be read. */
+  /** Describes why the transaction's values must not be read. */
   failureOf(index: number): string {
-    const how = this.isOpen(index) ? 'was never to be committed, as its client ended before' : 'failed'
+    const how = this.isOpen(index) ? 'was never committed, because its client exited first' : 'failed'
     return `${this.nameOf(index)} ${how}`
   }
 
-  /** All that transactions have read; the ranges of one follow one another. */
+  /** Yields all ranges that transactions have read. The ranges of one transaction are consecutive. */
   *reads(): Generator<TransactionRead, void, undefined> {
     const reads = this.#reads
     for (let at = 0; at < reads.length; at += 5) {

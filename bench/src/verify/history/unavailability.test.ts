@@ -32,7 +32,7 @@ function gapsOf(events: readonly HistoryEvent[]): unknown[] {
     .map(({ fault, overallMs, partitionMs, partition }) => [fault, overallMs, partitionMs, partition])
 }
 
-test('a gap is put down to the first fault that began within it', () => {
+test('a gap is attributed to the first fault that began within it', () => {
   const found = gapsOf([
     ok(0, 0),
     ok(1, 1),

@@ -1,9 +1,10 @@
 /**
- * Measures write unavailability: the longest time between two acknowledgements by all replicas, on each partition and
- * on any, by the fault that caused it. A committed transaction counts as one on any partition.
+ * Measures write unavailability per fault: the longest gap between two `acks=all` acknowledgements, both per partition
+ * and overall. A committed transaction counts as an overall acknowledgement.
  *
- * That is the first fault that began within the gap; if none did, the last one before it, as long as its settling time
- * has not passed. Time before the first and after the last acknowledgement of the run does not count.
+ * A gap is attributed to the first fault that began within it. If none did, it is attributed to the last fault before
+ * it, unless that fault's settling time has passed. Time before the first and after the last acknowledgement of the run
+ * does not count.
  */
 import type { HistoryEvent } from './history-event.ts'
 
@@ -15,14 +16,14 @@ export interface FaultGaps {
   readonly endMs: number | null
   /** Longest time without an acknowledgement on any partition, ms. */
   readonly overallMs: number
-  /** Longest on one partition, ms, and which. */
+  /** Longest gap on a single partition, ms. `partition` identifies it. */
   readonly partitionMs: number
   readonly partition: number | null
 }
 
 type Window = { -readonly [Field in keyof FaultGaps]: FaultGaps[Field] }
 
-/** Takes events in order of time. */
+/** Events must be added in time order. */
 export class Unavailability {
   readonly #settleMs: number
   readonly #faults: Window[] = []

@@ -21,7 +21,7 @@ export interface ValueName {
 
 /** @param lengthBytes at least {@link VALUE_BYTES_MIN} */
 export function encodeValue(name: ValueName, lengthBytes: number): Buffer {
-  invariant(lengthBytes >= VALUE_BYTES_MIN, () => `${lengthBytes} bytes hold no value`)
+  invariant(lengthBytes >= VALUE_BYTES_MIN, () => `${lengthBytes} bytes are too few for a value`)
   const bytes = Buffer.allocUnsafe(lengthBytes)
   bytes.writeUInt32BE(MAGIC, 0)
   bytes.writeUInt32BE(name.producer, 4)
@@ -43,7 +43,7 @@ export function decodeValue(bytes: Uint8Array | null): ValueName | string {
     sequence: Number(buffer.readBigUInt64BE(12)),
   }
   if (buffer.readUInt32BE(20) !== buffer.length) {
-    return `${buffer.length} bytes, and it says that it has ${buffer.readUInt32BE(20)}`
+    return `${buffer.length} bytes, but its header specifies ${buffer.readUInt32BE(20)}`
   }
   if (!buffer.equals(encodeValue(name, buffer.length))) {
     return `bytes of value ${name.producer}/${name.sequence} have changed`
@@ -51,14 +51,14 @@ export function decodeValue(bytes: Uint8Array | null): ValueName | string {
   return name
 }
 
-/** Names that differ in one field only have different seeds: the factors are odd. */
+/** The factors are odd, so names that differ in only one field have different seeds. */
 function seedOf({ producer, partition, sequence }: ValueName): number {
   const high = Math.floor(sequence / 2 ** 32)
   const names = Math.imul(producer + 1, 0x9e3779b1) ^ Math.imul(partition + 1, 0x85ebca6b)
   return (names ^ Math.imul(sequence, 0xc2b2ae35) ^ Math.imul(high, 0x27d4eb2f)) >>> 0
 }
 
-/** xorshift32 after the header. */
+/** Fills the bytes after the header using xorshift32. */
 function fill(bytes: Buffer, seed: number): void {
   let state = seed || 1
   for (let at = VALUE_BYTES_MIN; at < bytes.length; at++) {

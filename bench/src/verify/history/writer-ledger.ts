@@ -1,6 +1,6 @@
 /**
- * One producer's values on one partition: the outcome and the offset of each. A value that a transaction has sent has the
- * outcome of the transaction.
+ * One producer's values on one partition: the outcome and the offset of each. A value that a transaction has sent has
+ * the outcome of the transaction.
  *
  * Invariant: values are invoked in order of sequence without gaps. Memory: 8 bytes a value, and one entry for each
  * pending invocation.
@@ -20,9 +20,9 @@ const FAIL = 2
 const INFO = 4
 const READ = 8
 const INVOKED = 16
-/** Read before its transaction was to be committed. */
+/** The value was read before its transaction's commit was requested. */
 const EARLY = 32
-/** The bits above these are the index of the value's transaction + 1; 0 = none has sent it. */
+/** The bits above these hold the index of the value's transaction + 1; 0 = not transactional. */
 const STATE_BITS = 6
 const TRANSACTIONS_MAX = 2 ** (32 - STATE_BITS) - 1
 const OUTCOMES = { ok: OK, failed: FAIL, unknown: INFO } as const
@@ -62,7 +62,7 @@ export class WriterLedger {
   #invokedEnd = 0
   /** The first value without an outcome. */
   #settledEnd = 0
-  /** The last value, in the order in which they were sent, that was read. */
+  /** The highest sequence that was read. */
   #lastRead = -1
 
   constructor(producer: number, partition: PartitionLedger, anomalies: AnomalyLedger, transactions: TransactionLedger) {
@@ -86,7 +86,7 @@ export class WriterLedger {
     this.#invocations.push({ end: this.#invokedEnd, atMs, floor: this.#partition.highest })
   }
 
-  /** Acknowledged by all replicas; offset -1 = unknown. */
+  /** Records an `acks=all` acknowledgement. An offset of -1 means unknown. */
   ok(sequence: number, offset: number, leader: number): void {
     this.#mark(sequence, OK)
     if (offset < 0) return
@@ -121,7 +121,7 @@ export class WriterLedger {
     this.#locate(sequence, offset, leader, by)
   }
 
-  /** Drops invocations whose outcomes are all known. A later value may have its outcome first, when an earlier one was sent again. */
+  /** Drops invocations whose outcomes are all known. Outcomes may arrive out of order when a value was retried. */
   settle(): void {
     while (this.#states.get(this.#settledEnd) & (OK | FAIL | INFO)) this.#settledEnd++
     while (this.#head < this.#invocations.length && this.#invocations[this.#head]!.end <= this.#settledEnd) this.#head++
@@ -135,7 +135,7 @@ export class WriterLedger {
     return `value ${this.producer}/${sequence} of partition ${this.#partition.partition}`
   }
 
-  /** Index of the transaction that has sent the value; null = none has. */
+  /** Returns the index of the transaction that sent the value, or null if it is not transactional. */
   transactionOf(sequence: number): number | null {
     const index = this.#states.get(sequence) >>> STATE_BITS
     return index === 0 ? null : index - 1

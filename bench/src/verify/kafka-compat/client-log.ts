@@ -1,6 +1,6 @@
 /**
- * A log with the cases that have broken Kafka clients on other brokers: an election in its middle, a stretch that
- * compaction has emptied, and an election after its last record.
+ * Writes a log with the cases that have broken Kafka clients on other brokers: an election in the middle, an offset
+ * range emptied by compaction, and an election after the last record.
  */
 import { createClient } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
@@ -33,7 +33,7 @@ export async function writeClientLog(bootstrap: string, topic: string): Promise<
     for (const key of KEYS) await send(key, `${key}${round}`)
   }
   await elect()
-  // A segment is closed when a record comes after `segment.ms`; records with keys of their own stay.
+  // A segment rolls when a record arrives after `segment.ms`. These records have unique keys, so they survive.
   let number = 0
   await retried(async () => {
     await send(`last-${++number}`, 'last')
@@ -48,7 +48,7 @@ export async function writeClientLog(bootstrap: string, topic: string): Promise<
   return { topic, lines: await readLines(bootstrap, topic), end: ends.visibleEnd }
 }
 
-/** As Stratalog's own consumer reads them. */
+/** Reads the topic with Stratalog's own consumer. */
 async function readLines(bootstrap: string, topic: string): Promise<string[]> {
   await using consumer = createConsumer({ bootstrap })
   const lines: string[] = []

@@ -1,8 +1,8 @@
 /**
- * Kafka's clients in exact versions, each behind a program of `bench/programs/kafka`.
+ * Pinned versions of Kafka clients, each wrapped by a program in `bench/programs/kafka`.
  *
- * Those of other languages are installed once, in the peers directory, from their registries. Clients whose toolchain,
- * such as Go, is missing are skipped.
+ * Non-Node clients are installed once from their registries, into the peers directory. Clients whose toolchain, such as
+ * Go, is missing are skipped.
  */
 import { createHash } from 'node:crypto'
 import { cp, readdir, readFile } from 'node:fs/promises'
@@ -53,7 +53,8 @@ const CLIENTS: readonly KnownClient[] = [
     prepare: (version) => inPython('kafka_python.py', `kafka-python==${version}`),
   },
   ...Object.entries(GO_MODULES).map(([name, module]) => ({
-    ...{ name, version: module.slice(module.indexOf('@v') + 2) },
+    name,
+    version: module.slice(module.indexOf('@v') + 2),
     prepare: async () => ({ command: [await goProgram(), name] }),
   })),
   ...['2.8.2', '3.9.2', '4.4.0'].map((version) => ({ name: 'kafka-clients', version, prepare: inJava })),
@@ -63,14 +64,14 @@ export function clientNames(): string[] {
   return CLIENTS.map(nameOf)
 }
 
-/** Installs the client if needed. Errors: the reason why it is unavailable on this machine. */
+/** Installs the client if needed. Throws if it is unavailable on this machine. */
 export async function prepareClient(name: string): Promise<ClientProgram> {
   const client = CLIENTS.find((each) => nameOf(each) === name)
-  if (client === undefined) throw new RangeError(`no client is called ${name}`)
+  if (client === undefined) throw new RangeError(`unknown client ${name}`)
   return { name, ...(await client.prepare(client.version)) }
 }
 
-/** Our own client, called in the same way. */
+/** Stratalog's own client, with the same command line as the others. */
 export function ownProgram(): ClientProgram {
   return { name: 'stratalog', ...inNode('stratalog.mjs') }
 }
@@ -93,7 +94,7 @@ async function inPython(program: string, requirement: string) {
   return { command: ['python3', join(PROGRAMS, program)], env }
 }
 
-/** One program has the three clients of Go, which takes minutes to compile at first. */
+/** Builds one program with all three Go clients. The first build takes minutes. */
 async function goProgram(): Promise<string> {
   const sources = join(PROGRAMS, 'go')
   const files = (await readdir(sources)).sort().map((name) => join(sources, name))

@@ -56,7 +56,7 @@ export async function readsItself(program: ClientProgram, access: ClientAccess):
   await hasNoLag(access, `${topic}-readers`, topic, WRITTEN_COUNT)
 }
 
-/** @returns its lines `OFFSET VALUE`. */
+/** Reads `count` records with the client, and returns them as `OFFSET VALUE` lines. */
 async function read(
   program: ClientProgram,
   brokers: string,
@@ -74,7 +74,7 @@ async function hasNoLag(access: ClientAccess, group: string, topic: string, end:
   const found = await retried(async () => {
     const { partitions } = await client.admin.describeGroup(group)
     const described = partitions.find((each) => each.topic === topic)
-    if (described?.lagRecords === null) throw new Error(`the leader of ${topic} does not answer`)
+    if (described?.lagRecords === null) throw new Error(`the leader of ${topic} does not respond`)
     return described
   })
   equal(String(found?.committedOffset), String(end), 'the committed offset')

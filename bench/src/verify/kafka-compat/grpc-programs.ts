@@ -17,7 +17,7 @@ const GO_PLUGINS = [
   'google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12',
   'google.golang.org/grpc/cmd/protoc-gen-go-grpc@v1.6.2',
 ]
-/** Go compiles its packages for minutes. */
+/** Compiling Go's packages takes minutes. */
 const INSTALL_MS = 1_800_000
 
 export async function pythonGrpcProgram(): Promise<ClientProgram> {

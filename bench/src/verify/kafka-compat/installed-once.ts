@@ -9,7 +9,7 @@ export async function installedOnce(folder: string, fill: (fresh: string) => Pro
   await mkdir(fresh, { recursive: true })
   try {
     await fill(fresh)
-    // Another run may have been quicker.
+    // A concurrent run may have finished first.
     if (!existsSync(folder)) await rename(fresh, folder)
   } finally {
     await rm(fresh, { recursive: true, force: true })

@@ -1,4 +1,4 @@
-/** Jars of Apache Kafka from Maven, with all that they need. */
+/** Installs Apache Kafka's jars and their dependencies from Maven. */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { PEERS_FOLDER } from '../../perf/competitors/peers-folder.ts'
@@ -6,13 +6,13 @@ import { installedOnce } from './installed-once.ts'
 import { outputOf } from './run-process.ts'
 
 export const KAFKA_VERSION = '4.4.0'
-/** For programs that need little and end soon. */
+/** JVM flags for small, short-lived programs. */
 export const JVM_FLAGS: readonly string[] = ['-Xmx400m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1']
 const INSTALL_MS = 900_000
 /** Kafka's published artifacts lack the logging that its distribution adds. */
 const LOGGING = ['org.apache.logging.log4j:log4j-slf4j-impl:2.25.1', 'org.apache.logging.log4j:log4j-core:2.25.1']
 
-/** @param artifacts GROUP:NAME:VERSION each. @returns the class path. */
+/** Installs the artifacts (`GROUP:NAME:VERSION`) and returns the class path. */
 export async function installJars(name: string, artifacts: readonly string[]): Promise<string> {
   const folder = join(PEERS_FOLDER, 'kafka-jars', name)
   await installedOnce(folder, async (fresh) => {

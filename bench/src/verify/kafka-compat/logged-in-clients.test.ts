@@ -35,7 +35,10 @@ async function sendWithKafkajs(mechanism: string, password: string): Promise<voi
 
 async function sendWithPlatformatic(mechanism: string, password: string): Promise<void> {
   const producer = new Producer({
-    ...{ clientId: 'test', bootstrapBrokers: [broker.bootstrap], retries: 1, retryDelay: 10 },
+    clientId: 'test',
+    bootstrapBrokers: [broker.bootstrap],
+    retries: 1,
+    retryDelay: 10,
     sasl: { mechanism: mechanism as 'PLAIN', username: 'admin', password },
     autocreateTopics: true,
     serializers: stringSerializers,
@@ -62,7 +65,7 @@ const CLIENTS = [
 
 for (const { name, send, refusal } of CLIENTS) {
   for (const mechanism of ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512']) {
-    test(`${name} logs in by ${mechanism}, and learns that a password is wrong`, async () => {
+    test(`${name} authenticates with ${mechanism}, and reports a wrong password`, async () => {
       await send(mechanism, PASSWORD)
       await assert.rejects(send(mechanism, 'wrong'), (error) => {
         assert.match(textsOf(error), refusal)

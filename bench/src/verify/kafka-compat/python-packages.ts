@@ -7,8 +7,7 @@ import { outputOf } from './run-process.ts'
 const INSTALL_MS = 900_000
 
 /**
- * @param requirement NAME==VERSION. @returns the directory for PYTHONPATH. Errors: there is no Python, or no such
- * package for it.
+ * Installs `NAME==VERSION` and returns the directory for PYTHONPATH. Throws if Python or the package is unavailable.
  */
 export async function installPython(requirement: string): Promise<string> {
   const version = (await outputOf(['python3', '-c', 'import sys; print(sys.implementation.cache_tag)'])).trim()

@@ -61,17 +61,17 @@ async function makeTopic(address: string, topic: string): Promise<void> {
   await createTopic({ address, connection }, topic)
 }
 
-/** Keeps the longest that is not too long. */
+/** Keeps the longest frame up to FRAME_BYTES_MAX for each sender, API and version. */
 function note(lines: Map<string, string>, sender: string, { kind, apiKey, version, frame }: RecordedMessage): void {
   const api = apiNames.get(apiKey)
-  if (api === undefined) throw new Error(`an API with the key ${apiKey} is not known`)
+  if (api === undefined) throw new Error(`unknown API key ${apiKey}`)
   const head = `${kind} ${kind === 'request' ? sender : `kafka-${KAFKA_VERSION}`} ${api} ${version}`
   const known = lines.get(head) ?? ''
   const text = frame.toString('base64')
   if (known === '' || (text.length > known.length && frame.length <= FRAME_BYTES_MAX)) lines.set(head, text)
 }
 
-/** @param onEnd called after each. */
+/** Runs all tool steps, and calls `onEnd` after each. */
 async function runTools(brokers: string, onEnd: () => Promise<void>): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'stratalog-tools-'))
   for (const [name, content] of Object.entries(TOOL_FILES)) await writeFile(join(folder, name), JSON.stringify(content))

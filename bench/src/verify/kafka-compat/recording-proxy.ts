@@ -7,14 +7,14 @@ export interface RecordedMessage {
   readonly kind: 'request' | 'response'
   readonly apiKey: number
   readonly version: number
-  /** Without its size. */
+  /** The frame without its size prefix. */
   readonly frame: Buffer
 }
 
 export class RecordingProxy implements AsyncDisposable {
   readonly #server: Server
   readonly #sockets = new Set<Socket>()
-  /** Taken by the caller between one client and the next. */
+  /** The caller reads and clears this after each client. */
   messages: RecordedMessage[] = []
 
   private constructor(server: Server) {

@@ -20,7 +20,7 @@ export class Report {
     console.log(`skipped ${name}: ${reason}`)
   }
 
-  /** Runs a check that throws where something is wrong. */
+  /** Runs a check, which fails by throwing. */
   async check(name: string, run: () => Promise<void>): Promise<void> {
     try {
       await run()

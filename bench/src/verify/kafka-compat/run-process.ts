@@ -39,10 +39,10 @@ export async function runProcess(command: readonly string[], options: ProcessOpt
   return { status, ...output }
 }
 
-/** @returns its output. Errors: a non-zero exit status, or a timeout. */
+/** Runs the command and returns its output. Throws on a non-zero exit status or a timeout. */
 export async function outputOf(command: readonly string[], options: ProcessOptions = {}): Promise<string> {
   const { status, stdout, stderr } = await runProcess(command, options)
   if (status === 0) return stdout
-  const how = status === null ? 'took too long' : `ended with status ${status}`
+  const how = status === null ? 'timed out' : `exited with status ${status}`
   throw new Error(`${command.slice(0, 2).join(' ')} ${how}: ${(stderr || stdout).slice(-1500)}`)
 }

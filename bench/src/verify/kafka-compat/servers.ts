@@ -19,7 +19,7 @@ export interface KafkaServer extends AsyncDisposable {
   readonly brokers: string
 }
 
-/** On a machine that is busy with other tests. */
+/** Startup timeout, which allows for a machine that is busy with other tests. */
 const START_MS = 300_000
 const RETRY_MS = 200
 
@@ -37,7 +37,7 @@ export interface ReferenceOptions {
   readonly users?: Readonly<Record<string, string>>
 }
 
-/** One node of Apache Kafka with its defaults, but for what would need more nodes or delay a first reader. */
+/** Starts one Apache Kafka node with its defaults, except those that need more nodes or delay the first consumer. */
 export async function startReference({ advertisedPort, users }: ReferenceOptions = {}): Promise<ReferenceServer> {
   const jars = await installKafka()
   const folder = await mkdtemp(join(tmpdir(), 'stratalog-kafka-'))
@@ -74,7 +74,7 @@ export async function startReference({ advertisedPort, users }: ReferenceOptions
   }
 }
 
-/** Errors: the broker has ended, or {@link START_MS} have passed. */
+/** Waits until the broker responds. Throws if it exits or {@link START_MS} pass. */
 async function untilAnswers(broker: ChildProcess, address: string): Promise<void> {
   const deadlineMs = performance.now() + START_MS
   for (;;) {
@@ -118,7 +118,7 @@ function propertiesOf(
     'share.coordinator.state.topic.min.isr': 1,
     'group.initial.rebalance.delay.ms': 0,
     'log.cleaner.backoff.ms': 200,
-    // Without one there are no ACLs.
+    // Kafka has no ACLs without an authorizer.
     'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
     'super.users': 'User:ANONYMOUS',
   }
@@ -165,7 +165,7 @@ export async function startStratalog(brokerCount: number): Promise<StratalogServ
   }
 }
 
-/** One broker in this process that enforces ACLs. @param users as those of {@link ReferenceOptions}. */
+/** Starts one in-process broker that enforces ACLs. `users` is as in {@link ReferenceOptions}. */
 export async function startSecuredStratalog(users: Readonly<Record<string, string>>): Promise<TestBroker> {
   const [[admin, password] = ['', ''], ...others] = Object.entries(users)
   const folder = await mkdtemp(join(tmpdir(), 'stratalog-password-'))

@@ -92,7 +92,7 @@ describe('short sessions', { concurrency: true }, () => {
     await reading
   })
 
-  test('kafkajs logs in again over the same connections', async () => {
+  test('kafkajs re-authenticates over the same connections', async () => {
     await admin.admin.createTopic({ name: 'kafkajs', partitionCount: 1 })
     const { issued, next } = tokens('bob')
     const problems: string[] = []

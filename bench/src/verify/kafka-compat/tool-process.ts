@@ -12,7 +12,7 @@ import { outputOf, runProcess } from './run-process.ts'
 const PROGRAM = fileURLToPath(new URL('../../../programs/kafka/KafkaTools.java', import.meta.url))
 
 export interface ToolOutcome {
-  /** The exit status that the tool would have had as a process; `late` if it took minutes. */
+  /** The exit status that the tool would have had as a process; `late` if it timed out. */
   readonly status: string
   readonly stdout: string
   readonly stderr: string
@@ -37,7 +37,7 @@ export class ToolProcess implements AsyncDisposable {
     return new ToolProcess(spawn('java', args, { stdio: ['pipe', 'pipe', 'inherit'] }), folder)
   }
 
-  /** One at a time. */
+  /** Runs a tool. Calls must not overlap. */
   async run(mainClass: string, args: readonly string[], input: string): Promise<ToolOutcome> {
     const words = [input, mainClass, ...args].map((word) => Buffer.from(word).toString('base64'))
     const outcome = this.#nextOutcome()
@@ -52,7 +52,7 @@ export class ToolProcess implements AsyncDisposable {
     await rm(this.#folder, { recursive: true, force: true })
   }
 
-  /** Other lines are what libraries log. */
+  /** Returns the next result line, which begins with `@`. Other lines are library logs. */
   async #nextOutcome(): Promise<string> {
     for (;;) {
       const [line] = (await once(this.#lines, 'line')) as [string]

@@ -1,17 +1,17 @@
-/** Kafka's command line tools as people call them, one after another on the same topics and groups. */
+/** Typical invocations of Kafka's command line tools, which run in sequence on the same topics and groups. */
 
 export interface ToolStep {
   /** The script's name and what it does. */
   readonly name: string
   readonly mainClass: string
-  /** @param folder has the files of {@link TOOL_FILES}. */
+  /** @param folder the directory that contains {@link TOOL_FILES} */
   readonly args: (brokers: string, folder: string) => readonly string[]
   readonly input?: string
   /** Numbers and ids that differ between runs, in addition to {@link MASKS}. */
   readonly masks?: readonly (readonly [RegExp, string])[]
-  /** For lists whose order has no meaning. */
+  /** Sorts the output lines before comparing, for lists in arbitrary order. */
   readonly isSorted?: boolean
-  /** It prints its last lines at process exit, so it needs its own process. */
+  /** The tool prints its last lines at process exit, so it needs its own process. */
   readonly isAlone?: boolean
   /** Why Stratalog prints something else. */
   readonly difference?: string
@@ -243,7 +243,7 @@ export const TOOL_STEPS: readonly ToolStep[] = [
     ...['--add', '--deny-principal', 'User:*', '--deny-host', '10.0.0.1', '--operation', 'Delete'],
     ...['--topic', 'to', '--resource-pattern-type', 'prefixed'],
   ]),
-  acls('list what counts for a topic', ['--list', '--topic', TOPIC, '--resource-pattern-type', 'match']),
+  acls('list the ACLs that match a topic', ['--list', '--topic', TOPIC, '--resource-pattern-type', 'match']),
   acls('remove', ['--remove', '--force', '--allow-principal', 'User:alice', '--producer', '--topic', TOPIC]),
   acls('list those of a user', ['--list', '--principal', 'User:bob']),
   acls('list all', ['--list']),

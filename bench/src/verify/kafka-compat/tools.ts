@@ -1,4 +1,4 @@
-/** Kafka's own tools print the same with Stratalog as with Apache Kafka. */
+/** Checks that Kafka's own tools print the same output against Stratalog as against Apache Kafka. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -7,9 +7,9 @@ import { startReference, startStratalog } from './servers.ts'
 import { runAlone, ToolProcess } from './tool-process.ts'
 import { MASKS, TOOL_FILES, TOOL_STEPS, type ToolStep } from './tool-steps.ts'
 
-/** A tool's own warnings and its logging go there. */
+/** Limit on the compared part of a tool's stdout, and of its stderr, which has its warnings and logs. */
 const OUTPUT_CHARACTERS_MAX = 2000
-/** Two tools that cannot be started print the same. */
+/** A tool that cannot start prints the same for both brokers, which must not count as a pass. */
 const NO_TOOL = /ClassNotFoundException/
 
 export async function compareTools(report: Report, isChosen: (name: string) => boolean): Promise<void> {

@@ -9,7 +9,7 @@ import { startTestBroker } from 'stratalog/testing'
 export interface Brokers extends AsyncDisposable {
   /** `HOST:PORT` for clients, by broker id. */
   readonly addresses: ReadonlyMap<number, string>
-  /** Restarts a broker and resolves when it serves. @param changes new or changed settings. */
+  /** Restarts a broker with the settings in `changes`, and resolves when it is ready. */
   restart(brokerId: number, changes: Readonly<Record<string, string>>): Promise<void>
 }
 

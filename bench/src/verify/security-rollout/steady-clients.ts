@@ -80,11 +80,11 @@ export class SteadyWriter {
   start(access: Access): void {
     this.#isStopping = false
     this.#writing = this.#write(access)
-    // `stop` throws it.
+    // `stop` rethrows the error.
     this.#writing.catch(() => undefined)
   }
 
-  /** Errors: that of the first record that failed. */
+  /** Stops writing. Throws the error of the first record that failed. */
   async stop(): Promise<void> {
     this.#isStopping = true
     await this.#writing
@@ -131,7 +131,7 @@ export class SteadyReader {
     }
   }
 
-  /** Commits what was read and stops. Errors: the error that stopped the reader earlier. */
+  /** Commits what was read and stops. Throws if the reader had already failed. */
   async stop(): Promise<void> {
     await this.#stop()
     await this.#reading

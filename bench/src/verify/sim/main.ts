@@ -42,7 +42,7 @@ function parse(args: string[]) {
 function whole(name: keyof typeof OPTIONS, value: unknown, min: number): number {
   const number = /^\d+$/.test(String(value)) ? Number(value) : Number.NaN
   if (Number.isSafeInteger(number) && number >= min) return number
-  console.error(`--${name} takes a whole number from ${min} on`)
+  console.error(`--${name} must be an integer of at least ${min}`)
   process.exit(2)
 }
 

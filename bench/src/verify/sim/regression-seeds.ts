@@ -5,29 +5,29 @@
  * here, and the mutants in `mutants` cover these classes of bugs permanently.
  */
 export const REGRESSION_SEEDS: ReadonlyMap<number, string> = new Map([
-  [1, 'after a failed sync and a restart, recovery did not write batches again that the page cache called clean'],
+  [1, 'after a failed sync and a restart, recovery did not rewrite batches that the page cache had marked clean'],
   [
     9,
-    'after a clock was set back by an hour, controllers did not ask for the leader, and a broker was out for as long',
+    'after a clock was set back by an hour, controllers did not look up the leader, and a broker was down for that hour',
   ],
-  [13, 'a partition that could not be opened on a full disk was not opened when there was room again'],
-  [24, 'a broker whose replica of the metadata log was damaged never started again'],
-  [60, 'a data folder restored from an old copy voted a second time in a term'],
+  [13, 'a partition that could not be opened on a full disk was not opened once space was freed'],
+  [24, 'a broker whose replica of the metadata log was corrupt never started again'],
+  [60, 'a data directory restored from an old copy voted a second time in a term'],
   [6023, 'a late registration of an earlier start cost a healthy broker all its replicas'],
   [8022, 'a broker with old metadata permanently refused all brokers from which it could have got newer metadata'],
-  [377906565756, 'a disk that was full before the log was open counted as a lasting failure'],
-  [18, 'a broker with a damaged replica of the metadata waited for that replica to report that it was replaced'],
-  [1071358058645, 'the rest of a write to a full disk came back in a sealed segment, which then counted as damaged'],
+  [377906565756, 'a disk that was full before the log was open counted as a permanent failure'],
+  [18, 'a broker with a corrupt replica of the metadata waited for that replica to report that it was replaced'],
+  [1071358058645, 'a partial write to a full disk reappeared in a sealed segment, which then counted as corrupt'],
   [
     1071358059349,
     'a broker with an old replica of the metadata registered through that replica, and waited indefinitely',
   ],
-  [1071358059411, 'the scrubber read a log while it was truncated, and reported damage'],
+  [1071358059411, 'the scrubber read a log while it was truncated, and reported corruption'],
   [1071358059424, 'old rejections on a slow link counted as evidence that a replica had lost data'],
-  [384, 'a new replica on a slow line got its first entries again and again, and never its members'],
+  [384, 'a new replica on a slow link received its first entries repeatedly, and never the membership'],
   [
     938,
-    'a partition that was moved before its first election never got a leader, and kept out a broker without its disk',
+    'a partition that was moved before its first election never got a leader, and blocked a broker that had lost its disk',
   ],
   [442798833125, 'replicas of a new partition that opened after a first one was lost all waited for a leader'],
 ])

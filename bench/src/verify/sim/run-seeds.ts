@@ -1,4 +1,4 @@
-/** Seeds of the broker simulation, one after another up to the first violation. */
+/** Runs seeds of the broker simulation sequentially, up to the first violation. */
 import { type BrokerSimReport, explainViolation } from '@stratalog/broker/simulation'
 import {
   brokerSimulator,

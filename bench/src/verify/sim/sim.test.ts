@@ -1,6 +1,6 @@
 /**
- * The simulation of whole brokers in CI: seeds with every kind of fault, a few from `TEST_SEED`, power losses of the whole
- * cluster, and proof that a seed always runs the same way. `npm run sim -- --broker` runs more.
+ * The simulation of whole brokers in CI: seeds with every kind of fault, a few from `TEST_SEED`, power losses of the
+ * whole cluster, and proof that a seed always runs the same way. `npm run sim -- --broker` runs more.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -40,7 +40,7 @@ test('new seeds violate nothing', async () => {
   await run({ seeds: testSeedRange(RANDOM_COUNT), faults: 'drawn' })
 })
 
-test('nothing acknowledged is lost when all brokers lose power at once, again and again', async () => {
+test('nothing acknowledged is lost when all brokers lose power simultaneously, repeatedly', async () => {
   const reports = await run({ seeds: [1], faults: 'powerLosses' })
   for (const { faults } of reports) assert.ok((faults.get('power-loss-all') ?? 0) > 5)
 })
@@ -53,6 +53,6 @@ test('nothing is acknowledged that a disk loses when it hangs, then fails, and r
   )
 })
 
-test('transactions are there as a whole or not at all, whatever happens to the brokers', async () => {
+test('transactions are atomic under all broker faults', async () => {
   await run({ seeds: [0, 1], faults: 'transactions' })
 })

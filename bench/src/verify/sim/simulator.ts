@@ -1,4 +1,4 @@
-/** The simulation of whole brokers, with the history of its clients checked as histories of real clusters are. */
+/** The whole-broker simulation. Its client history goes through the same checker as histories of real clusters. */
 import {
   BROKER_FAULT_KINDS,
   type BrokerSimOptions,
@@ -18,7 +18,7 @@ export interface BrokerSimulator extends Simulator<BrokerSimReport> {
 
 export const brokerSimulator: BrokerSimulator = simulatorOf('--broker', drawBrokerOptions)
 
-/** Only power losses of the whole cluster: acknowledged records are lost here unless they are on a majority's disks. */
+/** Injects only cluster-wide power losses, which lose any acknowledged record that is not on a majority's disks. */
 export const powerLossSimulator: BrokerSimulator = simulatorOf('--broker --power-losses 1', powerLossOptions)
 
 function powerLossOptions(seed: number): BrokerSimOptions {
@@ -58,7 +58,7 @@ export const OWN_PARTITIONS_MAX = 6
 const FAULTY_MS_MAX = 20_000
 const FAULT_EVERY_MS_MAX = 1500
 
-/** The same seeds with that many partitions: those that a seed does not have by itself are mostly idle. */
+/** The same seeds with `partitionCount` partitions. Those beyond the seed's own are mostly idle. */
 export function withPartitions(simulator: BrokerSimulator, partitionCount: number): BrokerSimulator {
   return changed(simulator, `--partitions ${partitionCount}`, (options) => {
     const idlePartitionCount = partitionCount - options.topicCount * options.partitionsPerTopic
@@ -78,7 +78,9 @@ export function withTransactions(simulator: BrokerSimulator): BrokerSimulator {
   })
 }
 
-/** The same seeds with disks that hang and then fail as a third of their faults, and enough partitions to share syncs. */
+/**
+ * The same seeds with disks that hang and then fail as a third of their faults, and enough partitions to share syncs.
+ */
 export function withHangingDisks(simulator: BrokerSimulator): BrokerSimulator {
   return changed(simulator, '--hanging-disks', (options) => {
     const others = options.faults.filter((kind) => kind !== 'hanging-disk')
@@ -97,7 +99,7 @@ function changed(
   return { ...simulator, command, optionsOf, run: (seed, log) => runChecked(optionsOf(seed), log) }
 }
 
-/** @param flags choose this simulator on the command line. */
+/** @param flags the command line flags that select this simulator */
 function simulatorOf(flags: string, optionsOf: (seed: number) => BrokerSimOptions): BrokerSimulator {
   return {
     command: `npm run sim -- ${flags}`,

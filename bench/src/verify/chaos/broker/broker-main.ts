@@ -13,7 +13,7 @@ import {
 } from '@stratalog/broker/testing'
 import type { BrokerMessage, BrokerOrder, BrokerSpec } from './broker-messages.ts'
 
-/** The report of a broker without a simulated disk: a power cut is a kill there, and loses nothing. */
+/** The report of a broker without a simulated disk, for which a power loss is a kill that loses no data. */
 const NOTHING_LOST: PowerLossReport = { lostChangeCount: 0, lostBytes: 0, tornPaths: [], undoneNameCount: 0 }
 
 const spec = JSON.parse(process.argv[2] ?? '{}') as BrokerSpec

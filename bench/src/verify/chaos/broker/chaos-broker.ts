@@ -48,11 +48,11 @@ export class ChaosBroker {
     return `broker ${this.brokerId}`
   }
 
-  /** Resolves when the broker serves; does nothing when it runs. Errors: it failed, or took too long. */
+  /** Resolves when the broker is ready; does nothing if it is already running. Throws if startup fails or times out. */
   async start(): Promise<void> {
     if (this.#state !== 'down') return
     const child = this.#spawn()
-    const ended = once(child, 'exit').then(([status, signal]) => `ended with ${signal ?? `status ${status}`}`)
+    const ended = once(child, 'exit').then(([status, signal]) => `exited with ${signal ?? `status ${status}`}`)
     const timeout = new AbortController()
     const late = once(
       AbortSignal.any([AbortSignal.timeout(this.options.startTimeoutMs), timeout.signal]),
@@ -96,7 +96,7 @@ export class ChaosBroker {
     this.#state = 'running'
   }
 
-  /** Sets the faults of its disk, now and for later starts. */
+  /** Sets the broker's disk faults, which also apply after restarts. */
   async setDisk(faults: DiskFaults): Promise<void> {
     this.#diskFaults = faults
     const child = this.#child
@@ -108,7 +108,7 @@ export class ChaosBroker {
     done.abort()
   }
 
-  /** Simulates a power cut. @returns what the disk lost; null when the process had exited before */
+  /** Simulates a power loss. Returns what the disk lost, or null if the process had already exited. */
   async losePower(seed: number): Promise<PowerLossReport | null> {
     let report: PowerLossReport | null = null
     await this.#end((child) => {
@@ -120,7 +120,7 @@ export class ChaosBroker {
     return report
   }
 
-  /** Sets whether the process may exit by itself, as after a failed fsync. */
+  /** Sets whether the process is allowed to exit by itself, for example after a failed fsync. */
   mayEnd(may: boolean): void {
     this.#endExpected = may
   }
@@ -144,7 +144,7 @@ export class ChaosBroker {
     child.once('exit', (status, signal) => {
       this.#state = 'down'
       if (this.#endExpected) return
-      options.onUnexpectedEnd(`${this.name} ended with ${signal ?? `status ${status}`}`)
+      options.onUnexpectedEnd(`${this.name} exited with ${signal ?? `status ${status}`}`)
     })
     child.on('error', (error) => options.onUnexpectedEnd(`${this.name}: ${error.message}`))
     return child

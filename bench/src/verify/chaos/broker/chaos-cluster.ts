@@ -1,12 +1,12 @@
 /**
- * The brokers of a failure run: processes on this host, each behind the proxy for its peers, data and logs in one
- * directory.
+ * The brokers of a failure run. Each is a process on this host, and its peers reach it through the proxy. Data and logs
+ * are kept in one directory.
  *
  * ```
- *  FOLDER/broker-1, broker-2, ...   data       FOLDER/logs/broker-1.log, ...   FOLDER/history/...
+ *  DIR/broker-1, broker-2, ...   data       DIR/logs/broker-1.log, ...   DIR/history/...
  *  broker a ──peer.advertised of b──> proxy ──peer.listen of b──> broker b
  * ```
- * Clients reach the brokers without the proxy: a broker cut off from its peers still receives their requests.
+ * Clients bypass the proxy, so a broker that is cut off from its peers still receives their requests.
  */
 import { cp, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -25,7 +25,7 @@ export interface ChaosClusterOptions {
   /** Called at each start of a broker: whether its disk loses unsynced data at a power cut. Default: never. */
   readonly isNextLossy?: () => boolean
   readonly settings?: Readonly<Record<string, string>>
-  /** Further variables for the environment of a broker, by `broker-1`, ... Default: none. */
+  /** Additional environment variables for the broker with this name (`broker-1`, ...). Default: none. */
   readonly environmentFor?: (name: string) => Readonly<Record<string, string>>
   /** Gives each broker its own disk of this size, if this process may mount disks. Default: none. */
   readonly diskBytes?: number | null

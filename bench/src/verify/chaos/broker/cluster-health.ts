@@ -46,7 +46,7 @@ export async function clusterProblems(
     }
     return problems
   } catch (error) {
-    return [`the cluster does not answer: ${String(error)}`]
+    return [`the cluster does not respond: ${String(error)}`]
   }
 }
 
@@ -54,11 +54,11 @@ function wrongWith(found: PartitionDescription, replicaCount: number): string[] 
   const name = `${found.topic}-${found.partition}`
   const problems: string[] = found.problems.map((problem) => `${name} is ${problem}`)
   if (found.leaderId === null) problems.push(`${name} has no leader`)
-  if (found.targetReplicas.length > 0) problems.push(`${name} is on its way to ${found.targetReplicas.join(' ')}`)
+  if (found.targetReplicas.length > 0) problems.push(`${name} is being moved to ${found.targetReplicas.join(' ')}`)
   if (found.replicas.length !== replicaCount) problems.push(`${name} has ${found.replicas.length} replicas`)
   for (const { brokerId, role, live, caughtUp } of found.replicas) {
     if (role === 'learner' || role === 'missing') problems.push(`${name} on broker ${brokerId} is ${role}`)
-    else if (!live || !caughtUp) problems.push(`${name} on broker ${brokerId} is ${live ? 'behind' : 'not there'}`)
+    else if (!live || !caughtUp) problems.push(`${name} on broker ${brokerId} is ${live ? 'behind' : 'offline'}`)
   }
   return problems
 }
@@ -70,7 +70,7 @@ export interface Recovery {
   readonly problems: readonly string[]
 }
 
-/** Errors: the cluster is not healthy after `timeoutMs`. */
+/** Waits until the cluster is healthy. Throws after `timeoutMs`. */
 export async function waitForHealth(
   cluster: ChaosCluster,
   partitions: readonly WatchedPartition[],

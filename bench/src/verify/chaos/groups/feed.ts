@@ -8,7 +8,7 @@ const TICK_MS = 10
 const OUTSTANDING_MAX = 20_000
 const DELIVERY_TIMEOUT_MS = 120_000
 
-/** Finishes when all records are acknowledged. Errors: a record was rejected. */
+/** Finishes when all records are acknowledged. Fails if a record is rejected. */
 export async function feed(job: FeedJob): Promise<RunningClient> {
   const { bootstrap, historyPath, topic, partitionCount, recordCount, rate, input } = job
   const values = await realValues(input)

@@ -40,7 +40,7 @@ const seen = (at: number, owned: [string, number[]][], offsets: [number, number]
   return ['run', { kind: 'seen', at, state: 'stable', groupEpoch: at, owned, offsets }]
 }
 
-describe('what is allowed', () => {
+describe('valid histories', () => {
   it('a partition that is released and continued by another member', () => {
     const verdict = verdictOf(
       written(4),
@@ -57,7 +57,7 @@ describe('what is allowed', () => {
     assert.deepEqual(verdict.handOvers, [{ kind: 'released', tookMs: 20 }])
   })
 
-  it('what was not committed comes again after a kill', () => {
+  it('uncommitted records are redelivered after a kill', () => {
     const verdict = verdictOf(
       written(3),
       assigned('a.1', 10, 1),
@@ -72,7 +72,7 @@ describe('what is allowed', () => {
     assert.deepEqual(verdict.handOvers, [{ kind: 'taken-over', tookMs: 1089 }])
   })
 
-  it('a paused member wakes up, reads on, and learns that the partition is gone', () => {
+  it('a paused member resumes, keeps reading, and then learns that it lost the partition', () => {
     const verdict = verdictOf(
       written(4),
       assigned('a.1', 10, 1),
@@ -91,7 +91,7 @@ describe('what is allowed', () => {
     assert.deepEqual(verdict.handOvers, [{ kind: 'taken-over', tookMs: 1080 }])
   })
 
-  it('it tells of the partition only after others had it', () => {
+  it('a member reports an assignment only after others have owned the partition', () => {
     const lines = [
       written(2),
       assigned('b.1', 1100, 2),
@@ -105,7 +105,7 @@ describe('what is allowed', () => {
     assert.deepEqual(kindsOf(...lines), [])
   })
 
-  it('a member that was paused for so long gives up in order what others have', () => {
+  it('a member paused past its session revokes partitions that others already own', () => {
     const lines = [
       assigned('a.1', 10, 1),
       done('a.1', 20, 'paused'),
@@ -122,7 +122,7 @@ describe('what is allowed', () => {
   })
 })
 
-describe('what is found', () => {
+describe('violations', () => {
   it('a record that no member processed', () => {
     const verdict = verdictOf(written(5), assigned('a.1', 10, 1), ...processed('a.1', 11, 0, 1, 4))
     assert.deepEqual(verdict.violations, [
@@ -130,7 +130,7 @@ describe('what is found', () => {
     ])
   })
 
-  it('a record that is processed again though its commit was acknowledged, by whomever before', () => {
+  it('a record that is processed again though its commit was acknowledged, by any earlier owner', () => {
     const lines = [
       assigned('a.1', 10, 1),
       ...processed('a.1', 11, 0, 1),
@@ -151,7 +151,7 @@ describe('what is found', () => {
     assert.deepEqual(kindsOf(assigned('a.1', 10, 1), ...short), ['two-owners'])
   })
 
-  it('two owners by the word of the coordinator', () => {
+  it('two owners according to the coordinator', () => {
     const owned: [string, number[]][] = [
       ['x', [0, 1]],
       ['y', [1]],
@@ -159,7 +159,7 @@ describe('what is found', () => {
     assert.deepEqual(kindsOf(seen(1, owned, [])), ['two-owners'])
   })
 
-  it('a committed offset that goes back, or away', () => {
+  it('a committed offset that decreases or disappears', () => {
     assert.deepEqual(kindsOf(seen(1, [], [[0, 5]]), seen(2, [], [[0, 4]])), ['commit-went-back'])
     assert.deepEqual(kindsOf(seen(1, [], [[0, 5]]), seen(2, [], [])), ['commit-went-back'])
     const own = [assigned('a.1', 10, 1), committed('a.1', 11, 5), committed('a.1', 12, 4)]
@@ -184,7 +184,7 @@ describe('what is found', () => {
     ])
   })
 
-  it('an owner that does not get on while records are written', () => {
+  it('an owner that makes no progress while records are written', () => {
     const lines = [assigned('a.1', 10, 1), ...processed('a.1', 11, 0), written(2, 9000), ...processed('a.1', 9001, 1)]
     assert.deepEqual(kindsOf(...lines), ['stuck'])
     assert.deepEqual(kindsOf(assigned('a.1', 10, 1), written(1, 9000)), ['stuck', 'not-processed'])

@@ -1,8 +1,8 @@
 /**
  * Checks the history of a group run. Events of one source must be in order; sources may come in any order.
  *
- * Owners of a partition are ordered by member epoch, not by time: a member that was paused may report a partition long
- * after others had it. Within an epoch (a member that restarted under its name) they are ordered by time.
+ * Owners of a partition are ordered by member epoch, not by time, because a paused member may report a partition long
+ * after others have owned it. Within an epoch (a restarted static member) they are ordered by time.
  */
 import type { GroupEvent, ProcessChange, SeenEvent } from './group-event.ts'
 import { type HandOver, handOversOf } from './hand-overs.ts'
@@ -12,11 +12,11 @@ import { RecordCounts } from './record-counts.ts'
 export const GROUP_VIOLATIONS = {
   'not-processed': 'a record whose write was acknowledged was never processed',
   'committed-again': 'a record was processed again by a later owner, though it was below an acknowledged commit',
-  'two-owners': 'two members had a partition at the same time, and the former was not fenced',
-  'commit-went-back': 'a committed offset went back',
-  'not-owned': 'a member processed a record of a partition that it did not have',
-  'not-in-order': 'a member processed a record twice, or before an earlier one, while it had the partition',
-  'assigned-twice': 'a member was given a partition that it had',
+  'two-owners': 'two members owned a partition at the same time, and the former was not fenced',
+  'commit-went-back': 'a committed offset decreased',
+  'not-owned': 'a member processed a record of a partition that it did not own',
+  'not-in-order': 'a member processed a record twice, or before an earlier one, while it owned the partition',
+  'assigned-twice': 'a member was assigned a partition that it already owned',
   stuck: 'an owner of a partition processed nothing for too long',
 } as const
 
@@ -35,7 +35,7 @@ export interface GroupVerdict {
   readonly processedCount: number
   /** Number of times that records were processed again. */
   readonly duplicateCount: number
-  /** Records processed while the partition was lost, or after. */
+  /** Number of records processed during or after the loss of their partition. */
   readonly lateCount: number
   /** Number of times that a resumed member still read a partition that another member owned. */
   readonly wokenCount: number
@@ -63,7 +63,7 @@ export class GroupChecker {
   #lastEpoch = 0
   #endMs = 0
 
-  /** @param stuckMs longest time in which the owner of a partition that is written to may process nothing, without pauses */
+  /** @param stuckMs how long the owner of a partition with new records may process nothing, excluding pauses */
   constructor(sessionTimeoutMs: number, stuckMs: number) {
     this.#sessionTimeoutMs = sessionTimeoutMs
     this.#stuckMs = stuckMs
@@ -161,7 +161,7 @@ export class GroupChecker {
   }
 
   #checkSuccession(owners: readonly Ownership[]): void {
-    /** Offset below which everything is committed, and by which member. */
+    /** The highest committed offset so far, and the member that committed it. */
     let floor = 0
     let by = ''
     owners.forEach((owner, index) => {
@@ -186,7 +186,7 @@ export class GroupChecker {
     })
   }
 
-  /** Whether the coordinator was right to assign its partition to another member at that time. */
+  /** Whether the coordinator was allowed to reassign this owner's partition at time `at`. */
   #wasFenced({ source, end, wasFenced }: Ownership, at: number): boolean {
     if (end === 'lost' || wasFenced) return true
     return this.#pausesOf(source).some(([fromMs, toMs]) => fromMs < at && toMs - fromMs >= this.#sessionTimeoutMs)

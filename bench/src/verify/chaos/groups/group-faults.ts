@@ -18,7 +18,7 @@ import type { GroupMember } from './members.ts'
 
 export interface GroupFaultContext extends FaultContext {
   readonly members: readonly GroupMember[]
-  /** The broker that coordinates the group; any when none does. */
+  /** Returns the group's coordinator, or any broker if the group has none. */
   readonly coordinator: () => ChaosBroker
 }
 

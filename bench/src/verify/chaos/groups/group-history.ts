@@ -1,4 +1,6 @@
-/** History files of a group run, written without a buffer: an offset is committed only when its records are in the file. */
+/**
+ * History files of a group run. They are unbuffered, so an offset is committed only after its records are in the file.
+ */
 import { HistoryFile, readLines } from '../workload/history-file.ts'
 import type { GroupEvent } from './group-event.ts'
 
@@ -8,7 +10,7 @@ export function openGroupHistory(path: string): GroupHistory {
   return new HistoryFile<GroupEvent>(path, 0)
 }
 
-/** The last line of a process that was killed may be cut off: it is left out. */
+/** Skips the last line if it is incomplete, which happens when the process was killed. */
 export async function* readGroupHistory(path: string): AsyncGenerator<GroupEvent> {
   for await (const line of readLines(path)) if (line.endsWith('}')) yield JSON.parse(line) as GroupEvent
 }

@@ -43,11 +43,11 @@ export class GroupWatch {
     return this.#coordinatorId
   }
 
-  /** Waits until the group has settled, or for `timeoutMs`. @param isDrained whether every lag must be 0 */
+  /** Waits until the group has settled, for at most `timeoutMs`. With `isDrained`, every lag must be 0. */
   async settled(timeoutMs: number, isDrained = false): Promise<Settling> {
     const startedMs = performance.now()
     let baseline: ReadonlyMap<number, number> | null = null
-    let last: readonly string[] = ['the coordinator does not answer']
+    let last: readonly string[] = ['the coordinator does not respond']
     for (;;) {
       const description = await this.#next(timeoutMs - (performance.now() - startedMs))
       const tookMs = performance.now() - startedMs
@@ -118,7 +118,7 @@ export class GroupWatch {
       if (ownerMemberId === null) problems.push(`partition ${partition} has no owner`)
       if (lagRecords === 0) continue
       const hasMoved = baseline !== null && (committedOffset ?? -1) > (baseline.get(partition) ?? -1)
-      if (!hasMoved) problems.push(`partition ${partition} stands at ${committedOffset}, lag ${lagRecords}`)
+      if (!hasMoved) problems.push(`partition ${partition} is stalled at ${committedOffset}, lag ${lagRecords}`)
     }
     return problems
   }

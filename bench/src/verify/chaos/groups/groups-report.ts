@@ -30,9 +30,9 @@ export function renderGroupReport(report: GroupReport): string {
     plainTable(['fault', 'times', 'settled after it, ms (median)', 'max'], faultRows),
     plainTable(['a partition was not read', 'times', 'median, ms', 'p95', 'max'], handOverRows),
     faultsLine(report, faultCount, faults.length),
-    `${writtenCount} records written, ${processedCount} processed: ${duplicateCount} of them again (${share} %), ${lateCount} while the partition was lost`,
+    `${writtenCount} records written, ${processedCount} processed: ${duplicateCount} of them duplicates (${share} %), ${lateCount} while the partition was lost`,
     `${wokenCount} times a member that had been paused still processed records of a partition that another one owned`,
-    `${groupEpochs} rebalances; ${ownershipCount} times a member got a partition`,
+    `${groupEpochs} rebalances; ${ownershipCount} partition assignments`,
     `settled after the last fault: ${lastSettleMs === null ? 'never' : `${Math.round(lastSettleMs)} ms`}; members closed in ${ms(closesMs, 0.5)} ms (median), at most ${ms(closesMs, 1)} ms`,
     '',
   ]

@@ -3,7 +3,8 @@ import type { Ownership } from './ownership.ts'
 
 /**
  * `released`: from `revoked` at one member to `assigned` at another. `returned`: likewise, to the same member after its
- * restart. `taken-over`: from the last record of a member that died, was silent or was fenced to `assigned` at the next.
+ * restart. `taken-over`: from the last record of a member that died, was silent or was fenced to `assigned` at the
+ * next.
  */
 export type HandOverKind = 'released' | 'returned' | 'taken-over'
 
@@ -16,7 +17,7 @@ export interface HandOver {
  * Hand-overs of one partition.
  *
  * @param owners in order of time
- * @param pausesOf when a member process was paused, from and to, ms
+ * @param pausesOf returns the intervals in which a member process was paused, ms
  */
 export function handOversOf(
   owners: readonly Ownership[],
@@ -32,7 +33,7 @@ export function handOversOf(
       return { kind: 'taken-over', tookMs: Math.max(0, sinceMs - fromMs) }
     }
     const isSame = memberOf(former.source) === memberOf(owner.source)
-    // A fenced member may report late that it has released the partition: no time passed then.
+    // A fenced member may report the release after the new assignment, which counts as 0 ms.
     return { kind: isSame ? 'returned' : 'released', tookMs: Math.max(0, sinceMs - former.untilMs) }
   })
 }

@@ -1,4 +1,7 @@
-/** A member of a group run that uses Kafka's Java client or librdkafka: a program of bench/drivers that writes its own history. */
+/**
+ * A member of a group run that uses Kafka's Java client or librdkafka: a program of bench/drivers that writes its own
+ * history.
+ */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, mkdirSync, openSync } from 'node:fs'
@@ -32,7 +35,7 @@ export async function kafkaMember(job: GroupMemberJob, program: ClientProgram): 
   })
   closeSync(history)
   const ended = once(child, 'exit').then(([status, signal]) => {
-    if (status !== 0) throw new Error(`${name} ended with ${signal ?? `status ${status}`}`)
+    if (status !== 0) throw new Error(`${name} exited with ${signal ?? `status ${status}`}`)
   })
   return {
     ended,

@@ -16,17 +16,17 @@ import type { GroupMemberJob, RunningClient } from '../workload/job.ts'
 import { type GroupHistory, openGroupHistory } from './group-history.ts'
 
 const RETRY_MS = 200
-/** Some records take longer than a turn of the event loop. */
+/** Probability that processing a record takes longer than one turn of the event loop. */
 const SLOW_CHANCE = 0.05
 const SLOW_MS_MAX = 5
-/** Silence after which a connection is closed: a paused broker sends nothing and closes nothing. */
+/** Idle time after which a connection is closed. A paused broker neither responds nor closes its connections. */
 const STALL_TIMEOUT_MS = 3000
 const FENCING: ReadonlySet<string> = new Set(['UNKNOWN_MEMBER_ID', 'FENCED_MEMBER_EPOCH'])
 
 export function groupMember(job: GroupMemberJob): RunningClient {
   const member = new Member(job)
   const running = member.run()
-  // It ends by itself only with an error.
+  // The member finishes by itself only if it fails.
   return {
     ended: running,
     stop: async () => {

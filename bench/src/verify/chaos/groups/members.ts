@@ -29,7 +29,7 @@ export interface GroupMemberOptions {
     append(event: { readonly kind: 'process'; readonly source: string; readonly what: ProcessChange }): unknown
   }
   readonly onUnexpectedEnd: (sentence: string) => void
-  /** Further variables for the environment of its processes; default: none. */
+  /** Additional environment variables for its processes. Default: none. */
   readonly environment?: Readonly<Record<string, string>>
 }
 
@@ -48,7 +48,7 @@ export class GroupMember {
     return this.#options.job.name
   }
 
-  /** Resolves when the process begins to join the group; does nothing when it runs. */
+  /** Resolves when the process begins to join the group. Does nothing if it is already running. */
   async start(): Promise<void> {
     if (this.#process !== null) return
     this.#startCount++
@@ -64,7 +64,7 @@ export class GroupMember {
     })
   }
 
-  /** Resolves when its process, a service, has got its first record. */
+  /** Resolves when the process has received its first record. Only services report this. */
   async working(): Promise<void> {
     await this.#process?.working
   }
@@ -76,7 +76,7 @@ export class GroupMember {
     this.#note('killed')
   }
 
-  /** @returns the counts of the process. Errors: it crashed, or could not close its client */
+  /** Stops the process and returns its counters. Throws if it crashed or could not close its client. */
   async stop(): Promise<Readonly<Record<string, number>>> {
     this.resume()
     const running = this.#take()
@@ -93,7 +93,7 @@ export class GroupMember {
     this.#note('paused')
   }
 
-  /** Pauses it while it commits a transaction. Errors: it commits none. */
+  /** Pauses the process while it commits a transaction. Throws if it commits none in time. */
   async pauseAtCommit(): Promise<void> {
     if (this.#process === null || this.#isPaused) return
     await this.#process.pauseAtCommit()
@@ -108,7 +108,7 @@ export class GroupMember {
     this.#process.resume()
   }
 
-  /** Size of the history of its process, if that writes one event after another; null = it does not run. */
+  /** Size of the process's unbuffered history file; null if the process is paused or not running. */
   get historyBytes(): number | null {
     if (this.#process === null || this.#isPaused) return null
     return statSync(this.#historyPath, { throwIfNoEntry: false })?.size ?? 0

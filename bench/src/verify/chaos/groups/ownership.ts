@@ -8,7 +8,7 @@ export interface Ownership {
   readonly partition: number
   readonly source: string
   readonly sinceMs: number
-  /** The member's epoch when it got the partition: a later owner never has a lower one. */
+  /** The member's epoch at the assignment. A later owner never has a lower one. */
   readonly memberEpoch: number
   /** `open`: owned until the process exited or the run ended. */
   end: 'open' | 'revoked' | 'lost'
@@ -18,7 +18,7 @@ export interface Ownership {
   firstProcessedMs: number | null
   /** When the last record was processed; `sinceMs` before there is one. */
   lastProgressMs: number
-  /** The first GAPS_MAX times of GAP_MS_MIN or longer without a record, from and to. */
+  /** The first GAPS_MAX intervals of at least GAP_MS_MIN in which no record was processed. */
   readonly gaps: (readonly [fromMs: number, toMs: number])[]
   /** First and last offset whose commit was acknowledged. */
   firstCommitted: number | null
@@ -71,7 +71,7 @@ export class OwnershipTrack {
 
   #begin(partition: number, at: number, memberEpoch: number): void {
     if (this.#current.get(partition)?.end === 'open') {
-      this.#report('assigned-twice', `${this.#source} got partition ${partition} at ${at} while it had it`)
+      this.#report('assigned-twice', `${this.#source} was assigned partition ${partition} at ${at} while owning it`)
     }
     const ownership: Ownership = {
       partition,
@@ -104,7 +104,7 @@ export class OwnershipTrack {
   #processed(partition: number, offset: number, at: number): void {
     const ownership = this.#current.get(partition)
     if (ownership === undefined || ownership.end === 'revoked') {
-      const when = ownership === undefined ? 'before it had it' : 'after giving it up'
+      const when = ownership === undefined ? 'before its assignment' : 'after its revocation'
       this.#report('not-owned', `${this.#source} processed ${partition}@${offset} at ${at}, ${when}`)
       return
     }
@@ -132,7 +132,7 @@ export class OwnershipTrack {
   }
 }
 
-/** To be called at the end of the process, or of the run. */
+/** Ends an ownership that is still open when its process exits or the run ends. */
 export function closeOwnership(ownership: Ownership, at: number): void {
   if (ownership.end !== 'open') return
   ownership.untilMs = at

@@ -3,7 +3,7 @@ import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { readFlights } from 'stratalog'
 
-/** @param folder directory of `.log` files; null = the flights. Errors: the files have no lines. */
+/** Returns the lines of the `.log` files in `folder`, or the flights if it is null. Throws if there are no lines. */
 export async function realValues(folder: string | null): Promise<readonly Buffer[]> {
   if (folder === null) return (await readFlights()).map(({ value }) => Buffer.from(value))
   const names = (await readdir(folder)).filter((name) => name.endsWith('.log')).sort()

@@ -23,12 +23,12 @@ export interface GroupRunOptions extends FaultRunOptions {
   /** Client libraries, assigned to the members in rotation; default: Stratalog's own. */
   readonly libraries?: readonly LibraryName[]
   readonly partitionCount: number
-  /** Records that are written; null = as many as the time allows, until the group has settled after the last fault. */
+  /** Number of records to write; null = keep writing until the group has settled after the last fault. */
   readonly recordCount: number | null
   /** Records per second. */
   readonly rate: number
   readonly sessionTimeoutMs: number
-  /** Longest time in which the group may settle after the last fault, ms. */
+  /** Maximum time for the group to settle after the last fault, ms. */
   readonly settleBarMs: number
   /** Directory of `.log` files whose lines are written; null = the demo's flights. */
   readonly input: string | null
@@ -44,7 +44,7 @@ export interface GroupReport extends FaultRunReport {
   readonly closesMs: readonly number[]
 }
 
-/** Longest time until the group settles after any fault, ms: beyond it something is stuck. */
+/** The group counts as stuck if it has not settled this long after a fault, ms. */
 const SETTLE_TIMEOUT_MS = 45_000
 const DRAIN_TIMEOUT_MS = 60_000
 const STUCK_MS = 20_000
@@ -52,7 +52,7 @@ const AUTO_COMMIT_INTERVAL_MS = 500
 const GROUP = 'readers'
 const TOPIC = 'lines'
 
-/** Errors: the run could not be set up or executed. */
+/** Runs the scenario. Throws if the run cannot be set up or executed. */
 export async function runGroups(options: GroupRunOptions): Promise<GroupReport> {
   const { sessionTimeoutMs, partitionCount } = options
   const settings = {
@@ -133,7 +133,7 @@ class GroupRun implements AsyncDisposable {
         name,
         group: GROUP,
         topic: TOPIC,
-        // Every other one is static.
+        // Every second member is static.
         instanceId: index % 2 === 0 ? name : null,
         sessionTimeoutMs,
         autoCommitIntervalMs: AUTO_COMMIT_INTERVAL_MS,

@@ -21,7 +21,7 @@ export type Outcome =
       readonly durability?: string
       /** Epoch of the leader that responded, if known. */
       readonly leader?: number
-      /** The broker had the value already: it was sent again. */
+      /** The send was a retry of a value that the broker had already written. */
       readonly isDuplicate: boolean
     }
   /** `fail`: rejected and in no log. `info`: outcome unknown. The sender is unusable after a fatal error. */
@@ -39,7 +39,7 @@ export interface SenderOptions {
 export interface Sender {
   /** Values of a partition are sent in the order of the calls. Never rejects. */
   send(record: SentRecord): Promise<Outcome>
-  /** Waits for outcomes for that long, then gives up those that are missing. */
+  /** Waits up to `timeoutMs` for pending outcomes, then abandons them. */
   close(timeoutMs: number): Promise<void>
 }
 
@@ -60,9 +60,9 @@ export interface ReadingOptions {
 }
 
 export interface Reading extends AsyncDisposable {
-  /** Errors: StratalogError. After one a new reading has to be opened. */
+  /** Throws StratalogError, after which a new reader must be opened. */
   batches(): AsyncIterable<ReadBatch>
-  /** To be called between two batches. */
+  /** Must be called between two batches. */
   seek(place: Place, offset: number): Promise<void>
 }
 

@@ -8,7 +8,7 @@ import type { ProgramCommand } from '../../../perf/competitors/kafka/client-prog
 export class ClientPipe {
   readonly #child: ChildProcess
   readonly #exited: Promise<unknown>
-  /** For a single reader, until the program exits. */
+  /** The program's output lines, until it exits. Supports only one reader. */
   readonly answers: AsyncIterable<string>
 
   constructor({ command, env }: ProgramCommand, args: readonly string[]) {

@@ -30,7 +30,8 @@ const ENDED: Outcome = { kind: 'info', error: 'CLIENT_CLOSED', isFatal: true }
 export async function kafkaLibrary(program: ClientProgram): Promise<ClientLibrary> {
   const command = await programCommand(program, 'pipe')
   return {
-    // librdkafka then begins a new epoch, and sends again what other partitions may have written under the old one.
+    // After a failure librdkafka bumps its epoch, and resends batches that other partitions may already have written
+    // under the old epoch.
     bearsFailures: program === 'java',
     openSender: (options) => new PipedSender(command, options),
     openReading: async (options) => new PipedReading(command, program, options),
@@ -66,7 +67,7 @@ class PipedSender implements Sender {
     return await new Promise((resolve) => this.#waiting.set(id, resolve))
   }
 
-  /** The program itself waits, for as long as its delivery timeout allows. */
+  /** Needs no timeout, because the program waits only as long as its delivery timeout allows. */
   async close(): Promise<void> {
     await this.#pipe.close()
     await this.#reading
@@ -89,7 +90,7 @@ class PipedSender implements Sender {
 class PipedReading implements Reading {
   readonly #pipe: ClientPipe
   readonly #signal: AbortSignal
-  /** Partitions that were sought since the last poll: what came before is no longer wanted. */
+  /** Partitions with a seek since the last poll. Records fetched before the seek are discarded. */
   readonly #moved = new Set<string>()
 
   constructor(
@@ -130,7 +131,7 @@ class PipedReading implements Reading {
       if (this.#signal.aborted) return
       this.#pipe.order('poll')
     }
-    throw new StratalogError('NETWORK_EXCEPTION', 'the client program has ended')
+    throw new StratalogError('NETWORK_EXCEPTION', 'the client program has exited')
   }
 
   async seek({ topic, partition }: Place, offset: number): Promise<void> {

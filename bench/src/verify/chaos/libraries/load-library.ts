@@ -1,4 +1,4 @@
-/** Client libraries by name, loaded when a client process asks for one. */
+/** Loads a client library by name, on demand. */
 import type { ClientLibrary, LibraryName } from './client-library.ts'
 
 export async function loadLibrary(name: LibraryName): Promise<ClientLibrary> {

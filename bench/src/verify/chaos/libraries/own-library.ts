@@ -3,11 +3,11 @@ import { createConsumer } from '@stratalog/consumer'
 import { createProducer, isStratalogError, type Producer } from '@stratalog/producer'
 import type { ClientLibrary, Outcome, Sender, SenderOptions, SentRecord } from './client-library.ts'
 
-/** Silence after which a consumer closes a connection: a paused broker sends nothing and closes nothing. */
+/** Idle time after which a consumer closes a connection. A paused broker neither responds nor closes it. */
 const STALL_TIMEOUT_MS = 5000
 const REQUEST_TIMEOUT_MS = 10_000
 
-/** Errors after which the value is in no log: detected before anything was sent, or by every broker alike. */
+/** Errors that guarantee the value was not written: it was never sent, or every broker rejects it. */
 const DEFINITE_FAILURES: ReadonlySet<string> = new Set([
   'RECORD_TOO_LARGE',
   'MESSAGE_TOO_LARGE',

@@ -28,7 +28,7 @@ export class PolledBatch implements ReadBatch {
     return this.#records.at(-1)!.offset + 1
   }
 
-  /** @returns whether the record belongs to this batch */
+  /** Adds the record if it belongs to this batch, and returns whether it did. */
   add(record: PolledRecord): boolean {
     const { topic, partition, leaderEpoch } = record
     if (topic !== this.topic || partition !== this.partition || leaderEpoch !== this.leaderEpoch) return false

@@ -5,7 +5,7 @@ import { type FaultKind, pick } from './fault.ts'
 
 export interface ClockFaultContext {
   readonly random: () => number
-  /** Null only where the fault is not drawn. */
+  /** Null only in runs without clock faults. */
   readonly clocks: FakeClocks | null
 }
 

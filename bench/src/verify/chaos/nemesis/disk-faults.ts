@@ -8,7 +8,7 @@ import { type ActiveFault, type FaultContext, type FaultKind, pick, someLeader }
 
 const DISK = { brokersMin: 3, holdMsMin: 1000, holdMsMax: 6000 } as const
 
-/** Longest time until a flipped bit is found, ms: a check of all segments takes seconds. */
+/** Maximum time until a flipped bit is detected, ms. Scrubbing all segments takes seconds. */
 const FIND_TIMEOUT_MS = 180_000
 
 export const DISK_FAULTS = {
@@ -145,7 +145,7 @@ export const DISK_FAULTS = {
   },
 } as const satisfies Record<string, FaultKind>
 
-/** Also starts a broker that exited by itself. */
+/** Clears the broker's disk faults, and restarts it if it has exited. */
 async function healed(broker: ChaosBroker): Promise<void> {
   await broker.setDisk({})
   await broker.start()
@@ -219,7 +219,7 @@ async function replaced(flipped: FlippedBit | null): Promise<void> {
   if (flipped === null) return
   const deadlineMs = performance.now() + FIND_TIMEOUT_MS
   while ((await byteAt(flipped)) === flipped.byte) {
-    if (performance.now() > deadlineMs) throw new Error(`${describeFlip(flipped)} has not been found`)
+    if (performance.now() > deadlineMs) throw new Error(`${describeFlip(flipped)} was not detected`)
     await sleep(200)
   }
 }
@@ -231,8 +231,8 @@ async function byteAt({ path, position }: FlippedBit): Promise<number | null> {
 
 async function cutSegment(broker: ChaosBroker, context: FaultContext): Promise<string> {
   const segment = await someSegment(broker, pick(context.random, context.partitions), context)
-  if (segment === null) return 'nothing to cut'
+  if (segment === null) return 'nothing to truncate'
   const bytes = Math.floor(context.random() * segment.bytes)
   await truncate(segment.path, bytes)
-  return `${segment.path} cut from ${segment.bytes} to ${bytes} bytes`
+  return `${segment.path} truncated from ${segment.bytes} to ${bytes} bytes`
 }

@@ -16,7 +16,7 @@ export interface FakeClockOptions {
 export class FakeClocks {
   readonly #library: string
   readonly #folder: string
-  /** By process. */
+  /** The clocks, by process name. */
   readonly #clocks = new Map<string, { offsetSeconds: number; readonly neverGoesBack: boolean }>()
 
   private constructor(library: string, folder: string) {
@@ -38,7 +38,7 @@ export class FakeClocks {
     return [...this.#clocks.keys()]
   }
 
-  /** Variables for the environment of a process, whose clock is right at first. */
+  /** Registers a clock with offset 0, and returns the environment variables that make a process use it. */
   environmentFor(name: string, { neverGoesBack = false }: FakeClockOptions = {}): Readonly<Record<string, string>> {
     this.#clocks.set(name, { offsetSeconds: 0, neverGoesBack })
     this.set(name, 0)
@@ -47,20 +47,20 @@ export class FakeClocks {
       FAKETIME_TIMESTAMP_FILE: this.#pathOf(name),
       FAKETIME_CACHE_DURATION: '1',
       FAKETIME_DONT_FAKE_MONOTONIC: '1',
-      // With Debian's default Java's Object.wait does not wait.
+      // With Debian's default for this variable, Java's Object.wait returns immediately.
       FAKETIME_FORCE_MONOTONIC_FIX: '0',
       NO_FAKE_STAT: '1',
     }
   }
 
-  /** The process must have been given a clock. */
+  /** Sets the offset of a clock that was registered with `environmentFor`. */
   set(name: string, wantedSeconds: number): void {
     const clock = this.#clocks.get(name)!
     const offsetSeconds = clock.neverGoesBack ? Math.max(clock.offsetSeconds, wantedSeconds) : wantedSeconds
     clock.offsetSeconds = offsetSeconds
     const path = this.#pathOf(name)
     mkdirSync(this.#folder, { recursive: true })
-    // Replaced as a whole, as the process may be reading it.
+    // Replace the file atomically, because the process may be reading it.
     writeFileSync(`${path}.new`, `${offsetSeconds < 0 ? '' : '+'}${offsetSeconds}\n`)
     renameSync(`${path}.new`, path)
   }

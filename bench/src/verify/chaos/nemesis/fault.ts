@@ -21,11 +21,11 @@ export interface ActiveFault {
 
 export interface FaultKind<Context = FaultContext> {
   readonly text: string
-  /** Fewest brokers with which the cluster must recover; default 1. */
+  /** Minimum cluster size for this fault. Default: 1. */
   readonly brokersMin?: number
   /**
-   * Whether it destroys data of one replica: all others must be caught up when it begins, and the replica must have been
-   * rebuilt before the next such fault.
+   * Whether it destroys data of one replica: all others must be caught up when it begins, and the replica must have
+   * been rebuilt before the next such fault.
    */
   readonly damages?: boolean
   readonly holdMsMin: number
@@ -42,7 +42,7 @@ export function shuffled<T>(random: () => number, items: readonly T[]): T[] {
   return order.sort((a, b) => a.rank - b.rank).map(({ item }) => item)
 }
 
-/** The leader of a partition drawn at random; any broker when it has none. */
+/** Returns the leader of a random partition, or any broker if that partition has none. */
 export async function someLeader({ cluster, partitions, random }: FaultContext): Promise<ChaosBroker> {
   const fallback = pick(random, cluster.ids)
   const { topic, partition } = pick(random, partitions)
@@ -58,19 +58,19 @@ interface FaultyProcess {
   resume(): void
 }
 
-/** kill -9 of all simultaneously; restarted at the end. */
+/** Kills all processes simultaneously with SIGKILL, and restarts them when the fault ends. */
 export async function killed(...processes: readonly FaultyProcess[]): Promise<ActiveFault> {
   await Promise.all(processes.map((each) => each.kill()))
   return startedLater(processes)
 }
 
-/** SIGTERM, and started again at the end. */
+/** Stops the process with SIGTERM, and restarts it when the fault ends. */
 export async function stopped(process: FaultyProcess): Promise<ActiveFault> {
   await process.stop()
   return startedLater([process])
 }
 
-/** SIGSTOP, and SIGCONT at the end. */
+/** Pauses the processes with SIGSTOP, and resumes them when the fault ends. */
 export function paused(...processes: readonly FaultyProcess[]): ActiveFault {
   for (const process of processes) process.pause()
   return {
@@ -81,7 +81,7 @@ export function paused(...processes: readonly FaultyProcess[]): ActiveFault {
   }
 }
 
-/** Each stopped and started again, one after another. @param afterEach awaited before the next one */
+/** Restarts the processes one at a time, awaiting `afterEach` after each restart. */
 export async function restartedInTurn(
   processes: readonly FaultyProcess[],
   afterEach?: () => Promise<unknown>,

@@ -6,14 +6,14 @@ function take(plan: Iterator<PlannedFault>, count: number): PlannedFault[] {
   return Array.from({ length: count }, () => plan.next().value as PlannedFault)
 }
 
-test('the same seed gives the same plan, another one another', () => {
+test('the same seed gives the same plan, and a different seed a different one', () => {
   const names = chooseFaults(null, 3)
   const plan = take(planFaults(7, names, false), 60)
   assert.deepEqual(take(planFaults(7, names, false), 60), plan)
   assert.notDeepEqual(take(planFaults(8, names, false), 60), plan)
 })
 
-test('every kind comes once a round, and holds as long as it says', () => {
+test('every kind occurs once per round, for a duration within its limits', () => {
   const names = chooseFaults(null, 5)
   const plan = planFaults(1, names, false)
   for (let round = 0; round < 3; round++) {

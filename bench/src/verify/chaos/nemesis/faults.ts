@@ -34,7 +34,7 @@ export interface PlannedFault {
 
 const REST_MS_MAX = 2000
 
-/** Names of the kinds that a cluster of that size recovers from. Errors: an unknown name. */
+/** Returns the names of the faults that apply to a cluster of this size. Throws on an unknown name. */
 export function chooseFaults(names: readonly string[] | null, brokerCount: number): string[] {
   checkFaultNames(names ?? [], Object.keys(FAULTS), (name) => name in FAULTS_BY_NAME)
   const possible = (names ?? Object.keys(FAULTS)).filter(
@@ -50,7 +50,7 @@ export function checkFaultNames(
   isKnown: (name: string) => boolean,
 ): void {
   for (const name of names) {
-    if (!isKnown(name)) throw new Error(`unknown fault ${name}; there are ${drawn.join(', ')}`)
+    if (!isKnown(name)) throw new Error(`unknown fault ${name}; valid faults: ${drawn.join(', ')}`)
   }
 }
 

@@ -8,10 +8,10 @@ import { type FaultKind, pick, shuffled } from './fault.ts'
 
 /** Space that a broker frees meanwhile is refilled immediately. */
 const REFILL_MS = 50
-/** Large pieces to be fast, small ones for the rest. */
+/** Write sizes: large chunks first for speed, then small ones to fill the remainder. */
 const PIECE_BYTES = [1024 * 1024, 4096] as const
 
-/** Only the scenario `full-disk` uses them. */
+/** Used only by the scenario `full-disk`. */
 export const FULL_DISK_FAULTS = {
   'disks-fill': {
     text: 'disks of one broker, of some or of all fill up to the last byte, and are emptied; then all brokers restart simultaneously',
@@ -56,7 +56,7 @@ async function fill({ hasSmallDisks }: ChaosCluster, broker: ChaosBroker): Promi
   }
 }
 
-/** Appends to the file until the disk takes nothing more. */
+/** Appends to the file until the disk is full. */
 async function grow(path: string): Promise<void> {
   const file = await open(path, 'a')
   try {

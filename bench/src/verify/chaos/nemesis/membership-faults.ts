@@ -11,7 +11,7 @@ const REPLICA_COUNT = 3
 export const MEMBERSHIP_FAULTS = {
   transfer: {
     ...CALM,
-    text: 'leaderships handed to other brokers, three in a row',
+    text: 'leaderships transferred to other brokers, three in a row',
     brokersMin: 3,
     begin: async ({ cluster, partitions, random }) => {
       const moves: string[] = []
@@ -26,7 +26,7 @@ export const MEMBERSHIP_FAULTS = {
   },
   drain: {
     ...CALM,
-    text: 'a broker put into maintenance, stopped, started and taken back',
+    text: 'a broker put into maintenance, stopped, started and returned to service',
     brokersMin: 3,
     begin: async ({ cluster, random }) => {
       const broker = pick(random, cluster.brokers)
@@ -37,7 +37,7 @@ export const MEMBERSHIP_FAULTS = {
       const end = async (): Promise<void> => {
         await broker.start()
         const stuck = await operate(() => admin.drainBroker(broker.brokerId, { undo: true }, CALL))
-        if (stuck !== '') throw new Error(`${broker.name} is not taken back${stuck}`)
+        if (stuck !== '') throw new Error(`${broker.name} could not be returned to service${stuck}`)
       }
       return { detail: `${broker.name}${refusal}${isStopped ? ', stopped' : ''}`, end }
     },
@@ -66,7 +66,7 @@ export const MEMBERSHIP_FAULTS = {
       const { admin } = cluster.client
       const refusal = await operate(() => admin.movePartition({ topic, partition, replicas }, CALL))
       const end = async (): Promise<void> => {
-        // Refused when the move was already finished.
+        // Rejected if the move has already finished.
         await operate(() => admin.cancelMove(topic, partition, CALL))
       }
       return { detail: `${topic}-${partition} to ${replicas.join(' ')}${refusal}`, end }

@@ -47,12 +47,12 @@ export const NETWORK_FAULTS = {
     holdMsMax: 4000,
     begin: async (context) => {
       const { ids } = context.cluster
-      return links(context, between(ids, ids, broken(context.random)), 'all brokers apart')
+      return links(context, between(ids, ids, broken(context.random)), 'all brokers isolated')
     },
   },
   slow: {
     ...LINKS,
-    text: 'all links of a broker slow and uneven',
+    text: 'all links of a broker have high latency and jitter',
     begin: async (context) => {
       const { random, cluster } = context
       const broker = pick(random, cluster.ids)
@@ -62,7 +62,7 @@ export const NETWORK_FAULTS = {
   },
   lossy: {
     ...LINKS,
-    text: 'links that hold pieces up as if sent again, and break now and then',
+    text: 'links with retransmission delays and occasional connection resets',
     begin: async (context) => {
       const { ids } = context.cluster
       const rule = { stallChance: 0.05, stallMs: 300, resetChance: 0.002 }
@@ -71,7 +71,7 @@ export const NETWORK_FAULTS = {
   },
   flapping: {
     ...LINKS,
-    text: 'a broker cut off and let in again, about as often as elections take',
+    text: 'a broker repeatedly cut off and reconnected, at intervals close to the election time',
     holdMsMin: 4000,
     holdMsMax: 10_000,
     begin: async (context) => {

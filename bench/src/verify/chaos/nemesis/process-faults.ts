@@ -16,7 +16,7 @@ import {
 } from './fault.ts'
 
 const HOLD = { holdMsMin: 500, holdMsMax: 6000 } as const
-/** Longest time to recover between two brokers of a rolling restart. */
+/** Maximum recovery time between two brokers of a rolling restart. */
 const RECOVERY_TIMEOUT_MS = 30_000
 
 export const PROCESS_FAULTS = {
@@ -32,7 +32,7 @@ export const PROCESS_FAULTS = {
   },
   'kill-twice': {
     ...HOLD,
-    text: 'kill -9 of a broker, and again while it comes back',
+    text: 'kill -9 of a broker, and again while it restarts',
     holdMsMax: 1500,
     begin: async ({ cluster, random }) => {
       const broker = pick(random, cluster.brokers)
@@ -103,9 +103,9 @@ async function powerLoss({ cluster, random }: FaultContext): Promise<ActiveFault
   const seeds = cluster.brokers.map(() => Math.floor(random() * 2 ** 32))
   const reports = await Promise.all(cluster.brokers.map((broker, index) => broker.losePower(seeds[index]!)))
   const lost = reports.map((report, index) => {
-    if (report === null) return `broker ${index + 1} had ended`
+    if (report === null) return `broker ${index + 1} had already exited`
     const { lostBytes, tornPaths, undoneNameCount } = report
-    return `broker ${index + 1}: ${lostBytes} bytes lost, ${tornPaths.length} torn, ${undoneNameCount} names`
+    return `broker ${index + 1}: ${lostBytes} bytes lost, ${tornPaths.length} torn, ${undoneNameCount} directory changes undone`
   })
   const end = async (): Promise<void> => {
     await Promise.all(cluster.brokers.map((broker) => broker.start()))
@@ -116,7 +116,7 @@ async function powerLoss({ cluster, random }: FaultContext): Promise<ActiveFault
 /** Faults that must lead to data loss: they show that the suite detects it, and are never drawn. */
 export const FATAL_FAULTS = {
   'lying-power-loss': {
-    text: 'as power-loss, after a while in which no sync did anything',
+    text: 'as power-loss, after a period in which syncs had no effect',
     holdMsMin: 0,
     holdMsMax: 0,
     begin: async (context) => {

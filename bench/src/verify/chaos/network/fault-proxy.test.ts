@@ -110,7 +110,7 @@ test('the end of a connection does not pass a cut link', async () => {
   })
 })
 
-test('a refused link breaks what is open and lets nothing new in', async () => {
+test('a refused link resets open connections and refuses new ones', async () => {
   const { socket, heard } = await peer(1)
   await until(() => heard() !== '')
   proxy.setRules(between([1], [2], { isRefused: true }))

@@ -32,11 +32,11 @@ export class FaultProxy {
 
   portOf(brokerId: number): number {
     const server = this.#servers.get(brokerId)
-    invariant(server !== undefined, () => `broker ${brokerId} is no target`)
+    invariant(server !== undefined, () => `broker ${brokerId} is not a target of the proxy`)
     return (server.address() as AddressInfo).port
   }
 
-  /** Replaces all rules. Of two for one link the last one applies. */
+  /** Replaces all rules. If a link has several, the last one applies. */
   setRules(faults: readonly LinkFault[]): void {
     this.#rules = new Map(faults.map(({ from, to, rule }) => [`${from}>${to}`, rule]))
     for (const pump of this.#pumps) pump.passOnDue()

@@ -1,7 +1,7 @@
 /**
  * One direction of a proxied connection: passes bytes from one socket to the other according to the link's rule.
  *
- * Keeps their order. Bound: while more than 1 MiB waits nothing is read, as with a full TCP window.
+ * Preserves byte order. Stops reading while more than 1 MiB is buffered, like a full TCP window.
  */
 import type { Socket } from 'node:net'
 import type { LinkRule } from './link-rules.ts'
@@ -67,7 +67,7 @@ export class LinkPump {
     if (this.#heldBytes <= HELD_BYTES_MAX && !this.#isEnded) this.#from.resume()
     const next = this.#held[0]
     if (next === undefined) {
-      // The end of the connection is passed on after all bytes, and not through a link that is cut.
+      // Forward the close only after all bytes, and never over a link that is cut.
       if (this.#isEnded) this.#to.destroy()
     } else if (next.dueMs > nowMs && this.#timer === null) {
       this.#timer = setTimeout(

@@ -1,23 +1,23 @@
 /**
  * Network faults between brokers: a rule for each ordered pair.
  *
- * A link is one direction: the bytes that `from` sends to `to`, on any connection. A rule leaves the other direction as
- * it is, which no real network does for TCP: the harsher case.
+ * A link is one direction: the bytes that `from` sends to `to`, on any connection. A rule does not affect the opposite
+ * direction. That is harsher than a real network, where TCP stalls in both directions.
  */
 
 export interface LinkRule {
-  /** Nothing arrives; what is sent meanwhile arrives when the rule is gone. */
+  /** Nothing is delivered. Data sent in the meantime is delivered when the rule is removed. */
   readonly isCut?: boolean
   /** New connections are refused and existing ones reset. */
   readonly isRefused?: boolean
-  /** Delay of each piece of data, ms; order is kept. */
+  /** Delay of each chunk of data, ms. Order is preserved. */
   readonly delayMs?: number
   /** Largest random addition to `delayMs`, ms. */
   readonly jitterMs?: number
-  /** Chance that a piece is delayed as if it had to be sent again, and for how long, ms. */
+  /** Probability that a chunk is delayed by `stallMs`, as if it were retransmitted. */
   readonly stallChance?: number
   readonly stallMs?: number
-  /** Chance that a piece breaks its connection. */
+  /** Probability that a chunk triggers a connection reset. */
   readonly resetChance?: number
 }
 

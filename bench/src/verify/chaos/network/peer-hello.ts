@@ -11,7 +11,7 @@ const HELLO_FIELD = 1
 const BROKER_ID_FIELD = 4
 const FRAME_BYTES_MAX = 64 * 1024
 
-/** The id; `more` while the frame is not whole; `unknown` when it is not a hello. */
+/** Returns the broker id, `more` if the frame is incomplete, or `unknown` if it is not a hello. */
 export function helloBrokerId(bytes: Buffer): number | 'more' | 'unknown' {
   if (bytes.length < PREFIX_BYTES) return 'more'
   const frameBytes = bytes.readUInt32BE(0)
@@ -21,7 +21,7 @@ export function helloBrokerId(bytes: Buffer): number | 'more' | 'unknown' {
   const hello = field(bytes.subarray(PREFIX_BYTES, PREFIX_BYTES + headerBytes), HELLO_FIELD)
   if (!(hello instanceof Buffer)) return 'unknown'
   const brokerId = field(hello, BROKER_ID_FIELD)
-  // Protobuf leaves out the number 0.
+  // Protobuf omits fields whose value is 0.
   if (brokerId === null) return 0
   return typeof brokerId === 'number' ? brokerId : 'unknown'
 }

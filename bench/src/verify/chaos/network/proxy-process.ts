@@ -19,11 +19,11 @@ export class ProxyProcess {
     this.#child = child
     child.on('message', ({ ports }: { ports: Ports }) => this.#waiting.shift()?.resolve(ports))
     child.once('exit', () => {
-      for (const { reject } of this.#waiting.splice(0)) reject(new Error('the proxy process has ended'))
+      for (const { reject } of this.#waiting.splice(0)) reject(new Error('the proxy process has exited'))
     })
   }
 
-  /** @returns also the proxy's ports, by broker id */
+  /** Starts the process. Also returns the proxy's ports, by broker id. */
   static async start(
     targets: readonly ProxyTarget[],
   ): Promise<{ readonly proxy: ProxyProcess; readonly ports: Ports }> {

@@ -17,7 +17,7 @@ export interface SeenDelivery {
   readonly job: number
   readonly id: string
   readonly attempt: number
-  /** Counted by the worker: the next coordinator may give it the same attempt again. */
+  /** The worker's own delivery counter. `attempt` is not unique, because a new coordinator may repeat it. */
   readonly serial: number
 }
 
@@ -51,7 +51,7 @@ export function openQueueHistory(path: string): QueueHistory {
   return new HistoryFile<QueueEvent>(path, 0)
 }
 
-/** The last line of a process that was killed may be cut off: it is left out. */
+/** Skips the last line if it is incomplete, which happens when the process was killed. */
 export async function* readQueueHistory(path: string): AsyncGenerator<QueueEvent> {
   for await (const line of readLines(path)) if (line.endsWith('}')) yield JSON.parse(line) as QueueEvent
 }

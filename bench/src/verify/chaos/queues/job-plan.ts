@@ -4,7 +4,7 @@ export interface PlannedJob {
   readonly job: number
 }
 
-/** Jobs that are put before the queue is calm have numbers below it. */
+/** The number of the first probe job. Probes are put after each recovery, to measure the delivery latency. */
 export const FIRST_PROBE = 1_000_000_000
 const DELAYED_EVERY = 20
 const DELAY_MS_MIN = 500

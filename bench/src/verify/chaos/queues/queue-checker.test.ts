@@ -34,7 +34,7 @@ test('a job that is put and done is valid, and one that no worker did is reporte
   assert.deepEqual(kindsOf(...put(0), ['run', { kind: 'dead', at: 50, job: 1, attempt: 2 }]), ['dead-early'])
 })
 
-test('a done job must not come again, unless its worker had it before it was paused', () => {
+test('a done job must not be redelivered, unless its worker received it before it was paused', () => {
   const again = [...put(0), begun('a', 5), ...done('a', 10), begun('b', 20)]
   assert.deepEqual(kindsOf(...again), ['done-again'])
   const paused: Line = ['run', { kind: 'process', source: 'b', what: 'paused', at: 4 }]
@@ -48,7 +48,7 @@ test('two workers have a job at the same time only after a fault', () => {
   assert.deepEqual(kindsOf(fault(1), ['run', { kind: 'calm', at: 4 }], ...both), ['two-holders'])
 })
 
-test('jobs come in time, once, and not too often', () => {
+test('jobs are delivered on time, once, and not too often', () => {
   assert.deepEqual(kindsOf(...put(0, 1, 100), begun('a', 50), ...done('a', 60)), ['too-early'])
   const job = FIRST_PROBE
   assert.deepEqual(kindsOf(...put(0, job), begun('a', 2000, job), ...done('a', 2001, job)), ['late'])

@@ -6,13 +6,13 @@ import type { QueueEvent, SeenDelivery } from './job-event.ts'
 import { FIRST_PROBE } from './job-plan.ts'
 
 export const QUEUE_VIOLATIONS = {
-  'not-done': 'a job that was stored was neither done nor put to the dead letters',
-  'done-again': 'a job was handed out after its end had been stored',
+  'not-done': 'a job that was stored was neither completed nor dead-lettered',
+  'done-again': 'a job was delivered after its completion had been stored',
   'two-holders': 'two workers had a job at the same time, without any fault',
   'put-twice': 'a job was in the queue more than once',
-  'dead-early': 'a job was put to the dead letters that could have been tried again',
-  'too-early': 'a job was handed out before its time',
-  'too-often': 'a job was handed out more often than is allowed',
+  'dead-early': 'a job was dead-lettered although it had attempts left',
+  'too-early': 'a job was delivered before its delay had passed',
+  'too-often': 'a job was delivered more often than allowed',
   late: 'a waiting worker did not get a ready job in time, without any fault',
 } as const
 
@@ -33,7 +33,9 @@ export interface QueueVerdict {
   readonly deliveryCount: number
   /** Jobs that more than one worker reported as finished. */
   readonly repeatedCount: number
-  /** From `put` to the worker, of jobs that were put while there was no fault and workers waited, ms. */
+  /**
+   * Latencies from `put` to delivery, for jobs that were put while workers were waiting and no fault was active, ms.
+   */
   readonly waitsMs: readonly number[]
   readonly faults: Readonly<Record<string, number>>
 }
@@ -177,9 +179,9 @@ export class QueueChecker {
       if (delayMs > 0 && begunMs < putMs + delayMs - CLOCK_MS) {
         this.#violated('too-early', `job ${job}, ${delayMs - (begunMs - putMs)} ms`)
       }
-      // A worker that was paused may begin with what it got before.
+      // A resumed worker may start a job that it received before the pause.
       if (begunMs > finishedMs && !this.#wasPaused(source, finishedMs, begunMs)) {
-        this.#violated('done-again', `job ${job}, over at ${finishedMs.toFixed(0)}: ${textOf(deliveries)}`)
+        this.#violated('done-again', `job ${job}, finished at ${finishedMs.toFixed(0)}: ${textOf(deliveries)}`)
       }
       const former = deliveries[index - 1]
       if (former === undefined || this.#isTrouble(former.begunMs, begunMs)) continue
@@ -231,5 +233,5 @@ function textOf(deliveries: readonly Delivery[]): string {
   const texts = deliveries.map(({ source, id, attempt, begunMs, how, isRefused }) => {
     return `${id} attempt ${attempt} at ${begunMs.toFixed(0)} by ${source}: ${how ?? 'open'}${isRefused ? ', refused' : ''}`
   })
-  return texts.length === 0 ? 'never handed out' : texts.join('; ')
+  return texts.length === 0 ? 'never delivered' : texts.join('; ')
 }

@@ -1,4 +1,4 @@
-/** Faults of a queue run: of its workers, of brokers and their links, and of the broker that hands out the jobs. */
+/** Faults of a queue run, which affect its workers, brokers and their links, or the queue's coordinator. */
 
 import { type GroupFaultContext, groupFaults } from '../groups/group-faults.ts'
 import type { FaultKind } from '../nemesis/fault.ts'

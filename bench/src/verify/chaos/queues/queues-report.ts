@@ -12,7 +12,7 @@ export function renderQueueReport(report: QueueReport): string {
   const waitMs = (share: number): string => (waitsMs.length === 0 ? '-' : percentile(waitsMs, share).toFixed(0))
   const lines = [
     faultsLine(report, faultCount, counts.length),
-    `${storedCount} jobs put, handed out ${deliveryCount} times: ${repeatedCount} done more than once, ${deadCount} dead, ${repeatedDeadCount} of them twice`,
+    `${storedCount} jobs put, delivered ${deliveryCount} times: ${repeatedCount} done more than once, ${deadCount} dead, ${repeatedDeadCount} of them twice`,
     `without a fault a job waited ${waitMs(0.5)} ms for a worker (median), p99 ${waitMs(0.99)} ms, at most ${waitMs(1)} ms`,
     '',
   ]

@@ -54,7 +54,7 @@ const PROBE_COUNT = 10
 const PROBE_PAUSE_MS = 50
 const DEAD_AT_ONCE = 500
 
-/** Errors: the run could not be set up or executed. */
+/** Runs the scenario. Throws if the run cannot be set up or executed. */
 export async function runQueues(options: QueueRunOptions): Promise<QueueReport> {
   await using run = await FaultRun.start(options, partitionsOf(QUEUE, options.partitionCount), { hasProxy: true })
   await using queueRun = new QueueRun(options, run)
@@ -112,7 +112,7 @@ class QueueRun implements AsyncDisposable {
       await worker.start()
     }
     await this.#calm('the last fault')
-    for (const putter of putters) await run.attempt(`the end of ${putter.name}`, () => putter.stop())
+    for (const putter of putters) await run.attempt(`stopping ${putter.name}`, () => putter.stop())
     await this.#waitFor('the last job', DRAIN_STUCK_MS, (stats) => {
       return stats.ready + stats.taken + stats.delayed + stats.scheduled === 0
     })
@@ -141,7 +141,7 @@ class QueueRun implements AsyncDisposable {
     })
   }
 
-  /** Waits until nothing is left of a fault, and puts jobs that must begin promptly. */
+  /** Waits for full recovery from a fault, then puts probe jobs that must be delivered promptly. */
   async #calm(after: string): Promise<void> {
     const run = this.#run
     await run.clusterRecovered(after)
@@ -173,7 +173,7 @@ class QueueRun implements AsyncDisposable {
   async #waitFor(after: string, stuckMs: number, isReached: (stats: Counts) => boolean): Promise<boolean> {
     const startedMs = performance.now()
     let progress = { doneCount: 0, atMs: startedMs }
-    let last = 'the queue does not answer'
+    let last = 'the queue does not respond'
     while (performance.now() - progress.atMs < stuckMs) {
       try {
         const state = await this.#run.cluster.client.call(QueuesService.describeQueue, {
@@ -193,7 +193,7 @@ class QueueRun implements AsyncDisposable {
       }
       await sleep(LOOK_EVERY_MS)
     }
-    this.#run.problems.push(`the queue has done nothing for ${stuckMs} ms after ${after}: ${last}`)
+    this.#run.problems.push(`the queue made no progress for ${stuckMs} ms after ${after}: ${last}`)
     return false
   }
 

@@ -17,7 +17,7 @@ export interface ResultVerdict {
   readonly valid: boolean
   readonly violations: readonly string[]
   readonly resultCount: number
-  /** Processes of which a result is committed. */
+  /** Number of processes that committed at least one result. */
   readonly serviceCount: number
 }
 

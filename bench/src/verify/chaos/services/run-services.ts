@@ -17,7 +17,7 @@ import { ResultChecker, type ResultVerdict } from './result-checker.ts'
 import type { ResultValue } from './serve-orders.ts'
 
 export interface ServiceRunOptions extends Pick<FaultRunOptions, 'seed' | 'brokerCount' | 'folder' | 'log'> {
-  /** Processes of the service at a time. */
+  /** Number of concurrent service processes. */
   readonly serviceCount: number
   readonly killCount: number
   readonly sessionTimeoutMs: number
@@ -46,7 +46,7 @@ const STUCK_MS = 60_000
 const LOOK_EVERY_MS = 200
 const LOG_EVERY_KILLS = 20
 
-/** Errors: the run could not be set up or executed. */
+/** Runs the scenario. Throws if the run cannot be set up or executed. */
 export async function runServices(options: ServiceRunOptions): Promise<ServiceReport> {
   const whole = {
     ...options,
@@ -93,7 +93,7 @@ class ServiceRun {
     await feed
     await Promise.all(services.map((service) => service.start()))
     await this.#allServed()
-    for (const service of services) await run.attempt(`the end of ${service.name}`, () => service.stop())
+    for (const service of services) await run.attempt(`stopping ${service.name}`, () => service.stop())
     const checker = new ResultChecker(RESULTS)
     await run.attempt('reading the results', () => this.#readResults(checker))
     const verdict = checker.finish(this.#orderCount)
@@ -124,7 +124,7 @@ class ServiceRun {
       this.#dueCount++
       await service.start()
       const isWorking = await Promise.race([service.working().then(() => true), sleep(STUCK_MS, false, { ref: false })])
-      if (!isWorking) this.#run.problems.push(`${service.name} has got no order for ${STUCK_MS} ms`)
+      if (!isWorking) this.#run.problems.push(`${service.name} received no order for ${STUCK_MS} ms`)
       await sleep(random() * LIFE_MS_MAX)
       await service.kill()
       this.#killCount++

@@ -36,7 +36,7 @@ test('a leader killed, a broker cut off, a bit flipped: nothing is lost', async 
   await cleanUp()
 })
 
-test('the suite finds what a disk loses that lies about its syncs', async () => {
+test('the suite detects data loss on a disk that ignores syncs', async () => {
   const { report, cleanUp } = await run({
     brokerCount: 1,
     lossyChance: 1,

@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import { runTransactions } from '../transactions/run-transactions.ts'
 import { renderTransactionReport } from '../transactions/transactions-report.ts'
 
-test('clients paused and killed as they commit, a coordinator killed: every transaction is there as a whole or not at all', async () => {
+test('clients paused and killed as they commit, a coordinator killed: every transaction is atomic', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'stratalog-transactions-'))
   const faults = ['client-hiccup-at-commit', 'client-kill-at-commit', 'coordinator-and-leader-kill']
   try {

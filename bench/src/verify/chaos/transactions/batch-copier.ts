@@ -25,9 +25,9 @@ export class BatchCopier<Tx extends SendingTransaction> {
   }
 
   /**
-   * @param offsets of the batch, the end exclusive
-   * @param commitOffsets has the transaction commit the end for the group
-   * @returns whether it is committed
+   * @param offsets the batch's offset range, with an exclusive end
+   * @param commitOffsets adds the group's new offset to the transaction
+   * @returns whether the transaction was committed
    */
   async copy(
     batch: ReadBatch,

@@ -6,7 +6,7 @@ import type { ClientMessage } from '../workload/job.ts'
 
 /** A request expires after this time. The run waits much longer, so no process pauses unexpectedly. */
 const ASKED_MS_MAX = 30_000
-/** Some commits stop before anything is sent, the others at any moment of the time that a commit takes, or soon after. */
+/** Probability of pausing before anything is sent. Otherwise the pause comes during the commit or soon after it. */
 const AT_ONCE_CHANCE = 0.2
 
 export class CommitPause {
@@ -14,7 +14,7 @@ export class CommitPause {
   /** Duration of the last commit. */
   #commitMs = 5
 
-  /** The next commit stops the process. */
+  /** Requests that the process pause during its next commit. */
   ask(): void {
     this.#askedMs = performance.now()
   }
@@ -35,6 +35,6 @@ export class CommitPause {
 
 function stopProcess(): void {
   process.send?.({ kind: 'pausing' } satisfies ClientMessage)
-  // Its whole process group: a client library may run in a program of its own.
+  // Signal the whole process group, because a client library may run in a child process.
   process.kill(0, 'SIGSTOP')
 }

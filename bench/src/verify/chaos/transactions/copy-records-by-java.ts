@@ -1,4 +1,6 @@
-/** A member of a group that reads one topic and writes to another in the same transactions, with Kafka's Java client. */
+/**
+ * A member of a group that reads one topic and writes to another in the same transactions, with Kafka's Java client.
+ */
 import { HistoryFile } from '../workload/history-file.ts'
 import type { CopyRecordsJob, RunningClient } from '../workload/job.ts'
 import { BatchCopier } from './batch-copier.ts'

@@ -14,7 +14,7 @@ import { CommitPause } from './commit-pause.ts'
 import { laneNumber, TransactionLane } from './transaction-lane.ts'
 
 const RETRY_MS = 200
-/** Silence after which a connection is closed: a paused broker sends nothing and closes nothing. */
+/** Idle time after which a connection is closed. A paused broker neither responds nor closes its connections. */
 const STALL_TIMEOUT_MS = 3000
 const REQUEST_TIMEOUT_MS = 10_000
 

@@ -17,7 +17,7 @@ export interface ProgramOptions {
   readonly name: string
   readonly transactionTimeoutMs: number
   readonly deliveryTimeoutMs: number
-  /** Null = it does not read. */
+  /** Null for a client that only produces. */
   readonly member: { readonly group: string; readonly topic: string; readonly sessionTimeoutMs: number } | null
 }
 
@@ -78,7 +78,7 @@ export class ProgramTransactions {
     }
   }
 
-  /** To be called again when it has resolved. */
+  /** Polls for records. Only one poll may be in flight. */
   poll(): Promise<Poll> {
     return new Promise((resolve) => {
       this.#polled = resolve
@@ -86,7 +86,7 @@ export class ProgramTransactions {
     })
   }
 
-  /** The next poll begins at what the group has committed. */
+  /** Makes the next poll begin at the group's committed offsets. */
   rewind(): void {
     this.#pipe.order('rewind')
   }
@@ -116,7 +116,7 @@ export class ProgramTransactions {
         if (this.#batches.at(-1)?.add(record) !== true) this.#batches.push(new PolledBatch(record))
       } else this.#endPoll(kind === 'error' ? (words[0] ?? '') : null)
     }
-    if (this.#ending.size > 0 || this.#polled !== null) throw new Error('the client program has ended by itself')
+    if (this.#ending.size > 0 || this.#polled !== null) throw new Error('the client program exited unexpectedly')
   }
 
   #endPoll(error: string | null): void {

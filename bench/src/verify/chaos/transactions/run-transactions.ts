@@ -36,7 +36,7 @@ import { TRANSACTION_TIMEOUT_MS, TransactionLane } from './transaction-lane.ts'
 
 export interface TransactionRunOptions extends FaultRunOptions {
   readonly writerCount: number
-  /** Transactions of a writer that run at the same time. */
+  /** Number of concurrent transactions per writer. */
   readonly laneCount: number
   /** Mean time between two transactions of a lane, ms. */
   readonly pauseMs: number
@@ -81,10 +81,10 @@ const STUCK_MS = 30_000
 /** A client may have to start a Java program first. */
 const CLIENT_STUCK_MS = 60_000
 
-/** Errors: the run could not be set up or executed. */
+/** Runs the scenario. Throws if the run cannot be set up or executed. */
 export async function runTransactions(options: TransactionRunOptions): Promise<TransactionReport> {
   const { sessionTimeoutMs, brokerCount, libraries, folder } = options
-  // Compiles it once, before all clients need it.
+  // Compile the Java program once, before all clients need it.
   if (libraries.includes('java')) await programCommand('java', 'transactions')
   const names = faultNames(options)
   const clocks = names.some((name) => name in CLOCK_FAULTS) ? FakeClocks.find(join(folder, 'clocks')) : null
@@ -99,7 +99,7 @@ function environmentBy(clocks: FakeClocks | null): (name: string) => Readonly<Re
   return (name) => clocks?.environmentFor(name) ?? {}
 }
 
-/** Errors: an unknown name; a clock fault where clocks cannot be set. */
+/** Returns the faults to inject. Throws on an unknown name, or if a named clock fault needs a missing libfaketime. */
 function faultNames({ sessionTimeoutMs, brokerCount, faults, folder, log }: TransactionRunOptions): readonly string[] {
   const kinds = transactionFaults(sessionTimeoutMs)
   checkFaultNames(faults ?? [], Object.keys(kinds), (name) => name in kinds)
@@ -150,9 +150,10 @@ class TransactionRun implements AsyncDisposable {
     })
     this.#copiers = Array.from({ length: copierCount * COPIES.length }, (_, index) => {
       const copy = COPIES[index % COPIES.length]!
-      // So that each group has members of all libraries.
+      // Shift the rotation so that each group has members of all libraries.
       const drawn = libraryOf(index + Math.floor(index / COPIES.length))
-      // Its transactions hang when they commit offsets and the group's coordinator goes away: see kafka_transactions.py.
+      // librdkafka hangs if the group's coordinator fails while a transaction commits offsets: see
+      // kafka_transactions.py.
       const library = drawn === 'librdkafka' ? 'stratalog' : drawn
       return this.#client('copier', writerCount + index, { kind: 'copy-records', library, ...copy, sessionTimeoutMs })
     })
@@ -221,7 +222,7 @@ class TransactionRun implements AsyncDisposable {
     })
   }
 
-  /** The coordinator of some transaction, or of a group that copies. */
+  /** Picks the broker for the next coordinator fault: a transaction coordinator or a copier group's coordinator. */
   async #findCoordinator(): Promise<void> {
     const { client, brokers } = this.#run.cluster
     const coordinatorId = await this.#transactionCoordinatorId()
@@ -246,7 +247,7 @@ class TransactionRun implements AsyncDisposable {
     }
   }
 
-  /** Waits until nothing is left of a fault, and commits a transaction, which must succeed. */
+  /** Waits for full recovery from a fault, and commits a transaction, which must succeed. */
   async #calm(after: string): Promise<void> {
     const run = this.#run
     await run.clusterRecovered(after)
@@ -307,11 +308,11 @@ class TransactionRun implements AsyncDisposable {
   /** Waits for copying to progress, stops the clients, and reads all partitions from the beginning. */
   async #readAll(reader: ClientProcess): Promise<void> {
     const run = this.#run
-    for (const writer of this.#writers) await run.attempt(`the end of ${writer.name}`, () => writer.stop())
+    for (const writer of this.#writers) await run.attempt(`stopping ${writer.name}`, () => writer.stop())
     await this.#copiesGoOn()
-    for (const copier of this.#copiers) await run.attempt(`the end of ${copier.name}`, () => copier.stop())
+    for (const copier of this.#copiers) await run.attempt(`stopping ${copier.name}`, () => copier.stop())
     await this.#noneOpen('the end of all clients', 0)
-    await run.attempt('a transaction behind those of the clients', () => this.#commitBehindAll())
+    await run.attempt('a transaction after those of the clients', () => this.#commitBehindAll())
     await run.attempt('reading the committed offsets', () => this.#noteGroupOffsets())
     // Each partition must end with a value: a trailing abort marker would count towards the end but never be read.
     await run.attempt('the last transaction', () => this.#commitBehindAll())
@@ -321,7 +322,7 @@ class TransactionRun implements AsyncDisposable {
       const job = { kind: 'final-read', partitions: PARTITIONS, consumer: FINAL_READER, timeoutMs } as const
       await (await run.startClient('final', job)).done
     })
-    await run.attempt('the end of the reader', () => reader.stop())
+    await run.attempt('stopping the reader', () => reader.stop())
   }
 
   /**
@@ -342,7 +343,7 @@ class TransactionRun implements AsyncDisposable {
     }
   }
 
-  /** In the order of PARTITIONS. */
+  /** Returns the end offsets, in the order of PARTITIONS. */
   async #ends(): Promise<readonly { readonly visibleEnd: number; readonly highWatermark: number }[]> {
     const queries = PARTITIONS.map(({ topic, partition }) => ({ topic, partition, position: 'latest' as const }))
     const ends = await this.#run.cluster.client.admin.listOffsets(queries, { timeoutMs: STUCK_MS })
@@ -370,8 +371,9 @@ class TransactionRun implements AsyncDisposable {
   }
 
   /**
-   * @param first committed offsets at the first call, by group and partition @returns the partitions that have not
-   * progressed; empty = none
+   * Describes the partitions that have not progressed; empty if there are none.
+   *
+   * @param first the committed offsets at the first call, by group and partition
    */
   async #leftToCopy(first: Map<string, number | null>): Promise<string> {
     try {

@@ -1,6 +1,6 @@
 /**
- * Runs transactions that write to several partitions, some at the same time. Some throw when they have sent everything; some send
- * nothing; some send so much that it does not stay in the client until the commit.
+ * Runs concurrent transactions that write to several partitions. Some throw after their last send, some are empty, and
+ * some exceed the client's buffer, so their records are sent before the commit.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createProducer } from '@stratalog/producer'
@@ -26,7 +26,7 @@ const FAIL_CHANCE = 0.1
 const EMPTY_CHANCE = 0.02
 const BUFFER_BYTES = 1024 * 1024
 const REQUEST_TIMEOUT_MS = 10_000
-/** Beyond the buffer. */
+/** Transactions that exceed BUFFER_BYTES. */
 const LARGE = { chance: 0.01, failChance: 0.5, valueCount: 40, valueBytes: 32 * 1024 }
 
 export async function sendTransactions(job: SendTransactionsJob): Promise<RunningClient> {

@@ -1,4 +1,4 @@
-/** Faults of a run of transactions: of its clients, of brokers, their links and clocks, and of the brokers that decide about transactions. */
+/** Faults of a transaction run, which affect its clients, the coordinators, or brokers and their links and clocks. */
 import type { GroupFaultContext } from '../groups/group-faults.ts'
 import { CLOCK_FAULTS, type ClockFaultContext } from '../nemesis/clock-faults.ts'
 import { type FaultKind, killed, paused, pick, someLeader } from '../nemesis/fault.ts'
@@ -7,7 +7,7 @@ import { TRANSACTION_TIMEOUT_MS } from './transaction-lane.ts'
 
 export type TransactionFaultContext = GroupFaultContext & ClockFaultContext
 
-/** @param sessionTimeoutMs of the clients that are members of a group */
+/** @param sessionTimeoutMs the session timeout of the clients that are group members */
 export function transactionFaults(
   sessionTimeoutMs: number,
 ): Readonly<Record<string, FaultKind<TransactionFaultContext>>> {
@@ -15,7 +15,7 @@ export function transactionFaults(
     ...CLOCK_FAULTS,
     ...queueFaults(sessionTimeoutMs),
     'client-hiccup-at-commit': {
-      text: 'SIGSTOP of a client while it commits, for less than its transactions may take',
+      text: 'SIGSTOP of a client while it commits, for less than the transaction timeout',
       holdMsMin: 100,
       holdMsMax: TRANSACTION_TIMEOUT_MS / 2,
       begin: pausedAtCommit,
@@ -37,13 +37,13 @@ export function transactionFaults(
       },
     },
     'coordinator-long-pause': {
-      text: 'SIGSTOP of a coordinator for longer than transactions may take',
+      text: 'SIGSTOP of a coordinator for longer than the transaction timeout',
       holdMsMin: TRANSACTION_TIMEOUT_MS,
       holdMsMax: TRANSACTION_TIMEOUT_MS * 1.5,
       begin: async ({ coordinator }) => paused(coordinator()),
     },
     'coordinator-and-leader-kill': {
-      text: 'kill -9 of a coordinator and of the leader of a partition at once',
+      text: 'kill -9 of a coordinator and of the leader of a partition simultaneously',
       holdMsMin: 500,
       holdMsMax: 6000,
       begin: async (context) => killed(...new Set([context.coordinator(), await someLeader(context)])),

@@ -51,7 +51,7 @@ function told(event: HistoryEvent): unknown {
   return [event.kind, event.kind === 'commit' && event.transaction]
 }
 
-test('a lane tells what it sends, that it commits, and what became of it', async () => {
+test('a lane records the sends, commit request and outcome of each transaction', async () => {
   const unknown = (outcome: () => Promise<'committed' | 'aborted'>) => (): void => {
     throw new TransactionOutcomeError(new StratalogError('COORDINATOR_NOT_AVAILABLE'), outcome)
   }

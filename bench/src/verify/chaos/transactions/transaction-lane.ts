@@ -24,7 +24,10 @@ export interface SendingTransaction {
   send(record: SentRecord): Promise<unknown>
 }
 
-/** A producer of any library. Errors of `transaction`: those of `work`; StratalogError: nothing is committed; the two for an unknown outcome. */
+/**
+ * A producer of any library. `transaction` throws the errors of `work`, a StratalogError if nothing was committed, and
+ * TransactionOutcomeError or OutcomeGivenUp if the outcome is unknown.
+ */
 export interface TransactionSource<Tx extends SendingTransaction> {
   transaction(work: (tx: Tx) => Promise<void>): Promise<void>
 }
@@ -49,7 +52,7 @@ export function laneNumber(client: number, startCount: number, lane: number): nu
   return client * 1_000_000 + startCount * 1000 + lane
 }
 
-/** Thrown in a transaction that is to fail. */
+/** Thrown to make a transaction fail on purpose. */
 class PlannedFailure extends Error {
   override readonly name = 'PlannedFailure'
 }
@@ -64,7 +67,7 @@ export class TransactionLane<Tx extends SendingTransaction> {
     this.#options = options
   }
 
-  /** Errors: those of `work` that it did not plan; everything else is an outcome. */
+  /** Runs one transaction and returns its outcome. Throws only unplanned errors of `work`. */
   async run(work: (transaction: LaneTransaction<Tx>) => Promise<void>): Promise<TransactionOutcome> {
     const { producer, number, history, pause } = this.#options
     const name = { producer: number, transaction: this.#transactionCount++ }
@@ -138,8 +141,9 @@ export class LaneTransaction<Tx extends SendingTransaction> {
   }
 
   /**
-   * Marks records as processed by the group once the transaction commits. @param commit the library's way to commit the
-   * offsets
+   * Marks records as processed by the group once the transaction commits.
+   *
+   * @param commit commits the offsets with the client library
    */
   async commitOffsets(group: string, read: OffsetRange, commit: (tx: Tx) => unknown): Promise<void> {
     await commit(this.#transaction)

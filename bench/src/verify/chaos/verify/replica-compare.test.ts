@@ -40,14 +40,14 @@ const A = await batch(0, ['a', 'b'])
 const B = await batch(2, ['c'])
 const C = await batch(3, ['d', 'e', 'f'])
 
-test('the same batches in other segments are the same', async () => {
+test('replicas with equal batches match despite different segment boundaries', async () => {
   await replicas([{ 0: [A, B, C] }, { 0: [A], 2: [B, C] }, { 0: [A, B], 3: [C] }], async (folders) => {
     const found = await compareReplicas(folders, 6)
     assert.deepEqual(found, { comparedBatches: 3, comparedBytes: A.length + B.length + C.length, problems: [] })
   })
 })
 
-test('what lies above the high watermark may differ', async () => {
+test('batches above the high watermark may differ', async () => {
   await replicas([{ 0: [A, B, C] }, { 0: [A, B, await batch(3, ['x'])] }, { 0: [A, B] }], async (folders) => {
     assert.deepEqual((await compareReplicas(folders, 3)).problems, [])
   })
@@ -58,7 +58,7 @@ test('a replica that differs, is short, or is gone is reported', async () => {
     const { problems } = await compareReplicas([...folders, { brokerId: 4, folder: `${folders[0]!.folder}-gone` }], 6)
     assert.equal(problems.filter((problem) => problem.includes('differs')).length, 3)
     assert.ok(problems.some((problem) => problem.includes('offset 2 of 6')))
-    assert.ok(problems.some((problem) => problem.includes('the folder is missing')))
+    assert.ok(problems.some((problem) => problem.includes('the directory is missing')))
   })
 })
 

@@ -79,13 +79,13 @@ function why(batch: Batch | string): string {
 
 async function next(batches: AsyncGenerator<Batch, string>): Promise<Batch | string> {
   const { value } = await batches.next()
-  return value ?? 'it has ended'
+  return value ?? 'no more batches'
 }
 
 /** Batches of all segments in order of offset. @returns why there are no more */
 async function* batchesOf(folder: string): AsyncGenerator<Batch, string> {
   const names = await readdir(folder).catch(() => null)
-  if (names === null) return 'the folder is missing'
+  if (names === null) return 'the directory is missing'
   for (const name of names.filter((each) => each.endsWith('.log')).sort()) {
     const segment = await readFile(join(folder, name))
     try {

@@ -15,7 +15,7 @@ const STOP_MS = 180_000
 
 export class ClientProcess {
   readonly name: string
-  /** Resolves with the client's counters. Errors: its failure; an unexpected exit. */
+  /** Resolves with the client's counters. Rejects if the client fails or exits unexpectedly. */
   readonly done: Promise<Readonly<Record<string, number>>>
   /** Resolves when the client reports its first record; only services do. */
   readonly working: Promise<void>
@@ -29,7 +29,7 @@ export class ClientProcess {
         if (message.kind === 'done') resolve(message.notes)
         else if (message.kind === 'failed') reject(new Error(`${name} failed: ${message.message}`))
       })
-      child.once('exit', (status, signal) => reject(new Error(`${name} ended with ${signal ?? `status ${status}`}`)))
+      child.once('exit', (status, signal) => reject(new Error(`${name} exited with ${signal ?? `status ${status}`}`)))
     })
     this.done.catch(() => {})
     this.working = new Promise((resolve) => {
@@ -39,7 +39,7 @@ export class ClientProcess {
     })
   }
 
-  /** @param environment further variables */
+  /** @param environment additional environment variables */
   static async start(
     name: string,
     job: ClientJob,
@@ -61,13 +61,13 @@ export class ClientProcess {
     return client
   }
 
-  /** Errors: its failure; it does not exit and is killed. */
+  /** Stops the client and returns its counters. Throws if it fails, or if it does not exit in time and is killed. */
   async stop(): Promise<Readonly<Record<string, number>>> {
     this.#order('stop')
     const late = new AbortController()
     const isLate = sleep(STOP_MS, undefined, { signal: late.signal }).then(() => {
       const state = isProcessStopped(this.#child.pid!) ? ': it is paused' : ''
-      throw new Error(`${this.name} has not ended ${STOP_MS} ms after it was asked to${state}`)
+      throw new Error(`${this.name} has not exited ${STOP_MS} ms after the stop command${state}`)
     })
     isLate.catch(() => {})
     try {
@@ -80,7 +80,7 @@ export class ClientProcess {
     }
   }
 
-  /** Pauses the client while it commits its next transaction; resolves when it is paused. Errors: it commits none. */
+  /** Pauses the client during its next commit, and resolves when it is paused. Throws if it commits nothing in time. */
   async pauseAtCommit(): Promise<void> {
     const signal = AbortSignal.timeout(COMMIT_MS)
     const pausing = once(this.#child, 'message', { signal })

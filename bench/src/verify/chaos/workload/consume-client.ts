@@ -113,7 +113,7 @@ class ConsumerLoad {
     this.#positions.set(number, batch.nextOffset)
   }
 
-  /** Between two batches, so that none is being delivered when the position changes. */
+  /** Seeks backwards. Called between two batches, so that none is being delivered when the position changes. */
   #seek(reading: Reading): void {
     const { number, topic, partition } = this.#job.partitions[Math.floor(Math.random() * this.#job.partitions.length)]!
     const back = Math.floor(Math.random() * SEEK_RECORDS_MAX)

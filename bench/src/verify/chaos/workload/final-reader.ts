@@ -1,7 +1,7 @@
 /**
  * The final reads: queries each partition's end offset, then reads everything up to it.
  *
- * Ends by position, not by the last record. Errors: the partitions are not readable in time.
+ * Completion is detected by position, not by the last record. Fails if the partitions cannot be read in time.
  */
 import { createConsumer, StratalogError } from '@stratalog/consumer'
 import { HistoryFile } from './history-file.ts'

@@ -1,8 +1,8 @@
 /**
  * Writes one process's history: one line per event, in the order of its clock.
  *
- * Durability: page cache, once `flush` was called or the buffer was full. The kill of a process loses what it has
- * buffered.
+ * Events reach the page cache when `flush` is called or the buffer is full. Killing the process loses the buffered
+ * events.
  */
 import { closeSync, createReadStream, mkdirSync, openSync, writeSync } from 'node:fs'
 import { dirname } from 'node:path'
@@ -31,7 +31,7 @@ export class HistoryFile<Event extends Timed = HistoryEvent> {
     this.#bufferCharacters = bufferCharacters
   }
 
-  /** @returns the time that the event got */
+  /** Appends the event and returns its timestamp. */
   append(event: Untimed<Event>): number {
     this.#lastMs = Math.max(this.#lastMs, Number(process.hrtime.bigint()) / 1e6)
     this.#buffer += `${JSON.stringify({ ...event, at: this.#lastMs })}\n`
@@ -51,7 +51,7 @@ export class HistoryFile<Event extends Timed = HistoryEvent> {
   }
 }
 
-/** Reads a history of clients. The last line of a process that was killed may be cut off: it is left out. Errors: HistoryFormatError. */
+/** Reads a client history, skipping the incomplete last line of a killed process. Throws HistoryFormatError. */
 export async function* readHistory(path: string): AsyncGenerator<HistoryEvent> {
   for await (const line of readLines(path)) if (line.endsWith('}')) yield parseEvent(line)
 }

@@ -27,7 +27,7 @@ export interface ProduceJob extends Job {
     readonly valueBytesMin: number
     readonly valueBytesMax: number
   }[]
-  /** Largest record that the topics accept: now and then a larger one is sent, to be refused. */
+  /** The topics' record size limit. Producers occasionally exceed it, and expect a rejection. */
   readonly recordBytesMax: number
 }
 
@@ -81,7 +81,7 @@ export interface PutJobsJob {
   readonly queue: string
   /** Jobs per second. */
   readonly rate: number
-  /** The number of the first job, and what is added for each next one. */
+  /** The number of the first job; `step` is the increment. */
   readonly first: number
   readonly step: number
 }
@@ -93,14 +93,14 @@ export interface QueueWorkerJob {
   readonly name: string
   readonly queue: string
   readonly lockMs: number
-  /** Takes jobs one after another, instead of giving them to a handler. */
+  /** Uses `take` instead of a handler. */
   readonly isByHand: boolean
 }
 
 interface TransactionJob extends Job {
   readonly name: string
   readonly client: number
-  /** How often its process was started. */
+  /** Number of times that the client's process has been started. */
   readonly startCount: number
 }
 
@@ -108,7 +108,7 @@ interface TransactionJob extends Job {
 export interface SendTransactionsJob extends TransactionJob {
   readonly kind: 'send-transactions'
   readonly library: LibraryName
-  /** How many run at the same time. */
+  /** Number of concurrent transactions. */
   readonly laneCount: number
   /** Mean time between two transactions of a lane, ms. */
   readonly pauseMs: number
@@ -133,7 +133,7 @@ export interface ServeOrdersJob {
   readonly bootstrap: string
   readonly historyPath: string
   readonly name: string
-  /** How often its process was started. */
+  /** Number of times that the service's process has been started. */
   readonly startCount: number
   readonly group: string
   readonly orders: string
@@ -158,9 +158,9 @@ export type ClientOrder = 'stop' | 'pause-at-commit'
 
 export type ClientMessage =
   | { readonly kind: 'started' }
-  /** It has got its first record. */
+  /** The client has received its first record. */
   | { readonly kind: 'working' }
-  /** It is about to pause itself, as requested. */
+  /** The client is about to pause itself, as requested. */
   | { readonly kind: 'pausing' }
   | { readonly kind: 'done'; readonly notes: Readonly<Record<string, number>> }
   | { readonly kind: 'failed'; readonly message: string }

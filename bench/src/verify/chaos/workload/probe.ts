@@ -1,6 +1,6 @@
 /**
- * A producer that sends a small value every millisecond to one partition and measures the gaps between acknowledgements:
- * how long a user would have been unable to write.
+ * A producer that sends a small value every millisecond to one partition and measures the gaps between
+ * acknowledgements: how long a user would have been unable to write.
  */
 import { createProducer, isStratalogError, type Producer } from '@stratalog/producer'
 
@@ -42,7 +42,7 @@ export class Probe {
 
   #tick(): void {
     const due = Math.floor((performance.now() - this.#startedMs) / INTERVAL_MS)
-    // After a stall of this process the values that are late are left out: they would hide a gap.
+    // Skip the values that became due while this process was stalled, because they would hide a gap.
     const skipped = due - this.counts.sent - 10
     if (skipped > 0) this.#startedMs += skipped * INTERVAL_MS
     const until = Math.min(due, this.counts.sent + 10)

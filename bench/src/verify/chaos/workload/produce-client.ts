@@ -20,7 +20,7 @@ const CLOSE_TIMEOUT_MS = 30_000
 const OVERSIZED_CHANCE = 0.001
 /** For libraries that cannot tolerate failures: long enough that no value times out. */
 const DELIVERY_TIMEOUT_MS_MIN = 120_000
-/** Numbers reserved for each producer of the job: its successors, after fatal errors, take the next ones. */
+/** Producer numbers reserved for each producer of the job. Its replacement after a fatal error takes the next one. */
 const SERIES_LENGTH = 1000
 
 type ProducerSpec = ProduceJob['producers'][number]

@@ -23,7 +23,7 @@ async function written(body: (history: HistoryFile) => void): Promise<HistoryEve
   }
 }
 
-test('a history comes back in order, its times do not go back', async () => {
+test('a history is read back in order, with monotonic times', async () => {
   const events = await written((history) => {
     for (let asker = 0; asker < 5000; asker++) history.append({ kind: 'ask', asker, partition: 0 })
   })
@@ -66,7 +66,7 @@ test('consecutive outcomes of the same kind become one event', async () => {
   )
 })
 
-test('a batch is runs of values, and what is none of this partition', () => {
+test('a batch is split into runs of values and foreign records', () => {
   const record = (offset: number, partition: number, producer: number, sequence: number) => {
     return { offset, rawValue: encodeValue({ producer, partition, sequence }, 64) }
   }

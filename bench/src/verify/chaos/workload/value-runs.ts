@@ -11,7 +11,7 @@ export interface BatchContent {
   readonly strange: readonly { readonly offset: number; readonly reason: string }[]
 }
 
-/** Writes a batch into the history. @param partition its number in the history @returns the number of its values */
+/** Appends a batch to the history and returns its value count. `partition` is the number used in the history. */
 export function appendBatch(history: HistoryFile, consumer: number, partition: number, batch: ReadBatch): number {
   const { runs, strange } = batchContent(partition, batch)
   const place = { consumer, partition }

@@ -1,4 +1,4 @@
-/** Checks a history that a test has written down: its events happen one after another. */
+/** Checks a history that is written out in a test, with its events in list order. */
 import type { AnomalyKind } from '../anomaly.ts'
 import { HistoryChecker, type Verdict } from '../history-checker.ts'
 import type { HistoryEvent } from '../history-event.ts'

@@ -9,7 +9,7 @@ import type { HistoryEvent } from '../history-event.ts'
 /** Draws from [0, 1). */
 export type Random = () => number
 
-/** Evenly spread over [0, 1): most of fast-check's own fractions are next to 0. */
+/** Uniformly distributed over [0, 1), unlike fast-check's own floats, which are mostly close to 0. */
 export const NUMBERS: fc.Arbitrary<fc.Stream<number>> = fc.infiniteStream(fc.nat(9999).map((number) => number / 10_000))
 
 interface Slot {

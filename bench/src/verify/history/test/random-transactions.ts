@@ -1,7 +1,7 @@
 /**
- * Random valid histories of transactions, for the checker's tests: producers that write to several partitions, and members of
- * a group that read one partition, write to another and commit their offsets. Some transactions fail, some have an unknown
- * outcome, and some clients are killed on the way. Deterministic by its random numbers.
+ * Random valid histories of transactions, for the checker's tests: producers that write to several partitions, and
+ * members of a group that read one partition, write to another and commit their offsets. Some transactions fail, some
+ * have an unknown outcome, and some clients are killed on the way. Deterministic by its random numbers.
  */
 import type { HistoryEvent, OffsetRange, ValueRun } from '../history-event.ts'
 import type { Random } from './random-history.ts'
@@ -78,7 +78,7 @@ class RandomTransactions {
     return this.#events
   }
 
-  /** Processes what follows the group's offset. */
+  /** Processes the records after the group's committed offset. */
   #copy(writer: number, partition: number): void {
     const first = this.#groupOffsets[partition]!
     const end = Math.min(first + 1 + this.#below(5), this.#logs[partition]!.length)
@@ -87,7 +87,7 @@ class RandomTransactions {
     if (isCommitted) this.#groupOffsets[partition] = end
   }
 
-  /** @returns whether it is committed. */
+  /** Runs one transaction, and returns whether it was committed. */
   #transact(
     index: number,
     partitions: readonly number[],

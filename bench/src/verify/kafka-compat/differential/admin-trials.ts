@@ -1,4 +1,4 @@
-/** Trials that create, grow, trim and delete a topic, and look at it after each step. */
+/** Trials that create, grow, trim and delete a topic, and describe it after each step. */
 import { CreatePartitions, CreateTopics, DeleteRecords, DeleteTopics, ListOffsets, Metadata } from '@stratalog/kafka'
 import { retried } from '../../../retried.ts'
 import type { RequestTarget } from '../requests/request-case.ts'

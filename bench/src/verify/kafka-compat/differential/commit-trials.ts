@@ -55,7 +55,7 @@ function prepare(groupId: string, hasMember: boolean, members: Members): Step {
   }
 }
 
-/** @returns the error code with which the group id is refused, or 0. */
+/** Waits for the coordinator. Returns the error code if the group id is rejected, otherwise 0. */
 function awaitCoordinator({ connection }: RequestTarget, groupId: string): Promise<number> {
   return retried(async () => {
     const found = await connection.ask(FindCoordinator, 2, { key: groupId })

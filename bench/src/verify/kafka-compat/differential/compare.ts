@@ -1,6 +1,6 @@
 /**
- * The differential test: Kafka and Stratalog receive the same seeded random requests, and must respond alike unless docs/kafka.md lists the
- * difference. `TEST_SEED` is the first seed, and `TEST_DEPTH` multiplies the number of trials.
+ * The differential test: Kafka and Stratalog receive the same seeded random requests, and must respond alike unless
+ * docs/kafka.md lists the difference. `TEST_SEED` is the first seed, and `TEST_DEPTH` multiplies the number of trials.
  */
 import { randomInt } from 'node:crypto'
 import { readFile } from 'node:fs/promises'

@@ -1,4 +1,7 @@
-/** Random settings: the names and types that the reference broker lists, with values at and beyond the edges of each type. */
+/**
+ * Random settings: the names and types that the reference broker lists, with values at and beyond the edges of each
+ * type.
+ */
 import { DescribeConfigs } from '@stratalog/kafka'
 import type { RequestTarget } from '../requests/request-case.ts'
 import type { Choices } from './trial.ts'

@@ -13,7 +13,7 @@ export interface Difference {
 }
 
 export interface KnownDifference {
-  /** Words of its row in docs/kafka.md. A difference whose row is missing fails the test. */
+  /** A phrase from its row in docs/kafka.md. A difference whose row is missing fails the test. */
   readonly row: string
   readonly matches: (difference: Difference) => boolean
 }

@@ -1,4 +1,7 @@
-/** Kafka acknowledges a metadata change before its broker applies it. Changes are applied in order, so a later one serves as a barrier. */
+/**
+ * Kafka acknowledges a metadata change before its broker applies it. Changes are applied in order, so a later one
+ * serves as a barrier.
+ */
 import { DescribeConfigs, IncrementalAlterConfigs } from '@stratalog/kafka'
 import { retried } from '../../../retried.ts'
 import type { RequestTarget } from '../requests/request-case.ts'

@@ -34,9 +34,9 @@ export class BackgroundProgram implements AsyncDisposable {
   }
 
   /**
-   * Waits for a condition that the program brings about. An exception in `isDone` counts as "not yet".
+   * Waits until `isDone` returns true. An exception in `isDone` counts as "not yet".
    *
-   * Errors: the program has exited, or five minutes have passed; the message includes the end of its output.
+   * Throws if the program exits or five minutes pass. The message includes the end of its output.
    */
   async until(what: string, isDone: () => Promise<boolean>): Promise<void> {
     const deadlineMs = performance.now() + DEADLINE_MS
@@ -49,7 +49,7 @@ export class BackgroundProgram implements AsyncDisposable {
       }
       const hasEnded = this.#child.exitCode !== null || this.#child.signalCode !== null
       if (hasEnded || performance.now() > deadlineMs) {
-        const how = hasEnded ? 'has ended' : 'took too long'
+        const how = hasEnded ? 'exited' : 'timed out'
         throw new Error(`${this.#name} ${how} before ${what} ${reason}\n${this.#output}`)
       }
       await sleep(POLL_MS)

@@ -12,17 +12,17 @@ export const STORAGE_TOPICS = {
 } as const
 
 export interface ConnectWorker {
-  /** Starts the worker. */
+  /** The command that starts the worker. */
   readonly command: readonly string[]
-  /** Creates or updates a connector. Errors: the worker does not respond yet, or rejects it. */
+  /** Creates or updates a connector. Throws if the worker does not respond yet, or rejects it. */
   configure(name: string, config: Readonly<Record<string, string>>): Promise<void>
-  /** Errors: a task of the connector has failed, with its stack trace. */
+  /** Throws with the stack trace if a task of the connector has failed. */
   assertRunning(name: string): Promise<void>
 }
 
 const STRINGS = 'org.apache.kafka.connect.storage.StringConverter'
 
-/** Writes the worker's configuration into `directory`. @param jars the class path. */
+/** Writes the worker's configuration into `directory`. `jars` is the class path. */
 export async function prepareWorker(jars: string, directory: string, brokers: string): Promise<ConnectWorker> {
   const [port = 0] = await freePorts(1)
   const url = `http://127.0.0.1:${port}`

@@ -37,7 +37,7 @@ async function copies(jars: string, folder: string, { brokers, cluster }: Strata
   await writeFile(source, textOf(lines.slice(0, LINE_COUNT)))
   {
     await using connect = new BackgroundProgram(command)
-    await connect.until('it took the connectors', async () => {
+    await connect.until('it accepted the connectors', async () => {
       const configs = {
         'file-source': { 'connector.class': `${CONNECTORS}.FileStreamSourceConnector`, file: source, topic: TOPIC },
         'file-sink': { 'connector.class': `${CONNECTORS}.FileStreamSinkConnector`, file: sink, topics: TOPIC },

@@ -1,4 +1,7 @@
-/** Debezium captures the changes of a MySQL table in Kafka Connect, which creates the topics with the settings of topic creation groups. */
+/**
+ * Debezium captures the changes of a MySQL table in Kafka Connect, which creates the topics with the settings of topic
+ * creation groups.
+ */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -19,7 +22,7 @@ const TABLE_TOPIC = 'shop.shop.products'
 const HISTORY_TOPIC = 'schema-history.shop'
 const ROW_COUNT = 500
 const JSON_CONVERTER = 'org.apache.kafka.connect.json.JsonConverter'
-/** Those of the history topic are Debezium's own choice. */
+/** Expected settings by topic. Debezium itself chooses those of the history topic. */
 const EXPECTED_SETTINGS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   [TABLE_TOPIC]: { 'compression.type': 'lz4', 'cleanup.policy': 'compact', 'delete.retention.ms': '7776000000' },
   [CONNECTOR]: { 'compression.type': 'lz4' },

@@ -13,7 +13,7 @@ const ENGINES: Readonly<Record<string, (report: Report) => Promise<void>>> = {
   migration: checkMigration,
 }
 
-/** One after another, as each takes a gigabyte of memory. What cannot be installed from a registry is a failure. */
+/** Runs the checks sequentially, because each needs a gigabyte of memory. A failed installation counts as a failure. */
 export async function checkEngines(report: Report, isChosen: (name: string) => boolean): Promise<void> {
   for (const [name, check] of Object.entries(ENGINES)) {
     if (!isChosen(name)) continue

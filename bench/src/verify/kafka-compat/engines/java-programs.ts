@@ -6,7 +6,7 @@ import { installJars } from '../kafka-jars.ts'
 const CONNECT = ['connect-runtime:4.3.2', 'connect-mirror:4.3.2', 'connect-file:4.3.1']
 const JVM_FLAGS = ['-Xmx300m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1']
 
-/** Kafka Connect with its file connectors, and MirrorMaker 2. @returns the class path. */
+/** Installs Kafka Connect with its file connectors, and MirrorMaker 2. Returns the class path. */
 export function installConnect(): Promise<string> {
   return installJars(
     'connect-4.3.2',
@@ -14,7 +14,7 @@ export function installConnect(): Promise<string> {
   )
 }
 
-/** Kafka Connect with Debezium's MySQL connector. @returns the class path. */
+/** Installs Kafka Connect with Debezium's MySQL connector. Returns the class path. */
 export async function installDebezium(): Promise<string> {
   const connector = await installJars('debezium-3.7.1', ['io.debezium:debezium-connector-mysql:3.7.1.Final'])
   // Connect comes first, because the connector depends on an older version of it.

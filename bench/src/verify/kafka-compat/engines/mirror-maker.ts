@@ -21,15 +21,15 @@ import { keepsSettings } from './mirror-settings.ts'
 import { FIRST_TIMESTAMP_MS, STEP_MS } from './numbered-records.ts'
 import { sameElements } from './same-elements.ts'
 
-/** Names of the example. */
+/** The names that the example in the docs uses. */
 const TOPIC = 'orders'
 const [FAST_GROUP, SLOW_GROUP] = ['billing', 'audit']
 const PARTITION_COUNT = 3
-/** In each partition. */
+/** Records per partition. */
 const RECORD_COUNT = 1000
 /** Offset of the slow group in each partition. */
 const SLOW_OFFSET = 400
-/** Four years: Kafka deletes older records immediately. */
+/** About four years. With a shorter retention, Kafka would delete the back-dated records immediately. */
 const RETENTION_MS = '123456789000'
 
 export async function checkMirrorMaker(report: Report): Promise<void> {
@@ -62,7 +62,7 @@ async function withClusters(run: (setup: MirrorSetup) => Promise<void>): Promise
   }
 }
 
-/** @returns lines PARTITION TIMESTAMP KEY VALUE. */
+/** Writes the source records, and returns them as `PARTITION TIMESTAMP KEY VALUE` lines. */
 async function writeOrders(brokers: string): Promise<string[]> {
   const messages = Array.from({ length: PARTITION_COUNT * RECORD_COUNT }, (_, number) => ({
     partition: number % PARTITION_COUNT,
@@ -99,7 +99,7 @@ async function movesIn(setup: MirrorSetup, records: readonly string[]): Promise<
   if (retention?.value !== RETENTION_MS) throw new Error(`the copy has a retention.ms of ${retention?.value}`)
 }
 
-/** The topic is deleted in Kafka first, as the page says. */
+/** Deletes the topic in Kafka first, as the migration guide instructs. */
 async function movesBack(setup: MirrorSetup, records: readonly string[]): Promise<void> {
   const { kafka } = setup
   const admin = clientOf(kafka).admin()
@@ -119,10 +119,10 @@ async function movesBack(setup: MirrorSetup, records: readonly string[]): Promis
 }
 
 /**
- * Runs MirrorMaker 2 until the target has the topic and the offsets of both groups: the end for the one without lag, and for the other
- * one an offset that skips nothing.
+ * Runs MirrorMaker 2 until the target has the topic and the offsets of both groups: the end offset for the group
+ * without lag, and an offset that skips no record for the other.
  *
- * @param change of the page's configuration
+ * @param change edits the configuration from the migration guide
  */
 async function mirror(setup: MirrorSetup, target: string, change: (text: string) => string): Promise<void> {
   const admin = clientOf(target).admin()

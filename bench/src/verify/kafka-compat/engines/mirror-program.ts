@@ -16,7 +16,7 @@ export interface MirrorSetup {
   readonly stratalog: string
 }
 
-/** @param change edits the page's configuration. */
+/** @param change edits the configuration from the migration guide */
 export async function startMirrorMaker(
   { directory, jars, kafka, stratalog }: MirrorSetup,
   change: (text: string) => string,
@@ -29,7 +29,7 @@ export async function startMirrorMaker(
   return new BackgroundProgram(command, { cwd: directory })
 }
 
-/** A record as the checks compare it. */
+/** Formats a record for comparison. */
 export function lineOf({
   partition,
   timestamp,

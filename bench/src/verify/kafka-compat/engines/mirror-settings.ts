@@ -1,4 +1,7 @@
-/** The migration of docs/kafka-migration.md keeps the partitions, records, timestamps and settings of topics that override many settings. */
+/**
+ * The migration of docs/kafka-migration.md keeps the partitions, records, timestamps and settings of topics that
+ * override many settings.
+ */
 import type { Admin } from 'kafkajs'
 import { retried } from '../../../retried.ts'
 import { clientOf, lineOf, type MirrorSetup, readFromStratalog, startMirrorMaker } from './mirror-program.ts'
@@ -12,7 +15,7 @@ interface SourceTopic {
   readonly settings: TopicSettings
 }
 
-/** In each topic. */
+/** Records per topic. */
 const RECORD_COUNT = 60
 const FOREVER = { 'retention.ms': '9223372036854775807' }
 
@@ -53,7 +56,7 @@ const MIRRORED: readonly SourceTopic[] = [
   },
 ]
 
-/** MirrorMaker 2 treats its name as internal and never copies it, so the page has the operator create it. */
+/** MirrorMaker 2 treats this name as internal and never copies it, so the guide has the operator create it. */
 const CANARY: SourceTopic = {
   name: '__strimzi_canary',
   partitionCount: 3,
@@ -88,7 +91,10 @@ export async function keepsSettings(setup: MirrorSetup): Promise<void> {
   }
 }
 
-/** Sets the settings last, so that the topics have records that they would no longer accept. @returns the records by topic. */
+/**
+ * Creates the source topics and returns their records. Settings are applied last, so that the topics hold records that
+ * they would no longer accept.
+ */
 async function fillSource(brokers: string, admin: Admin): Promise<ReadonlyMap<string, readonly string[]>> {
   const all = [...MIRRORED, CANARY]
   const topics = all.map(({ name, partitionCount }) => {

@@ -11,7 +11,7 @@ export interface StoredRecord {
   readonly value: string
 }
 
-/** Time of record 0; each further one is a second younger. */
+/** Timestamp of record 0. Each later record adds STEP_MS. */
 export const FIRST_TIMESTAMP_MS = Date.UTC(2026, 0, 1)
 export const STEP_MS = 1000
 const KEY_COUNT = 100
@@ -31,7 +31,7 @@ export async function writeNumbered(client: Client, topic: string, start: number
   await producer.sendBatch(records)
 }
 
-/** As Stratalog's own consumer reads them. */
+/** Reads the topic with Stratalog's own consumer. */
 export async function readAll(bootstrap: string, topic: string): Promise<StoredRecord[]> {
   await using consumer = createConsumer({ bootstrap })
   const found: StoredRecord[] = []

@@ -1,11 +1,11 @@
-/** Programs and configurations of the docs, so that the checks run what users copy. */
+/** Extracts programs and configurations from the docs, so that the checks run what users copy. */
 import { readFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 
 const DOCS = new URL('../../../../../docs/', import.meta.url)
 const FENCED = /^```(\w+)\n(.*?)^```$/gms
 
-/** @param firstLine what the example begins with. Errors: no example of the page does. */
+/** Returns the page's code block that begins with `firstLine`. Throws if there is none. */
 export async function pageExample(page: string, language: string, firstLine: string): Promise<string> {
   const text = await readFile(fileURLToPath(new URL(page, DOCS)), 'utf8')
   for (const [, found, example = ''] of text.matchAll(FENCED)) {

@@ -22,9 +22,9 @@ const TIMEOUT_MS = 900_000
 const RECORD_COUNT = 6000
 const PARTITION_COUNT = 3
 const SPLIT_COUNT = 8
-/** By time: record numbers from the first up to the last, which is not included. */
+/** The record numbers to replay by time, with an exclusive end. */
 const DAY = [1000, 4000] as const
-/** By offset, in each partition. */
+/** The offset range to replay in each partition. */
 const OFFSETS = [100, 900] as const
 
 interface Spark {
@@ -64,7 +64,7 @@ export async function checkSpark(report: Report): Promise<void> {
 async function sparkEnvironment(folder: string): Promise<Record<string, string>> {
   const settings = {
     'spark.jars.ivy': join(PEERS_FOLDER, 'ivy'),
-    // They are in Spark itself.
+    // Spark already includes these.
     'spark.jars.excludes': 'org.apache.hadoop:hadoop-client-api,org.apache.hadoop:hadoop-client-runtime',
     'spark.ui.enabled': 'false',
     'spark.driver.bindAddress': '127.0.0.1',
@@ -100,7 +100,7 @@ async function follow(spark: Spark, { brokers, cluster }: StratalogServer, clien
   await hasWrittenAll()
 }
 
-/** By output directory. */
+/** The options of each replay, by output directory. */
 const REPLAYS: Readonly<Record<string, readonly string[]>> = {
   all: [`minPartitions=${SPLIT_COUNT}`],
   'by-time': [`startingTimestamp=${timeOf(DAY[0])}`, `endingTimestamp=${timeOf(DAY[1])}`],
@@ -133,7 +133,7 @@ async function checkReplays(
   if (files.length < SPLIT_COUNT) throw new Error(`the topic was read in ${files.length} parts, not ${SPLIT_COUNT}`)
 }
 
-/** @returns the offset up to which the query has read each partition in the steps that are finished. */
+/** Returns the offset up to which the query's completed micro-batches have read each partition. */
 async function finishedOffsets(checkpoint: string): Promise<Record<string, number>> {
   const steps = (await readdir(join(checkpoint, 'commits'))).filter((name) => /^\d+$/.test(name)).map(Number)
   const lines = (await readFile(join(checkpoint, 'offsets', String(Math.max(...steps))), 'utf8')).trim().split('\n')
@@ -144,7 +144,7 @@ function timeOf(number: number): number {
   return FIRST_TIMESTAMP_MS + number * STEP_MS
 }
 
-/** The same one in each partition, as Spark's options want it. */
+/** Formats the same offset for every partition, as Spark's options expect it. */
 function offsets(offset: number): string {
   const partitions = Array.from({ length: PARTITION_COUNT }, (_, partition) => [partition, offset])
   return JSON.stringify({ [TOPIC]: Object.fromEntries(partitions) })

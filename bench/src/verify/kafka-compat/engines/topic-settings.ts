@@ -7,7 +7,7 @@ export type TopicSettings = Readonly<Record<string, string>>
 export const TOPIC_RESOURCE = 2
 const TOPIC_SOURCE = 1
 
-/** The settings that the topic overrides. @param brokers the first of them is queried. */
+/** Returns the settings that the topic overrides, according to the first of `brokers`. */
 export async function settingsOf(brokers: string, topic: string): Promise<TopicSettings> {
   using connection = await RawConnection.open(brokers.split(',')[0] ?? '')
   const resources = [{ resourceType: TOPIC_RESOURCE, resourceName: topic, configurationKeys: null }]

@@ -2,6 +2,11 @@
 export const ANY = 1
 
 export const EVERY_ACL = {
-  ...{ resourceTypeFilter: ANY, resourceNameFilter: null, patternTypeFilter: ANY },
-  ...{ principalFilter: null, hostFilter: null, operation: ANY, permissionType: ANY },
+  resourceTypeFilter: ANY,
+  resourceNameFilter: null,
+  patternTypeFilter: ANY,
+  principalFilter: null,
+  hostFilter: null,
+  operation: ANY,
+  permissionType: ANY,
 }

@@ -30,7 +30,7 @@ const CASES: Readonly<Record<string, readonly RequestCase[]>> = {
   transaction: transactionCases,
 }
 
-/** @param addresses of the reference and of the broker that is tested, HOST:PORT each; both are alone in their clusters. */
+/** `addresses` are the HOST:PORT of the reference and of the broker under test. Each is a single-broker cluster. */
 export async function compareRequests(
   addresses: readonly [string, string],
   report: Report,

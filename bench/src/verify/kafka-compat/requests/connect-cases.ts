@@ -12,7 +12,7 @@ function int32(value: number): Buffer {
   return bytes
 }
 
-/** @param head key and version as hexadecimal digits. */
+/** @param head the API key and version, in hexadecimal */
 function frameOf(head: string): Buffer {
   const content = Buffer.concat([Buffer.from(head, 'hex'), Buffer.from('00000001ffff', 'hex'), Buffer.alloc(20)])
   return Buffer.concat([int32(content.length), content])
@@ -28,7 +28,7 @@ function afterBytes(name: string, bytes: Buffer): RequestCase {
 }
 
 export const connectCases: readonly RequestCase[] = [
-  requestCase('ApiVersions: a version that is too high is answered with the first one', async ({ address }) => {
+  requestCase('ApiVersions: a version that is too high gets a version 0 response', async ({ address }) => {
     using connection = await RawConnection.open(address)
     // A request that is invalid only in its version: the response uses version 0, and the connection stays open.
     const frame = frameOf('00120063')
@@ -59,14 +59,14 @@ export const connectCases: readonly RequestCase[] = [
   afterBytes('a negative size', int32(-1)),
   afterBytes('a size of 2 GB', int32(2 ** 31 - 1)),
   afterBytes(
-    'a request that ends in its middle',
+    'a truncated request',
     Buffer.concat([int32(12), Buffer.from('000300010000000100ff00', 'hex'), Buffer.of(1)]),
   ),
   requestCase('a connection may begin with any request', async ({ address }) => {
     using connection = await RawConnection.open(address)
     return (await connection.ask(Metadata, 4, { topics: [] })).topics
   }),
-  requestCase('answers keep the order of the requests', async ({ address, connection }) => {
+  requestCase('responses keep the order of the requests', async ({ address, connection }) => {
     await connection.ask(Metadata, 4, { topics: [{ name: 'order' }] })
     using other = await RawConnection.open(address)
     const fetch = { maxWaitMs: 500, minBytes: 1, topics: [{ topic: 'no-such-topic', partitions: [{ partition: 0 }] }] }

@@ -29,7 +29,7 @@ interface Ask extends Partition {
   readonly topic?: string
 }
 
-/** Fetches from partition 0. @returns the first offsets of the batches, and the ends. */
+/** Fetches from partition 0. Returns the base offsets of the batches, and the partition's end offsets. */
 async function fetched(
   { connection }: RequestTarget,
   { version = 11, request = {}, topic = TOPIC, ...partition }: Ask,
@@ -60,7 +60,7 @@ async function listed(
   return [found?.errorCode, found?.offset, found?.timestamp]
 }
 
-/** @returns the outcomes of calls, one after another. */
+/** Calls `call` for each item sequentially, and returns the results. */
 async function inTurn<Item, Result>(items: readonly Item[], call: (item: Item) => Promise<Result>): Promise<Result[]> {
   const results = []
   for (const item of items) results.push(await call(item))
@@ -74,7 +74,7 @@ const fetches: readonly RequestCase[] = [
     return inTurn([4, 5, 7, 11, 12], (version) => fetched(target, { version, fetchOffset: 0 }))
   }),
   requestCase('an offset inside a batch gets the whole batch', (target) => fetched(target, { fetchOffset: 6 })),
-  requestCase('the first batch comes however large it is', async (target) => [
+  requestCase('the first batch is returned even if it exceeds the limit', async (target) => [
     await fetched(target, { fetchOffset: 0, partitionMaxBytes: 1 }),
     await fetched(target, { fetchOffset: 0, request: { maxBytes: 1 } }),
   ]),
@@ -100,7 +100,7 @@ const fetches: readonly RequestCase[] = [
     await fetched(target, { request: { sessionId: 0, sessionEpoch: 5 } }),
     await fetched(target, { request: { sessionId: 12_345, sessionEpoch: 1 } }),
   ]),
-  requestCase('an answer waits for records, and comes when there are some', async (target) => {
+  requestCase('a fetch at the end waits for max_wait_ms', async (target) => {
     const startedMs = performance.now()
     await fetched(target, { fetchOffset: END, request: { maxWaitMs: 700 } })
     return performance.now() - startedMs >= 690
@@ -205,7 +205,7 @@ const offsets: readonly RequestCase[] = [
     await listed(target, -5, 9),
     await listed(target, -6, 11),
   ]),
-  requestCase('ListOffsets: times that mean nothing', (target) =>
+  requestCase('ListOffsets: undefined negative timestamps', (target) =>
     inTurn([-7, -100], (timestamp) => listed(target, timestamp, 11)),
   ),
   requestCase('ListOffsets: committed records only', (target) => listed(target, -1, 7, 1)),

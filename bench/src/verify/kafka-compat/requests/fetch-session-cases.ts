@@ -23,7 +23,7 @@ class Session {
     return new Session(target, topic, await createTopic(target, topic, {}, PARTITION_COUNT))
   }
 
-  /** @param offsets by partition. @returns the error, the state of the session, and the partitions in the response. */
+  /** Fetches at `offsets`, by partition. Returns the error, the session's state, and the partitions in the response. */
   async fetch(
     sessionEpoch: number,
     offsets: Readonly<Record<number, number>> = {},

@@ -37,7 +37,7 @@ async function described({ connection }: RequestTarget, groupId: string, version
 }
 
 const joining: readonly RequestCase[] = [
-  requestCase('JoinGroup: from version 4 on, the first try brings an id', async (target) => {
+  requestCase('JoinGroup: from version 4 on, the first attempt returns a member id', async (target) => {
     const outcomes = []
     for (const version of [0, 1, 3, 4, 5, 7, 9]) {
       using member = await GroupMember.open(target, `joined-${version}`)
@@ -59,7 +59,7 @@ const joining: readonly RequestCase[] = [
     }
     return outcomes
   }),
-  requestCase('JoinGroup: what is refused', async (target) => {
+  requestCase('JoinGroup: rejected requests', async (target) => {
     using member = await stableGroup(target, 'refusing')
     using other = await GroupMember.open(target, 'refusing')
     const code = async (request: object) => (await other.tryJoin(request, 3)).errorCode
@@ -96,7 +96,7 @@ const joining: readonly RequestCase[] = [
       return { ...outcome, afterLeaving: await second.heartbeat() }
     },
   ),
-  requestCase('static members come back without a rebalance', async (target) => {
+  requestCase('static members rejoin without a rebalance', async (target) => {
     const groupInstanceId = 'instance'
     using first = await GroupMember.open(target, 'static')
     const joined = await first.join({ groupInstanceId })
@@ -172,7 +172,7 @@ const offsets: readonly RequestCase[] = [
     await member.leave()
     return [before, await remove()]
   }),
-  requestCase('FindCoordinator: several at once, and kinds that do not exist', async ({ connection }) => {
+  requestCase('FindCoordinator: several keys, and unknown key types', async ({ connection }) => {
     const ask = async (keyType: number, coordinatorKeys: readonly string[]) =>
       (await connection.ask(FindCoordinator, 4, { keyType, coordinatorKeys })).coordinators.map(
         ({ key, errorCode }) => [key, errorCode],

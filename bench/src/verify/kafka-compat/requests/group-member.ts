@@ -55,7 +55,7 @@ export class GroupMember implements Disposable {
     return new GroupMember(await RawConnection.open(address), groupId)
   }
 
-  /** Joins once. Its id is kept if there is one. */
+  /** Sends one JoinGroup request, and keeps the member id if the response has one. */
   async tryJoin(request: Draft<JoinGroupRequest> = {}, version = 7): Promise<JoinGroupResponse> {
     const timeouts = { sessionTimeoutMs: SESSION_TIMEOUT_MS, rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS }
     const identity = { groupId: this.#groupId, memberId: this.memberId }
@@ -66,13 +66,13 @@ export class GroupMember implements Disposable {
     return joined
   }
 
-  /** Joins as clients do: again with the id that the first try brought. */
+  /** Joins as clients do, retrying with the member id from the first response. */
   async join(request: Draft<JoinGroupRequest> = {}, version = 7): Promise<JoinGroupResponse> {
     const first = await this.tryJoin(request, version)
     return first.errorCode === MEMBER_ID_REQUIRED ? this.tryJoin(request, version) : first
   }
 
-  /** @param assignments for the leader: texts by member id. @returns the error and the own assignment. */
+  /** Returns the error code and this member's assignment. The leader passes `assignments`, by member id. */
   async sync(assignments: Readonly<Record<string, string>> = {}): Promise<readonly [number, string]> {
     const list = Object.entries(assignments).map(([memberId, text]) => ({ memberId, assignment: Buffer.from(text) }))
     const answer = await this.#connection.ask(SyncGroup, 3, { ...this.#identity(), assignments: list })

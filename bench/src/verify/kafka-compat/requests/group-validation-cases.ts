@@ -87,7 +87,7 @@ class GroupRequests {
     return (await this.ask(DeleteGroups, 2, { groupsNames: [groupId] })).results[0]?.errorCode
   }
 
-  /** Also with the type and state that ListGroups reports. */
+  /** Describes the group, including the type and state that ListGroups reports. */
   async describe(groupId: string) {
     const [classic] = (await this.ask(DescribeGroups, 6, { groups: [groupId] })).groups
     const [consumer] = (await this.ask(ConsumerGroupDescribe, 1, { groupIds: [groupId] })).groups
@@ -97,7 +97,7 @@ class GroupRequests {
     return [state, consumer?.errorCode, listed?.groupType, listed?.protocolType]
   }
 
-  /** By default a member that joins. */
+  /** Sends a ConsumerGroupHeartbeat whose defaults are those of a joining member. */
   join(groupId: string, request: Draft<ConsumerGroupHeartbeatRequest> = {}, version = 1) {
     const first = { rebalanceTimeoutMs: 10_000, subscribedTopicNames: [TOPIC], topicPartitions: [] }
     return this.ask(ConsumerGroupHeartbeat, version, { groupId, memberId: 'm', memberEpoch: 0, ...first, ...request })

@@ -1,4 +1,4 @@
-/** Produce cases: which batches are accepted, and the errors for the others. */
+/** and -1 are answered, others refused => 1 and -1 are accepted, others rejected */
 import { Fetch, InitProducerId, ListOffsets, Metadata, Produce } from '@stratalog/kafka'
 import { encodeLeaderChange } from '@stratalog/proto/records'
 import { retried } from '../../../retried.ts'
@@ -54,19 +54,19 @@ const refusedCases: readonly RequestCase[] = [
     for (const acks of [1, -1, 2, -2]) outcomes.push(await codesOf(target, batchOf(1), 9, acks))
     return outcomes
   }),
-  requestCase('acks 0: no answer, the record is there', async (target) => {
+  requestCase('acks 0: no response is sent', async (target) => {
     using connection = await RawConnection.open(target.address)
     const topicData = [{ name: TOPIC, partitionData: [{ index: 0, records: batchOf(1) }] }]
     connection.send(Produce, 9, { acks: 0, timeoutMs: TIMEOUT_MS, topicData })
     return (await connection.ask(Metadata, 4, { topics: [] })).topics
   }),
-  requestCase('acks 0: a refusal closes the connection', async ({ address }) => {
+  requestCase('acks 0: a rejection closes the connection', async ({ address }) => {
     using connection = await RawConnection.open(address)
     const topicData = [{ name: 'no-such-topic', partitionData: [{ index: 0, records: batchOf(1) }] }]
     connection.send(Produce, 9, { acks: 0, timeoutMs: TIMEOUT_MS, topicData })
     return connection.outcome()
   }),
-  requestCase('one batch a partition', async (target) => [
+  requestCase('one batch per partition', async (target) => [
     await codesOf(target, Buffer.concat([batchOf(1), batchOf(1)])),
     await codesOf(target, Buffer.alloc(0)),
   ]),

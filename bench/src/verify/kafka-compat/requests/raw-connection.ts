@@ -9,7 +9,7 @@ export class RawConnection implements Disposable {
   readonly #socket: Socket
   #received: Buffer = Buffer.alloc(0)
   #correlationId = 0
-  /** Called when bytes have come or the connection is closed. */
+  /** Called when data arrives or the connection closes. */
   #onNews: () => void = () => {}
 
   private constructor(socket: Socket) {
@@ -41,7 +41,8 @@ export class RawConnection implements Disposable {
     const frame = await this.#nextFrame()
     if (frame === null) throw new Error('closed')
     const { correlationId, message } = decodeResponse(api, answeredAs, frame)
-    if (correlationId !== this.#correlationId) throw new Error(`answer ${correlationId} to ${this.#correlationId}`)
+    if (correlationId !== this.#correlationId)
+      throw new Error(`response ${correlationId} to request ${this.#correlationId}`)
     return message
   }
 
@@ -54,7 +55,7 @@ export class RawConnection implements Disposable {
     this.#socket.write(bytes)
   }
 
-  /** @returns what the broker does next. */
+  /** Waits until the broker responds or closes the connection, and returns which. */
   async outcome(): Promise<'answers' | 'closes'> {
     return (await this.#nextFrame()) === null ? 'closes' : 'answers'
   }
@@ -79,7 +80,7 @@ export class RawConnection implements Disposable {
 
   #news(): Promise<void> {
     return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => reject(new Error(`no answer within ${DEADLINE_MS} ms`)), DEADLINE_MS)
+      const timer = setTimeout(() => reject(new Error(`no response within ${DEADLINE_MS} ms`)), DEADLINE_MS)
       this.#onNews = () => {
         clearTimeout(timer)
         resolve()

@@ -1,4 +1,4 @@
-/** The types of a comparison of responses. */
+/** Types for the cases that compare Stratalog's responses with Kafka's. */
 import type { RawConnection } from './raw-connection.ts'
 
 export interface RequestTarget {
@@ -8,8 +8,8 @@ export interface RequestTarget {
 }
 
 /**
- * Sends requests and returns what has to be the same for every broker: no ids, times or texts that a broker makes up.
- * Cases of a file run one after another, on topics and groups of their own names.
+ * Sends requests and returns the results that must be equal on every broker, so no generated ids, times or messages.
+ * The cases of a file run sequentially, and use their own topic and group names.
  */
 export interface RequestCase {
   readonly name: string

@@ -14,8 +14,13 @@ import { ANY, EVERY_ACL } from './acl-filter.ts'
 import { type RequestCase, type RequestTarget, requestCase } from './request-case.ts'
 
 const ACL = {
-  ...{ resourceType: RESOURCE_TYPES.topic, resourceName: 'guarded', resourcePatternType: PATTERN_TYPES.literal },
-  ...{ principal: 'User:alice', host: '*', operation: ACL_OPERATIONS.read, permissionType: ACL_PERMISSIONS.allow },
+  resourceType: RESOURCE_TYPES.topic,
+  resourceName: 'guarded',
+  resourcePatternType: PATTERN_TYPES.literal,
+  principal: 'User:alice',
+  host: '*',
+  operation: ACL_OPERATIONS.read,
+  permissionType: ACL_PERMISSIONS.allow,
 }
 
 async function createdAcls({ connection }: RequestTarget, creations: readonly object[]): Promise<number[]> {
@@ -30,7 +35,7 @@ async function aclNames({ connection }: RequestTarget, filter: object) {
 
 const acls: readonly RequestCase[] = [
   requestCase(
-    'CreateAcls: what is refused',
+    'CreateAcls: rejected entries',
     (target) =>
       createdAcls(target, [
         { ...ACL, resourceName: '' },
@@ -85,7 +90,7 @@ async function changedUsers(
 }
 
 const users: readonly RequestCase[] = [
-  requestCase('AlterUserScramCredentials: single users are refused', (target) =>
+  requestCase('AlterUserScramCredentials: invalid users are rejected individually', (target) =>
     changedUsers(
       target,
       [
@@ -109,7 +114,7 @@ const users: readonly RequestCase[] = [
     }
     return [await ask(null), await ask(['good', 'nobody', 'nobody', 'other'])]
   }),
-  requestCase('AlterUserScramCredentials: a user goes', async (target) => {
+  requestCase('AlterUserScramCredentials: a user is deleted', async (target) => {
     const removal = [{ name: 'good', mechanism: 1 }]
     return [await changedUsers(target, [], removal), await changedUsers(target, [], removal)]
   }),
@@ -136,7 +141,7 @@ const APPLY_MS = 1000
 const RATE = 'producer_byte_rate'
 
 const quotas: readonly RequestCase[] = [
-  requestCase('AlterClientQuotas: what is refused', (target) =>
+  requestCase('AlterClientQuotas: rejected entries', (target) =>
     changedQuotas(target, [
       [[user('a')], 'no_such_rate', 5],
       [[user('b')], RATE, 1.5],

@@ -28,7 +28,10 @@ async function metadataOf({ connection }: RequestTarget, version: number, topics
     .filter(({ name }) => name === TOPIC || (topics !== null && topics.length > 0))
     .sort((a, b) => String(a.name).localeCompare(String(b.name)))
     .map(({ errorCode, name, isInternal, partitions, topicAuthorizedOperations }) => ({
-      ...{ errorCode, name, isInternal, topicAuthorizedOperations },
+      errorCode,
+      name,
+      isInternal,
+      topicAuthorizedOperations,
       partitions: partitions.map(({ partitionIndex, errorCode: code, replicaNodes }) => [
         partitionIndex,
         code,
@@ -65,7 +68,7 @@ const metadata: readonly RequestCase[] = [
     await metadataOf(target, 12, [{ name: null, topicId: 'ab'.repeat(16) }]),
   ]),
   requestCase(
-    'Metadata makes a topic when it may',
+    'Metadata auto-creates a topic if allowed',
     async ({ connection }) => {
       const ask = () => connection.ask(Metadata, 9, { topics: [{ name: 'made' }], allowAutoTopicCreation: true })
       const first = (await ask()).topics[0]?.errorCode
@@ -80,7 +83,7 @@ const metadata: readonly RequestCase[] = [
 ]
 
 const creation: readonly RequestCase[] = [
-  requestCase('CreateTopics: what is refused', async (target) => {
+  requestCase('CreateTopics: rejected requests', async (target) => {
     const setting = (name: string, value: string | null) => ({ name: 'refused', configs: [{ name, value }] })
     const refused = [
       { name: TOPIC },
@@ -98,7 +101,7 @@ const creation: readonly RequestCase[] = [
     for (const topic of refused) outcomes.push((await created(target, topic))[0]?.[0])
     return outcomes
   }),
-  requestCase('CreateTopics: defaults, and a check only', async (target) => [
+  requestCase('CreateTopics: defaults, and validate-only', async (target) => [
     await created(target, { name: 'checked' }, true),
     await metadataOf(target, 9, [{ name: 'checked' }]),
     await created(target, { name: 'defaults', numPartitions: -1, replicationFactor: -1 }),

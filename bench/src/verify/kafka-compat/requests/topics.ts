@@ -56,6 +56,6 @@ export async function produce(
   const topicData = [{ name, topicId: NO_UUID, partitionData: [{ index: 0, records }] }]
   const { responses } = await connection.ask(Produce, version, { acks, timeoutMs: TIMEOUT_MS, topicData })
   const partition = responses[0]?.partitionResponses[0]
-  if (partition === undefined) throw new Error('the answer has no partition')
+  if (partition === undefined) throw new Error('the response has no partition')
   return partition
 }

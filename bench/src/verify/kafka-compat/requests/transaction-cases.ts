@@ -61,7 +61,7 @@ class TransactionalProducer {
     return producer
   }
 
-  /** @returns the error. */
+  /** Sends InitProducerId and returns the error code. */
   async init(known: Identity | null = null): Promise<number> {
     const request = { transactionalId: this.#name, transactionTimeoutMs: 60_000, ...known }
     return await lasting(async () => {
@@ -71,7 +71,7 @@ class TransactionalProducer {
     })
   }
 
-  /** @param version from 12 on the partition joins by itself. */
+  /** Produces one record. From version 12 on, the partition is added to the transaction implicitly. */
   async write(version: number, identity = this.identity): Promise<number> {
     const baseSequence = version < 12 ? this.#sequence++ : 0
     const records = batchOf(1, { ...identity, baseSequence, transactional: true })
@@ -96,7 +96,7 @@ class TransactionalProducer {
     })
   }
 
-  /** @returns the error, or by how much the epoch has grown. */
+  /** Sends EndTxn. Returns the error code or, on success, the epoch increment. */
   async end(version: number, committed: boolean, identity = this.identity): Promise<string> {
     const request = { transactionalId: this.#name, ...identity, committed }
     let next = identity
@@ -131,7 +131,7 @@ class TransactionalProducer {
   }
 }
 
-/** @param version of EndTxn. */
+/** @param version the version of EndTxn */
 function endCase(version: number, first: boolean): RequestCase {
   const outcome = first ? 'commit' : 'abort'
   return requestCase(`EndTxn ${version}: ${outcome}, then both again`, async (target) => {
@@ -159,7 +159,10 @@ const IDENTITY_REQUESTS: Readonly<Record<string, IdentityRequest>> = {
   InitProducerId: (producer, identity) => producer.init(identity),
 }
 
-/** Sends the request with identities that are not the producer's, and under a transactional id that was never initialized. */
+/**
+ * Sends the request with identities that are not the producer's, and under a transactional id that was never
+ * initialized.
+ */
 function wrongIdentityCase(name: string, send: IdentityRequest): RequestCase {
   return requestCase(`${name}: a wrong producer id or epoch`, async (target) => {
     const id = `mistaken-${name.replace(' ', '-')}`
@@ -242,7 +245,7 @@ export const transactionCases: readonly RequestCase[] = [
     await producer.init()
     return [written, await producer.add(identity), await producer.add()]
   }),
-  requestCase('TxnOffsetCommit: the group joins by a request, from version 5 on by itself', async (target) => {
+  requestCase('TxnOffsetCommit: the group is added explicitly, or implicitly from version 5', async (target) => {
     const producer = await TransactionalProducer.start(target, 'offsets')
     await lasting(async () => {
       const found = await target.connection.ask(FindCoordinator, 4, { keyType: 0, coordinatorKeys: ['offsets'] })

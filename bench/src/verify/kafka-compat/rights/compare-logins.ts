@@ -7,7 +7,7 @@ import type { Report } from '../report.ts'
 import { RawConnection } from '../requests/raw-connection.ts'
 import { USER, USERS } from './rights-broker.ts'
 
-/** @returns what the broker did, step by step. */
+/** Runs an exchange and returns the broker's reaction to each step. */
 type Dialogue = (connection: RawConnection) => Promise<readonly unknown[]>
 
 const PASSWORD = USERS[USER]!
@@ -31,10 +31,7 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     codeOf(await authenticate(connection, `${USER}\0${PASSWORD}`)),
   ],
   'an unknown mechanism': async (connection) => [await handshake(connection, 'NONE'), await connection.outcome()],
-  'a mechanism in small letters': async (connection) => [
-    await handshake(connection, 'plain'),
-    await connection.outcome(),
-  ],
+  'a lowercase mechanism': async (connection) => [await handshake(connection, 'plain'), await connection.outcome()],
   'a second handshake': async (connection) => [
     ...(await logIn(connection)),
     await handshake(connection),
@@ -42,9 +39,9 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
   ],
   'ApiVersions once': async (connection) => [await versions(connection), ...(await logIn(connection))],
   'ApiVersions twice': async (connection) => [await versions(connection), await versions(connection)],
-  'a request before the login': async (connection) => [await metadata(connection)],
-  // Kafka names no topic first; what counts is that neither serves anything afterwards.
-  'a request within the login': async (connection) => {
+  'a request before authentication': async (connection) => [await metadata(connection)],
+  // Kafka first responds without topics. The check is that neither broker serves anything afterwards.
+  'a request during authentication': async (connection) => {
     const errorCode = await handshake(connection)
     await metadata(connection)
     return [errorCode, await versions(connection)]
@@ -65,7 +62,7 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
   ],
 }
 
-/** @param addresses as those of `compareRights`. */
+/** @param addresses as for `compareRights` */
 export async function compareLogins(
   addresses: readonly [string, string],
   report: Report,

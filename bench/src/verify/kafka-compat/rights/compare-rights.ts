@@ -14,7 +14,7 @@ const PAGE = fileURLToPath(new URL('../../../../../docs/kafka.md', import.meta.u
 const NOT_BEGUN = 'the coordinator is queried immediately, and does not know the producer'
 const NO_FOLLOWERS = 'ClusterAction allows neither'
 const TOPIC_FIRST = 'topics are authorized before the group is looked up'
-/** Texts of the page, by the names of the requests. */
+/** The phrase in docs/kafka.md that documents each difference, by check name. */
 const DIFFERENCES: Readonly<Record<string, string>> = {
   'rights: Produce, in a transaction': NOT_BEGUN,
   'rights: InitProducerId, with a transactional id': NOT_BEGUN,
@@ -31,7 +31,7 @@ const DIFFERENCES: Readonly<Record<string, string>> = {
 type Row = (typeof KAFKA_ROWS)[number]
 
 /**
- * @param addresses of the reference and of the broker that is tested, HOST:PORT each; both enforce ACLs and know {@link
+ * `addresses` are the HOST:PORT of the reference and of the broker under test. Both enforce ACLs and know {@link
  * USERS}.
  */
 export async function compareRights(
@@ -103,7 +103,7 @@ async function outcomesOf(
 function outcomeOf(row: Row, answer: unknown): string {
   const codes = [...new Set(errorCodesIn(answer))]
   if (codes.length > 0) return `error ${codes.join(', ')}`
-  return (row.isComplete as (answer: unknown) => boolean)(answer) ? 'no error' : 'something is left out'
+  return (row.isComplete as (answer: unknown) => boolean)(answer) ? 'no error' : 'incomplete response'
 }
 
 function errorCodesIn(answer: unknown): number[] {

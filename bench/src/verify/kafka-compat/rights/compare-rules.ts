@@ -12,7 +12,7 @@ const NAMES = ['a', 'ab', 'abc', 'b']
 const HOSTS = ['*', '*', '127.0.0.1', '127.0.0.0/8', '10.0.0.0/8', '::1']
 const { topic, group, cluster } = RESOURCE_TYPES
 
-/** @param addresses as those of `compareRights`. */
+/** @param addresses as for `compareRights` */
 export async function compareRules(
   addresses: readonly [string, string],
   report: Report,
@@ -54,7 +54,7 @@ function randomAcl(random: () => number): AclMessage {
   }
 }
 
-/** @returns the operations that the user may carry out on everything with a name, as bits, and whether it gets a producer id. */
+/** Returns the user's authorized operations on each resource as bit masks, and whether it gets a producer id. */
 async function allowedBy(broker: RightsBroker, acls: readonly AclMessage[]): Promise<string> {
   await broker.setAcls(acls)
   const { topics } = await broker.kafka(Metadata, 12, {

@@ -84,7 +84,7 @@ export class RightsBroker implements KafkaTarget, Disposable {
     await this.#admin.ask(DeleteAcls, 3, { filters: [EVERY_ACL] })
     const { results } = await this.#admin.ask(CreateAcls, 3, { creations: acls })
     const refused = results.find(({ errorCode }) => errorCode !== KAFKA_ERRORS.NONE)
-    if (refused !== undefined) throw new Error(`an ACL is refused: ${refused.errorMessage}`)
+    if (refused !== undefined) throw new Error(`an ACL was rejected: ${refused.errorMessage}`)
     const wanted = [...new Set(acls.map(textOf))].sort().join()
     await retried(async () => {
       const { resources } = await this.#admin.ask(DescribeAcls, 3, EVERY_ACL)
@@ -116,7 +116,7 @@ export class RightsBroker implements KafkaTarget, Disposable {
       const { topics } = await this.#admin.ask(Metadata, 12, { topics: null })
       const known = topics.find(({ name }) => name === TOPIC)
       const isLed = known?.partitions[0]?.errorCode === KAFKA_ERRORS.NONE && (newId ?? known.topicId) === known.topicId
-      if (!isLed || topics.some(({ name }) => name === NEW_TOPIC)) throw new Error('the topics are not as they were')
+      if (!isLed || topics.some(({ name }) => name === NEW_TOPIC)) throw new Error('the topics are not restored yet')
       this.#topicId = known.topicId
     })
     const partitions = [{ partitionIndex: 0, committedOffset: 0 }]
@@ -157,6 +157,6 @@ async function openAs(user: string, address: string): Promise<RawConnection> {
   await connection.ask(SaslHandshake, 1, { mechanism: 'PLAIN' })
   const authBytes = Buffer.from(`\0${user}\0${PASSWORD}`)
   const { errorCode, errorMessage } = await connection.ask(SaslAuthenticate, 2, { authBytes })
-  if (errorCode !== KAFKA_ERRORS.NONE) throw new Error(`${user} cannot log in to ${address}: ${errorMessage}`)
+  if (errorCode !== KAFKA_ERRORS.NONE) throw new Error(`${user} cannot authenticate to ${address}: ${errorMessage}`)
   return connection
 }

@@ -18,7 +18,7 @@ export interface SecuredClient {
    * it is stopped.
    */
   readonly target?: (brokers: string) => string
-  /** It writes and reads as the administrator, with `client.properties` as `security init` wrote it. */
+  /** The client authenticates as the administrator, with the `client.properties` that `security init` wrote. */
   readonly isAdmin?: true
   /** The client's error messages where {@link REASONS} does not match. */
   readonly reasons?: Partial<Readonly<Record<Refusal, RegExp>>>
@@ -32,7 +32,7 @@ const ORDERS_TOPIC = 'orders'
 const LAST_ORDER = /order-99 99 cents/
 /** Maximum time for a client to report an error on a busy machine. */
 const ANSWER_MS = 120_000
-/** Longer than all clients take. */
+/** Token lifetime, longer than all client checks together. */
 const TOKEN_MS = 3_600_000
 
 const REASONS = {
@@ -49,14 +49,14 @@ const CLIENTS: readonly SecuredClient[] = [
   {
     name: 'confluent-kafka 2.16.0',
     mechanism: 'SCRAM-SHA-256',
-    // It does not distinguish a wrong host name from a wrong CA.
+    // This client does not distinguish a wrong host name from a wrong CA.
     reasons: { 'a wrong host name': /certificate verify failed/ },
   },
   { name: 'kafkajs 2.2.4', mechanism: 'PLAIN' },
   {
     name: '@platformatic/kafka 2.12.1',
     mechanism: 'SCRAM-SHA-512',
-    // The broker's text is one cause deeper than Node prints.
+    // The broker's message is nested one `cause` deeper than Node prints.
     reasons: { 'a wrong password': /SASL authentication failed/ },
   },
   { name: 'aiokafka 0.14.0', mechanism: 'PLAIN' },
@@ -73,7 +73,7 @@ const CLIENTS: readonly SecuredClient[] = [
   { name: 'grpc-go', mechanism: 'Basic', prepare: goGrpcProgram, target: (brokers) => brokers, isAdmin: true },
 ]
 
-/** Those that this machine can run. */
+/** Returns the selected clients that can run on this machine. */
 export async function securedClients(
   report: Report,
   isChosen: (client: SecuredClient) => boolean,
@@ -131,7 +131,7 @@ async function checkRefusal(
   }
   const env = { ...program.env, ...(await environmentOf(cluster, { ...own, ...strangers[refusal] })) }
   const brokers = cluster.addresses(refusal === 'a wrong host name' ? 'localhost' : undefined)
-  const name = `${client.name} is refused for ${refusal}`
+  const name = `${client.name} is rejected for ${refusal}`
   try {
     const args = client.target === undefined ? ['write', brokers, PRIVATE_TOPIC, '1'] : [client.target(brokers)]
     const command = [...program.command, ...args]
@@ -143,7 +143,7 @@ async function checkRefusal(
   }
 }
 
-/** gRPC for Python compares a certificate with the whole target. */
+/** Returns the first broker, because gRPC for Python compares the certificate with the whole target string. */
 function firstOf(brokers: string): string {
   return brokers.split(',')[0]!
 }

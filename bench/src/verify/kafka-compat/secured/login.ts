@@ -9,7 +9,7 @@ export type Mechanism = 'SCRAM-SHA-512' | 'SCRAM-SHA-256' | 'PLAIN' | 'OAUTHBEAR
 export interface Login {
   readonly mechanism: Mechanism
   readonly user: string
-  /** For OAUTHBEARER a token. */
+  /** The password, or the token for OAUTHBEARER. */
   readonly password: string
   /** The CA to trust. */
   readonly authority?: 'security' | 'foreign'

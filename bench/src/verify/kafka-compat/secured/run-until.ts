@@ -20,7 +20,7 @@ const TEXT_CHARACTERS_MAX = 160
 /**
  * Stops the client once it has printed the text, because many rejected clients retry indefinitely.
  *
- * Errors: it exited earlier, or timed out.
+ * Throws if the client exits first or times out.
  */
 export async function runUntil({ command, env, expected, timeoutMs }: Expectation): Promise<Printed> {
   const startedMs = performance.now()
@@ -44,6 +44,6 @@ export async function runUntil({ command, env, expected, timeoutMs }: Expectatio
   clearTimeout(timer)
   process.off('exit', kill)
   if (printed !== null) return printed
-  const how = status === null ? `did not print ${expected} within ${timeoutMs} ms` : `ended with status ${status}`
+  const how = status === null ? `did not print ${expected} within ${timeoutMs} ms` : `exited with status ${status}`
   throw new Error(`it ${how}: ${text.slice(-1500)}`)
 }

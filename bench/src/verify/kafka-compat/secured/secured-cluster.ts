@@ -12,7 +12,7 @@ import { outputOf } from '../run-process.ts'
 
 const COMMAND = [process.execPath, fileURLToPath(new URL('../../../../../deploy/bin/stratalog.mjs', import.meta.url))]
 const BROKER_IDS = [1, 2, 3]
-/** Their certificates name this host alone. */
+/** The only host in the brokers' certificates. */
 const HOST = '127.0.0.1'
 const STOP_MS = 20_000
 
@@ -30,7 +30,7 @@ export class SecuredCluster implements AsyncDisposable {
     this.#ports = ports
   }
 
-  /** @param more settings of the brokers. */
+  /** @param more additional broker settings */
   static async start(more: Readonly<Record<string, string>> = {}): Promise<SecuredCluster> {
     const folder = await mkdtemp(join(tmpdir(), 'stratalog-secured-'))
     const cluster = new SecuredCluster(folder, await freePorts(BROKER_IDS.length))
@@ -48,12 +48,12 @@ export class SecuredCluster implements AsyncDisposable {
     }
   }
 
-  /** For `bootstrap.servers`. @param host another name of the brokers' host. */
+  /** Returns the value for `bootstrap.servers`. `host` may be an alternative name of the brokers' host. */
   addresses(host: string = HOST): string {
     return this.#ports.map((port) => `${host}:${port}`).join(',')
   }
 
-  /** A file that `security init` wrote. @param authority `foreign`: for a cluster with another CA. */
+  /** Returns the path of a file that `security init` wrote. `foreign` selects the files of another CA. */
   path(name: string, authority: 'security' | 'foreign' = 'security'): string {
     return join(this.#folder, authority, name)
   }
@@ -63,7 +63,7 @@ export class SecuredCluster implements AsyncDisposable {
     return outputOf([...COMMAND, ...args], { input, env: { STRATALOG_PROFILE: this.path('admin/client.env') } })
   }
 
-  /** For our own client. */
+  /** Returns the administrator's connection settings for Stratalog's own client. */
   async admin(): Promise<ClientAccess & { readonly auth: { readonly user: string; readonly password: string } }> {
     const ca = await readFile(this.path('ca.pem'))
     const password = await readFile(this.path('broker-1/admin.password'), 'utf8')
@@ -86,7 +86,7 @@ export class SecuredCluster implements AsyncDisposable {
     await outputOf([...COMMAND, 'security', 'init', '--dir', join(this.#folder, folder), ...brokers])
   }
 
-  /** Resolves when it serves. */
+  /** Starts a broker and resolves when it is ready. */
   async #startBroker(brokerId: number, more: Readonly<Record<string, string>>): Promise<void> {
     const settings = { ...more, ...this.tokens.settings(join(this.#folder, 'keys.json')) }
     const logPath = join(this.#folder, `broker-${brokerId}.log`)
@@ -100,10 +100,10 @@ export class SecuredCluster implements AsyncDisposable {
     this.#brokers.push(broker)
     await log.close()
     const ended = once(broker, 'exit').then(async () => {
-      throw new Error(`broker ${brokerId} has ended: ${(await readFile(logPath, 'utf8')).slice(-1500)}`)
+      throw new Error(`broker ${brokerId} exited: ${(await readFile(logPath, 'utf8')).slice(-1500)}`)
     })
     ended.catch(() => {})
-    // It prints a line when it serves.
+    // The broker prints a line when it is ready.
     await Promise.race([once(broker.stdout!, 'data'), ended])
   }
 }

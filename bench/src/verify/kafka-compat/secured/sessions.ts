@@ -1,4 +1,4 @@
-/** Clients write through several sessions of a minute: no record is lost, doubled or out of order. */
+/** Checks that no record is lost, duplicated or reordered while clients re-authenticate every minute. */
 import { createClient } from '@stratalog/client'
 import { createConsumer, stringDeserializer } from '@stratalog/consumer'
 import type { ClientProgram } from '../client-programs.ts'
@@ -8,12 +8,15 @@ import { loginOf, PASSWORD, type SecuredClient, securedClients, USER } from './i
 import { environmentOf } from './login.ts'
 import { SecuredCluster } from './secured-cluster.ts'
 
-/** The shortest that brokers can be set to. */
+/** The shortest session lifetime that brokers accept. */
 const SESSION_MS = 60_000
 const SESSION_COUNT = 3
 const TIMEOUT_MS = 900_000
 const PREFIX = 'sessions-'
-/** The quota makes the programs, which know no pauses, write for long enough: a record takes 90 bytes or more, and ten seconds are free. */
+/**
+ * The programs cannot pause, so a quota makes them write for long enough. A record takes at least 90 bytes, and the
+ * first ten seconds of quota are a free burst.
+ */
 const BYTES_PER_SECOND = 600
 const RECORD_COUNT = 1_400
 
@@ -36,7 +39,8 @@ export async function checkSessions(report: Report, isChosen: (name: string) => 
     const command = [...program.command, 'write', cluster.addresses(), topic, String(RECORD_COUNT)]
     await outputOf(command, { env, timeoutMs: TIMEOUT_MS })
     const tookMs = performance.now() - startMs
-    if (tookMs < SESSION_COUNT * SESSION_MS) throw new Error(`it was done after ${Math.round(tookMs / 1000)} s`)
+    if (tookMs < SESSION_COUNT * SESSION_MS)
+      throw new Error(`it finished too early, after ${Math.round(tookMs / 1000)} s`)
     await using consumer = createConsumer(admin, { valueSerde: stringDeserializer })
     let count = 0
     for await (const { value } of await consumer.assign({ topics: [topic], from: 'earliest', until: 'end' })) {
