@@ -1,4 +1,7 @@
-/** Record batches for tests of the log: small, stamped, their content a function of their offsets. */
+/**
+ * Small record batches for log tests. They are stamped with offset and epoch, and their content derives from the
+ * offsets.
+ */
 import {
   type CompressionName,
   encodeLeaderChange,

@@ -33,10 +33,10 @@ export interface BrokerCoreOptions {
   /** `metadata` directory. Default `/data/metadata`. */
   readonly metadataDirectory?: string
   readonly uncommittedBytesMax?: number
-  /** In place of those of {@link testClients}. */
+  /** Overrides the settings of {@link testClients}. */
   readonly clients?: Partial<ClientSettings>
   readonly seed?: number
-  /** Also that of the new cluster. Default: the last one. */
+  /** The broker's highest feature level, and the level of the new cluster. Default: the latest. */
   readonly featureLevelMax?: number
 }
 
@@ -77,7 +77,7 @@ export class BrokerCore {
     const log = (level: LoggedLine['level']) => (fields: object, message: string) => {
       logged.push({ level, fields, message })
     }
-    // A later start draws other ids: commands with an id that was used already are taken for repetitions.
+    // Each start draws different ids, because commands with a reused id are treated as retries.
     const random = seededRandom(seed * 1_000_003 + startCount++)
     const randomBytes = (count: number) => Buffer.from(Array.from({ length: count }, () => Math.floor(random() * 256)))
     const runs = await newIncarnation(store, randomBytes)
@@ -151,7 +151,7 @@ export class BrokerCore {
     return new Promise((resolve) => this.partition(topic).produce(batch, { acks, timeoutMs }, resolve))
   }
 
-  /** Disk and store stay with the test. */
+  /** Stops the core. The disk and the store remain usable. */
   stop(): Promise<void> {
     return this.#core.close()
   }

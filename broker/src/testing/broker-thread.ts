@@ -16,7 +16,7 @@ export interface BrokerThread extends AsyncDisposable {
   readonly bootstrap: string
 }
 
-/** Starts it; dispose of it to stop it. */
+/** Starts the broker thread. Dispose of the result to stop it. */
 export async function startBrokerThread(): Promise<BrokerThread> {
   const worker = new Worker(PROGRAM, { eval: true })
   const bootstrap = await new Promise<string>((resolve, reject) => {

@@ -1,4 +1,4 @@
-/** Samples the memory outside of the heap that buffers in use hold, and knows the most there was above the start. */
+/** Samples the off-heap memory of live buffers, and records its peak above the initial value. */
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
@@ -14,7 +14,7 @@ export class BufferMeter implements Disposable {
   sampleCount = 0
   readonly #timer: NodeJS.Timeout = setInterval(() => {
     this.sampleCount++
-    // Collecting garbage is expensive, and what is in use is never more than what is allocated.
+    // Garbage collection is expensive, so skip it unless the allocated bytes exceed the peak.
     const isHigher = process.memoryUsage().arrayBuffers - this.#startBytes > this.#peakBytes
     if (isHigher) this.#peakBytes = Math.max(this.#peakBytes, bufferBytes() - this.#startBytes)
   }, SAMPLE_MS)

@@ -10,7 +10,7 @@ export function newAuthority(name = 'Test authority'): KeyedCertificate {
   return createAuthority({ commonName: name }, { notAfter: new Date(Date.now() + 365 * DAY_MS) })
 }
 
-/** For `localhost` and 127.0.0.1. @param days until it expires, from now. */
+/** Issues a certificate for `localhost` and 127.0.0.1 that expires in `days`. */
 export function newServerCertificate(authority: KeyedCertificate, name = 'broker', days = 90): KeyedCertificate {
   return issueCertificate(authority, {
     subject: { commonName: name },
@@ -30,11 +30,11 @@ export function newClientCertificate(authority: KeyedCertificate, name: string):
   })
 }
 
-/** The three files of the settings `tls.*.file`, in a directory that goes away on disposal. */
+/** The three files of the settings `tls.*.file`, in a temporary directory that is removed on disposal. */
 export class CertificateFolder implements Disposable {
   readonly path: string = mkdtempSync(join(tmpdir(), 'stratalog-tls-'))
 
-  /** Each is replaced if it is given. */
+  /** Writes or replaces the files whose content is given. */
   write({ cert, key, ca }: { readonly cert?: string; readonly key?: string; readonly ca?: string }): void {
     const contents = Object.entries({ cert, key, ca })
     for (const [name, text] of contents) {

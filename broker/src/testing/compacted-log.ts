@@ -13,7 +13,7 @@ import { type KeyedRecord, keyedBatch, leaderChangeBatch, markerBatch } from './
 import { type CompactedContent, CompactedModel } from './compacted-model.ts'
 import { readAll } from './log-model.ts'
 
-/** Its directory. */
+/** The log's directory. */
 export const COMPACTED_DIRECTORY = '/data/topics/keyed-0'
 
 /** Small segments, so that a few batches fill some. */
@@ -33,7 +33,7 @@ export const COMPACTION_CONFIG: CompactionConfig = {
   minCleanableDirtyRatio: 0,
 }
 
-/** Changes of a compaction round. */
+/** Overrides for a compaction round. */
 export interface RoundOptions {
   readonly engine?: CompactionEngine
   readonly mapBytesMax?: number
@@ -87,7 +87,7 @@ export class CompactedLog {
     this.pushBatch(keyedBatch({ baseOffset: this.log.logEndOffset, epoch, codec, records }))
   }
 
-  /** A batch of the producer's transaction, which has this epoch. */
+  /** Appends a batch of the producer's transaction. `epoch` is the leader epoch. */
   pushOfTransaction(producerId: number, producerEpoch: number, records: readonly KeyedRecord[], epoch = 1): void {
     const batch = keyedBatch({ baseOffset: this.log.logEndOffset, epoch, records })
     patchProducer(batch, { producerId, producerEpoch, baseSequence: 0, transactional: true })
@@ -111,7 +111,7 @@ export class CompactedLog {
     this.log.append([batch])
   }
 
-  /** Runs a round below the flushed end unless `options` says otherwise. */
+  /** Runs a compaction round, by default up to the flushed end offset. */
   compact(options: RoundOptions = {}): Promise<CompactionReport> {
     const { flushedEndOffset } = this.log
     return this.log.compact({
@@ -132,7 +132,7 @@ export class CompactedLog {
     return this.model.assertHolds(await readAll(this.log, maxBytes), this.firstBatch)
   }
 
-  /** Base offset of the first batch that a read gives. */
+  /** Base offset of the first batch that a read returns. */
   get firstBatch(): Offset {
     return this.log.segments[0]!.baseOffset
   }

@@ -41,7 +41,7 @@ export class CompactedModel {
   readonly #records = new Map<number, WrittenRecord>()
   endOffset = 0
 
-  /** Notes what is appended: one or more whole batches. */
+  /** Records an append of one or more whole batches. */
   append(bytes: Buffer): void {
     for (const { position, header } of iterateBatches(bytes)) {
       assert.equal(header.baseOffset, this.endOffset)
@@ -82,7 +82,7 @@ export class CompactedModel {
     return state
   }
 
-  /** The first offset of [start, end) that a search by time may find in `bytes`. */
+  /** Returns the offset of the first record in `bytes` at or after this timestamp, or null. */
   static firstAt(bytes: Buffer, timestampMs: number): number | null {
     for (const { position, header } of iterateBatches(bytes)) {
       if (header.control) continue
@@ -92,9 +92,9 @@ export class CompactedModel {
   }
 
   /**
-   * Asserts that `bytes`, all batches of a log from `start` on, are what was appended, without records that compaction
-   * may remove.
-   * @param start log start: a batch boundary.
+   * Asserts that `bytes`, which holds all batches of a log from `start` on, equals what was appended, except for
+   * records that compaction may remove.
+   * @param start the log start offset, on a batch boundary
    */
   assertHolds(bytes: Buffer, start = 0): CompactedContent {
     const state = new Map<string, string>()
@@ -107,7 +107,7 @@ export class CompactedModel {
       const merged = this.#batches.slice(place, this.#batches.findIndex((each) => each.lastOffset === lastOffset) + 1)
       place += merged.length
       const isWhole = merged[0]?.baseOffset === baseOffset && merged.every((each) => each.epoch === epoch)
-      assert.ok(isWhole, `the batch at ${baseOffset} has changed its place`)
+      assert.ok(isWhole, `the batch at ${baseOffset} has different offsets or a different epoch`)
       const isMerged = merged.length > 1 || merged[0]!.control !== control
       assert.ok(!isMerged || (header.recordCount === 0 && !control), `records are merged at ${baseOffset}`)
       end = lastOffset + 1

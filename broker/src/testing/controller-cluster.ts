@@ -1,6 +1,6 @@
 /**
- * Controllers on several brokers over one log in memory: real groups, decisions and senders; log, peers, disk and clock
- * are fakes with faults.
+ * Controllers on several brokers that share one in-memory log. The controller code is real; log, peers, disk and clock
+ * are fakes with fault injection.
  */
 import { StratalogError } from '@stratalog/proto'
 import { FEATURE_LEVEL_MAX } from '../config/feature-levels.ts'

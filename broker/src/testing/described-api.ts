@@ -32,13 +32,13 @@ const SCHEMAS = Object.fromEntries(
 
 export interface Route {
   readonly method: string
-  /** With its parameters in braces. */
+  /** The path template, with parameters in braces. */
   readonly path: string
   /** The status of a successful response. */
   readonly status: number
 }
 
-/** By the id of the operation. */
+/** The routes, by operation id. */
 export const ROUTES: ReadonlyMap<string, Route> = new Map(
   Object.entries(paths).flatMap(([path, methods]) =>
     Object.entries(methods).map(([method, { operationId, responses }]) => {
@@ -61,7 +61,10 @@ export async function callDescribed(bootstrap: string, path: string, request: Ht
 export function checkDescribed(method: string, path: string, { status, text, json }: HttpAnswer): void {
   const operation = operationOf(method, path)
   const described = operation.responses[status] ?? (status < 400 ? undefined : operation.responses['default'])
-  assert.ok(described, `${operation.operationId} answers with ${status}, which is not described: ${text.slice(0, 500)}`)
+  assert.ok(
+    described,
+    `${operation.operationId} responds with the undocumented status ${status}: ${text.slice(0, 500)}`,
+  )
   const response = described.$ref === undefined ? described : components.responses[described.$ref.split('/').at(-1)!]!
   const schema = response.content?.['application/json']?.schema
   if (schema === undefined) {
@@ -71,7 +74,7 @@ export function checkDescribed(method: string, path: string, { status, text, jso
   }
   const { errors } = validate(json, schema, '2020-12', SCHEMAS, true)
   const faults = errors.map(({ instanceLocation, error }) => `${instanceLocation}: ${error}`)
-  assert.deepEqual(faults, [], `${operation.operationId} answers otherwise than described: ${text.slice(0, 1000)}`)
+  assert.deepEqual(faults, [], `${operation.operationId} does not respond as documented: ${text.slice(0, 1000)}`)
 }
 
 /** Returns the schema with additional properties forbidden. */
@@ -90,7 +93,7 @@ function operationOf(method: string, path: string): Operation {
     const names = template.split('/')
     return names.length === parts.length && names.every((name, i) => name === parts[i] || name.startsWith('{'))
   }
-  // A path without parameters counts before one with them.
+  // A literal path takes precedence over one with parameters.
   const [template] = Object.keys(paths)
     .filter((each) => isSame(each) && paths[each]![method.toLowerCase()] !== undefined)
     .sort((a, b) => a.split('{').length - b.split('{').length)

@@ -1,5 +1,5 @@
 /**
- * The metadata schema of release 0.1.0, which stops at any record or row that does not match it exactly.
+ * The metadata schema of release 0.1.0, which fails on any record or row that does not match it exactly.
  *
  * Frozen. A test that fails here has found something that is written before the cluster's feature level allows it.
  */
@@ -70,7 +70,7 @@ const rows: ReadonlyArray<readonly [prefix: string, schema: v.Type<unknown>]> = 
   ['meta/command/', v.object({ serial: count, commandId: text, result })],
 ]
 
-/** Throws when release 0.1.0 could not read what a change of metadata writes. */
+/** Throws if release 0.1.0 could not read the records or rows of a metadata change. */
 export function checkFirstReleaseReads(
   records: readonly MetadataRecord[],
   operations: readonly StoreOperation[],
@@ -90,5 +90,5 @@ export function checkFirstReleaseReads(
 
 function check(what: string, schema: v.Type<unknown>, json: string): void {
   const parsed = schema.try(JSON.parse(json))
-  if (!parsed.ok) throw new Error(`release 0.1.0 does not read ${what}: ${parsed.message}`)
+  if (!parsed.ok) throw new Error(`release 0.1.0 cannot read ${what}: ${parsed.message}`)
 }

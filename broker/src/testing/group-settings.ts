@@ -6,7 +6,7 @@ import type { ClientSettings } from '../service/client-services.ts'
 import type { GroupSettings } from '../startup/broker-core-options.ts'
 import { NO_LOGINS } from './logins.ts'
 
-/** Small, so that what takes long in production happens. */
+/** Uses small limits, so that tests reach events that are rare in production, such as checkpoints. */
 export const TEST_GROUPS: GroupSettings = {
   config: {
     heartbeatIntervalMs: 3000,
@@ -25,7 +25,7 @@ export const TEST_GROUPS: GroupSettings = {
   checkpointBytesMin: 64 * 1024,
 }
 
-/** Without limits worth mentioning. */
+/** Client settings with limits too high to matter. */
 export function testClients(): ClientSettings {
   return {
     produceBudget: new ByteBudget(2 ** 30),

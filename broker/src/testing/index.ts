@@ -1,6 +1,6 @@
 /**
- * `@stratalog/broker/testing`: a real broker for tests, in this process; disks that fail for broker processes; and a
- * broker's gRPC server by itself, for measurements of what is around the log.
+ * `@stratalog/broker/testing`: in-process brokers for tests, fault-injecting disks for broker processes, and a
+ * standalone gRPC server for measuring the overhead around the log.
  */
 
 export { createLogger } from '../runtime/logger.ts'

@@ -41,7 +41,10 @@ export class KeptRecords {
   readonly broker: TestBroker
   readonly client: WireClient
   readonly #acknowledged: string[] = []
-  /** Exclusive; offsets of new leaders' control batches lie between the records after restarts. */
+  /**
+   * The exclusive end offset. It exceeds the record count after restarts, because each new leader appends a control
+   * batch.
+   */
   #endOffset = 0
 
   private constructor(broker: TestBroker, client: WireClient) {
@@ -49,7 +52,7 @@ export class KeptRecords {
     this.client = client
   }
 
-  /** Starts the broker, and stops it with the test. */
+  /** Starts the broker, and stops it when the test ends. */
   static async start(t: TestContext, options: TestBrokerOptions = {}): Promise<KeptRecords> {
     const broker = await startTestBroker(options)
     const client = new WireClient(broker.bootstrap)
@@ -72,17 +75,17 @@ export class KeptRecords {
     })
     assert.equal(acks[0]?.error ?? null, null)
     const offset = acks[0]?.offset ?? -1
-    assert.ok(offset >= this.#endOffset, `offset ${offset} was given out before`)
+    assert.ok(offset >= this.#endOffset, `offset ${offset} was already assigned`)
     this.#endOffset = offset + 1
     this.#acknowledged.push(value)
   }
 
-  /** All acknowledged records can be read. */
+  /** Asserts that all acknowledged records can be read. */
   async assertReadable(): Promise<void> {
     assert.deepEqual(await readUpTo(this.client, 'kept', this.#endOffset), this.#acknowledged)
   }
 
-  /** The broker serves: nothing acknowledged is lost, more is taken, and it calls itself healthy. */
+  /** Asserts that no acknowledged record is lost, a new one is accepted, and the broker reports no problems. */
   async assertUnharmed(): Promise<void> {
     await this.add()
     await this.assertReadable()

@@ -13,7 +13,7 @@ import {
 } from '@stratalog/proto/records'
 import type { PartitionLog } from '../log/partition-log.ts'
 
-/** A batch and where it lies. */
+/** A batch and its offset range. */
 export interface ModelBatch {
   readonly baseOffset: number
   /** Exclusive. */
@@ -80,7 +80,7 @@ export class LogModel {
     return entries
   }
 
-  /** Transactions in the batches that end at or below `end`: first offset of each open one, by producer, and the aborted ones. */
+  /** Returns the open transactions (first offset by producer) and the aborted ones in the batches up to `end`. */
   transactionsUpTo(end: number): { open: Map<number, number>; aborted: AbortedTransaction[] } {
     const open = new Map<number, number>()
     const aborted: AbortedTransaction[] = []
@@ -96,7 +96,7 @@ export class LogModel {
     return { open, aborted }
   }
 
-  /** One past the last batch below `end` that clients get: of the control batches those that abort something. */
+  /** The end of the last client-visible batch up to `end`. Abort markers are the only visible control batches. */
   visibleEnd(end: number): number {
     const last = this.batches.findLast(({ endOffset, control, bytes }) => {
       return endOffset <= end && (!control || abortedTransactionIn(bytes, 0) !== null)
@@ -118,11 +118,11 @@ export async function readAll(log: PartitionLog, maxBytes = 700): Promise<Buffer
   return Buffer.concat(parts)
 }
 
-/** The log holds exactly the model's batches up to its own end, and its epochs and transactions agree with them. */
+/** Asserts that the log holds exactly the model's batches up to its own end, with matching epochs and transactions. */
 export async function assertHolds(log: PartitionLog, model: LogModel): Promise<void> {
   log.checkInvariants()
   const end = log.logEndOffset
-  assert.ok((await readAll(log)).equals(model.bytesBetween(log.logStartOffset, end)), 'the log has other bytes')
+  assert.ok((await readAll(log)).equals(model.bytesBetween(log.logStartOffset, end)), 'the log differs from the model')
   const expected = model.epochsUpTo(end).filter((entry) => entry.startOffset >= log.logStartOffset)
   const actual = log.epochs.entries.filter((entry) => entry.startOffset >= log.logStartOffset)
   assert.deepEqual(
@@ -139,14 +139,14 @@ export async function assertHolds(log: PartitionLog, model: LogModel): Promise<v
   assert.equal(
     log.transactions.lastStableOffset(end),
     Math.max(log.logStartOffset, Math.min(end, ...open.values())),
-    'other transactions are open',
+    'the open transactions differ',
   )
   assert.deepEqual(
     await log.transactions.aborted(log.logStartOffset, end),
     aborted
       .filter(({ lastOffset }) => lastOffset >= log.logStartOffset)
       .sort((left, right) => left.firstOffset - right.firstOffset),
-    'other transactions are aborted',
+    'the aborted transactions differ',
   )
 }
 
@@ -170,7 +170,7 @@ export class RecentBatches {
     return Buffer.from(JSON.stringify(this.#recent))
   }
 
-  /** Equals the state that the model's batches lead to. */
+  /** Asserts that this state equals the one derived from the model's batches. */
   assertMatches(model: LogModel, log: PartitionLog): void {
     const expected = new RecentBatches()
     for (const batch of model.batches) if (batch.endOffset <= log.logEndOffset) expected.seeBytes(batch.bytes)

@@ -35,7 +35,7 @@ export class ManualClock implements Clock {
     return this.#set({ dueMs: this.#nowMs + delayMs, intervalMs: null, task })
   }
 
-  /** Moves time on, alarm by alarm, and lets promises settle after each. @param settle by default {@link settled}. */
+  /** Advances time one timer at a time, and awaits `settle` after each. */
   async advance(byMs: number, settle: () => Promise<void> = settled): Promise<void> {
     const endMs = this.#nowMs + byMs
     for (let next = this.#next(endMs); next !== null; next = this.#next(endMs)) {
@@ -48,7 +48,9 @@ export class ManualClock implements Clock {
     this.#nowMs = endMs
   }
 
-  /** Time passes without events, as for a suspended process: due timers fire now, once. */
+  /**
+   * Advances time without firing timers, as for a suspended process. Overdue timers fire once, at the next `advance`.
+   */
   standStill(forMs: number): void {
     this.#nowMs += forMs
     for (const alarm of this.#alarms) alarm.dueMs = Math.max(alarm.dueMs, this.#nowMs)
@@ -68,12 +70,12 @@ export class ManualClock implements Clock {
   }
 }
 
-/** Resolves when the promises that can settle without outside help have had ample turns to. */
+/** Waits 20 turns of the event loop, so that promises without external dependencies can settle. */
 export async function settled(): Promise<void> {
   for (let turn = 0; turn < 20; turn++) await new Promise<void>((resolve) => setImmediate(resolve))
 }
 
-/** Lets every promise settle that needs nothing from outside: enough where all I/O is fake. */
+/** Waits one turn of the event loop, which settles everything if all I/O is fake. */
 export function turn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve))
 }

@@ -20,12 +20,12 @@ export class MemoryLogCluster {
   leaderId: number | null = null
   leaderEpoch = 0
   committedEnd = 0
-  /** Set: what is appended is committed only by {@link commit}. */
+  /** If set, appends are committed only by {@link commit}. */
   holdsCommits = false
   #held: Held[] = []
   readonly #replicas: MemoryReplicatedLog[] = []
 
-  /** A replica on that broker. */
+  /** Creates a replica on this broker. */
   replica(brokerId: number): MemoryReplicatedLog {
     const replica = new MemoryReplicatedLog(this, brokerId)
     this.#replicas.push(replica)
@@ -94,9 +94,9 @@ export class MemoryReplicatedLog implements ReplicatedLog {
   #isBehind = false
   /** The end offset that a lagging follower has seen. */
   #seenEnd = 0
-  /** First offset that can be read here; a test moves it as a leader does that has nothing older. */
+  /** The first readable offset. A test raises it to simulate a leader that has deleted older records. */
   logStartOffset = 0
-  /** Refuses appends, as a full disk does; running ones continue. */
+  /** If set, new appends are rejected with this error, as on a full disk. Appends in flight continue. */
   refusal: StratalogError | null = null
   /** Reads so far. */
   readCount = 0
@@ -113,7 +113,7 @@ export class MemoryReplicatedLog implements ReplicatedLog {
     this.notify()
   }
 
-  /** It is of no use any more. */
+  /** Marks the replica as permanently failed. */
   fail(error: StratalogError): void {
     this.#failure = error
     this.notify()

@@ -1,6 +1,6 @@
 /**
- * A streaming call in memory, for tests of stream sessions: the test plays the client and decides when the network
- * takes what was written.
+ * An in-memory streaming call, for tests of stream sessions. The test acts as the client, and decides when written
+ * messages are flushed.
  */
 import type { StratalogError } from '@stratalog/proto'
 import { ByteBudget } from '../runtime/byte-budget.ts'
@@ -116,7 +116,7 @@ export class MemoryStreamCall<In, Out> implements StreamCall<In, Out> {
     for (const listener of this.#halfCloses) listener()
   }
 
-  /** The network takes all that was written. @returns what the client got by it. */
+  /** Flushes all written messages to the client, and returns them. */
   take(): Out[] {
     const taken = this.written.splice(0)
     for (const { message, bytes } of taken) {

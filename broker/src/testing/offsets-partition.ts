@@ -51,7 +51,8 @@ export async function openReplica(
     store: new GroupRecordStore(store, OFFSETS_TOPIC_ID, 0),
     config: TEST_GROUPS.config,
     features: { allows: () => true },
-    ...{ checkpointBytesMin, applyMs },
+    checkpointBytesMin,
+    applyMs,
     clock,
     topics: () => options.topics ?? TOPICS,
     catchUpMetadata: options.catchUpMetadata ?? (() => Promise.resolve()),
@@ -64,7 +65,7 @@ export async function openReplica(
   return { log, store, partition, warnings }
 }
 
-/** Refuses every request with the reason while the partition has no active coordinator. */
+/** Returns the active coordinator or, if there is none, a stub that rejects every request with the reason. */
 export function active(partition: CoordinatorPartition): ActiveCoordinator {
   const found = partition.active
   if (!(found instanceof StratalogError)) return found
@@ -114,7 +115,7 @@ export class Waiting {
       )
   }
 
-  /** The sender does not wait any more. */
+  /** Simulates the sender disconnecting. */
   leave(): void {
     this.#isGone = true
     this.#onGone()
@@ -129,7 +130,7 @@ export class Waiting {
   }
 }
 
-/** Without a member. */
+/** Commits an offset without group membership. */
 export function commit(
   partition: CoordinatorPartition,
   offset: number,
@@ -169,7 +170,7 @@ export interface WaitingMember {
   readonly waiting: Waiting
 }
 
-/** A leader with a member that has everything and waits for a change. */
+/** Returns a leader with a member that owns all partitions and has a heartbeat waiting for a change. */
 export async function withWaiting(maxWaitMs?: number): Promise<WaitingMember> {
   const cluster = new MemoryLogCluster()
   const clock = new ManualClock()

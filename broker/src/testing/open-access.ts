@@ -2,10 +2,10 @@
 import { type Acl, EMPTY_SECURITY } from '../metadata/security-image.ts'
 import { AccessControl } from '../security/access-control.ts'
 
-/** ACLs that a test changes, and what is decided by them. */
+/** An access control whose ACLs a test can change. */
 export class TestAcls {
   readonly access: AccessControl
-  /** Refusals that were written to the audit log. */
+  /** Number of denials that were written to the audit log. */
   refusalCount = 0
   #security = EMPTY_SECURITY
 
@@ -17,7 +17,7 @@ export class TestAcls {
     })
   }
 
-  /** Lets everybody do this with these topics, and nothing else. */
+  /** Replaces all ACLs with ones that allow every user this operation on these topics. */
   allow(operation: Acl['operation'], ...topics: string[]): void {
     const acls = topics.map((name, index): [string, Acl] => {
       const id = String(index).padStart(32, '0')
@@ -28,5 +28,5 @@ export class TestAcls {
   }
 }
 
-/** Everybody may do everything. */
+/** Allows every operation. */
 export const OPEN_ACCESS: AccessControl = new TestAcls('off').access

@@ -1,4 +1,4 @@
-/** Settings of partitions for tests: nothing is ever deleted or rolled by itself. */
+/** A partition configuration for tests, in which segments are never rolled or deleted automatically. */
 import type { PartitionConfig } from '../config/partition-config.ts'
 
 export function quietConfig(config: Partial<PartitionConfig> = {}): PartitionConfig {

@@ -1,4 +1,4 @@
-/** Quotas for tests: none at first. */
+/** Quotas that a test can set. Initially there are none. */
 import { EMPTY_SECURITY, type QuotaEntity, quotaKey } from '../metadata/security-image.ts'
 import type { QuotaKey } from '../security/quota-check.ts'
 import { Quotas, type QuotasOptions } from '../service/security/quotas.ts'

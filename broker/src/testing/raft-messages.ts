@@ -1,4 +1,4 @@
-/** Raft messages of every type, random and well-formed, for tests of what carries them. */
+/** Random, well-formed Raft messages of every type, for tests of the transport. */
 import { encodeVoters, NO_TIMESTAMP, stampBatch } from '@stratalog/proto/records'
 import * as fc from '@stratalog/test-support/fast-check'
 import type { ConfChange, Message } from 'raft-ts'
@@ -7,7 +7,7 @@ import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import { nodeOfReplica } from '../replication/raft-ids.ts'
 import { dataBatch, leaderChangeBatch } from './batches.ts'
 
-/** The brokers that messages are between. */
+/** The sending and the receiving broker. */
 export interface MessageRoute {
   readonly from: number
   readonly to: number
@@ -56,7 +56,7 @@ const change: fc.Arbitrary<ConfChange> = fc.record(
   PLAIN,
 )
 
-/** One message of any type. @param route default: between any brokers. */
+/** Generates a message of any type, between random brokers unless `route` is given. */
 export function anyMessage(route?: MessageRoute): fc.Arbitrary<Message<Buffer>> {
   const replicaOn = (brokerId: number) => fc.nat(0x7fff).map((generation) => nodeOfReplica({ brokerId, generation }))
   const envelope = {
@@ -71,7 +71,11 @@ export function anyMessage(route?: MessageRoute): fc.Arbitrary<Message<Buffer>> 
     typed('append-accepted', { ...envelope, end: position }),
     typed('append-rejected', { ...envelope, prev: position, hint: position, hintTerm: term, unconfigured: flag }),
     typed('append-rejected', {
-      ...{ ...envelope, prev: position, hint: position, hintTerm: term, unconfigured: flag },
+      ...envelope,
+      prev: position,
+      hint: position,
+      hintTerm: term,
+      unconfigured: flag,
       recovery: fc.integer({ min: 1, max: 2 ** 31 }),
     }),
     typed('stale-term', envelope),
@@ -87,8 +91,11 @@ export function anyMessage(route?: MessageRoute): fc.Arbitrary<Message<Buffer>> 
     typed('timeout-now', envelope),
     typed('transfer-request', { ...envelope, target: node }),
     typed('forward-proposal', {
-      ...{ ...envelope, length: position, bytes: position },
-      ...{ data: fc.option(bytes), change: fc.option(change) },
+      ...envelope,
+      length: position,
+      bytes: position,
+      data: fc.option(bytes),
+      change: fc.option(change),
     }),
     typed('read-request', { ...envelope, context }),
     typed('read-response', { ...envelope, context, position }),
@@ -96,7 +103,7 @@ export function anyMessage(route?: MessageRoute): fc.Arbitrary<Message<Buffer>> 
 }
 
 type Arbitraries<T> = { [K in keyof T]: fc.Arbitrary<T[K]> }
-/** The message of a type, where one shape serves two types as well. */
+/** Selects the message of a type, even if its shape is shared by two types. */
 type OfType<T, M = Message<Buffer>> = M extends { readonly type: infer U } ? (T extends U ? M : never) : never
 
 function typed<T extends Message<Buffer>['type']>(
@@ -113,12 +120,15 @@ function anySnapshot() {
   return fc.record({ position, term, confState, confPosition: position, data: fc.option(bytes) }, PLAIN)
 }
 
-/** Batches of several terms: a leader's first one and changes of members among them. */
+/** Generates an append whose batches span several terms, and include leader changes and membership changes. */
 function anyAppend(envelope: Arbitraries<{ group: string; from: number; to: number; term: number }>) {
   const kind = fc.constantFrom('data', 'leader', 'config')
   const batch = fc.record({ kind, recordCount: fc.integer({ min: 1, max: 3 }), valueBytes: fc.nat(200), change })
   const shape = fc.record({
-    ...{ prev: fc.nat(1_000_000), prevTerm: fc.integer({ min: 1, max: 9 }), commit: position, later: fc.nat(5) },
+    prev: fc.nat(1_000_000),
+    prevTerm: fc.integer({ min: 1, max: 9 }),
+    commit: position,
+    later: fc.nat(5),
     batches: fc.array(batch, { maxLength: 6 }),
   })
   return fc

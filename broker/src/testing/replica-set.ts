@@ -1,6 +1,6 @@
 /**
- * Several brokers that hold one partition, without their networks: real partitions on fake disks and stores, a clock
- * that the test moves, and messages that it delivers, drops and delays. Deterministic by seed.
+ * Several brokers that replicate one partition, without a real network. The partitions are real, on fake disks and
+ * stores. The test moves the clock and delivers, drops or delays messages. Deterministic by seed.
  *
  * Messages are encoded and decoded as on a real network.
  */
@@ -40,7 +40,7 @@ export const REPLICA_TOPIC_ID = '0123456789abcdef0123456789abcdef'
 export const REPLICA_DIRECTORY = '/data/topics/orders-0'
 
 const TICK_MS = 100
-/** Brokers notice by then that they cannot reach one another. */
+/** Time until brokers detect that they cannot reach each other. */
 const SILENCE_MS = 1000
 
 export interface ReplicaSetOptions {
@@ -48,11 +48,11 @@ export interface ReplicaSetOptions {
   readonly brokerIds: readonly number[]
   readonly seed?: number
   readonly config?: Partial<PartitionConfig>
-  /** On the disks of all hosts, as each of them knows it. Default: ample. */
+  /** The free disk space that every broker sees. Default: ample. */
   readonly room?: ReplicaDiskSpace
   /** Memory for the newest batches, per broker. */
   readonly tailBytes?: number
-  /** Limit for reading back, per broker; 0 for none. */
+  /** Catch-up read rate limit per broker; 0 = unlimited. */
   readonly catchUpBytesPerSecond?: number
   /** See DormantGroups. Default: no group is ever dormant. */
   readonly awakeGroupsMax?: number
@@ -184,7 +184,7 @@ export class ReplicaSet {
     const { fileSystem } = host
     host.fileSystem = loss === null ? fileSystem.kill() : fileSystem.crash(loss)
     host.store = host.store.crash()
-    // Its remaining code must not change anything any more.
+    // Code of the crashed broker that is still running must not change the disk.
     fileSystem.stopAtOperation(0)
     host.partition = null
     this.#gone(host)
@@ -266,7 +266,7 @@ export class ReplicaSet {
   async produce(batch: Buffer, acks: Acks = 'all'): Promise<ProduceOutcome> {
     let outcome: ProduceOutcome | null = null
     this.send(batch, (answer) => (outcome = answer), acks)
-    await this.until(() => outcome !== null, 'an answer to a batch')
+    await this.until(() => outcome !== null, 'a produce response')
     return outcome!
   }
 
@@ -278,10 +278,10 @@ export class ReplicaSet {
       const end = Math.max(...ends.map(({ logEndOffset }) => logEndOffset))
       return this.leaderId !== null && ends.every((b) => b.logEndOffset === end && b.highWatermark === end)
     }
-    await this.until(isLevel, 'level logs')
+    await this.until(isLevel, 'all replicas caught up')
   }
 
-  /** The log's bytes of a broker, all segments one after another. */
+  /** Returns the concatenated segments of a broker's log. */
   logBytes(brokerId: number): Buffer {
     const { fileSystem } = this.host(brokerId)
     const paths = fileSystem.paths.filter((path) => path.startsWith(`${REPLICA_DIRECTORY}/`) && path.endsWith('.log'))
@@ -293,7 +293,7 @@ export class ReplicaSet {
     return this.host(brokerId).fileSystem.contentOf(`${REPLICA_DIRECTORY}/leader-epoch-checkpoint`).toString()
   }
 
-  /** Throws if open replicas contradict themselves or differ. */
+  /** Throws if an open replica violates its invariants, or if the replicas differ. */
   assertIdentical(): void {
     const [first, ...others] = [...this.hosts.values()].filter(({ partition }) => partition !== null)
     for (const { brokerId } of others) {
@@ -329,7 +329,7 @@ export class ReplicaSet {
     for (const other of this.hosts.values()) other.environment?.groups.peerLost(host.brokerId)
   }
 
-  /** As the network does for quiescent groups, which send nothing. */
+  /** Reports cuts as the real network does. Quiescent groups send nothing, so they would not detect them. */
   #noticeCuts(): void {
     for (const cut of this.#cuts.values()) {
       if (cut.isNoticed || this.clock.monotonicMs() - cut.sinceMs < SILENCE_MS) continue
@@ -403,7 +403,7 @@ export class ReplicaSet {
   }
 }
 
-/** Between two brokers. */
+/** A cut link between two brokers. */
 interface Cut {
   readonly brokerIds: readonly [number, number]
   readonly sinceMs: number
@@ -414,7 +414,7 @@ function linkOf(a: number, b: number): string {
   return a < b ? `${a}-${b}` : `${b}-${a}`
 }
 
-/** The message as its receiver gets it: nothing is shared with the sender, and entries are what their batches say. */
+/** Returns the message as its receiver gets it: a copy whose entries are decoded from their batches. */
 function onTheWire(message: Message<Buffer>): Message<Buffer> {
   if (message.type !== 'append') return structuredClone(message)
   const bytes = Buffer.concat(message.entries.map(({ data }) => data!))

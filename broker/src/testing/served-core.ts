@@ -1,4 +1,4 @@
-/** A broker in memory whose port is real: clients of both protocols reach it, on a clock that the test moves. */
+/** An in-memory broker with a real port, on a manual clock. Both Kafka and gRPC clients can connect. */
 import type { TestContext } from 'node:test'
 import { type ChannelCredentials, credentials } from '@grpc/grpc-js'
 import { FEATURE_LEVEL_MAX } from '../config/feature-levels.ts'
@@ -41,7 +41,7 @@ export interface ServedCore {
 
 const MIB = 1024 * 1024
 
-/** It and its clients end with the test. */
+/** Starts the broker. It and its clients are closed when the test ends. */
 export async function startServedCore(
   t: TestContext,
   { clients = {}, newcomersMax = null, tls = null }: ServedCoreOptions = {},
@@ -66,8 +66,11 @@ export async function startServedCore(
     ...shared,
     handlers: kafkaHandlers({ services, identity: { clusterId: 'test', brokerId: 1 } }),
     limits: {
-      ...{ produceBytesMax: 100 * MIB, otherBytesMax: MIB, arrivingBytesMax: 16 * MIB },
-      ...{ idleMs: 600_000, stallMs: 60_000 },
+      produceBytesMax: 100 * MIB,
+      otherBytesMax: MIB,
+      arrivingBytesMax: 16 * MIB,
+      idleMs: 600_000,
+      stallMs: 60_000,
     },
   })
   const address = await port.listen({ host: '127.0.0.1', port: 0 })
@@ -81,7 +84,10 @@ export async function startServedCore(
   })
   const bootstrap = `${address.host}:${address.port}`
   return {
-    ...{ clock, core, port, address },
+    clock,
+    core,
+    port,
+    address,
     async connectKafka(clientId) {
       const client = await KafkaWireClient.connect(bootstrap, null, clientId)
       t.after(() => client[Symbol.dispose]())

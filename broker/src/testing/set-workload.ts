@@ -41,7 +41,7 @@ class Writer {
       this.#sendNext(partition, valueBytes)
   }
 
-  /** Batches in flight may never get a response. */
+  /** Schedules a resend, because the batches in flight may never get a response. */
   lostTouch(): void {
     this.#resend = true
   }
@@ -62,7 +62,8 @@ class Writer {
         if (outcome.error.retriable || isFollower) return
         this.failures.push(`p${producerId}.${sequence}: ${outcome.error.code} ${outcome.error.message}`)
       } else if (!this.#resend) {
-        if (sequence !== this.acknowledged.size) this.failures.push(`p${producerId}.${sequence}: answered out of order`)
+        if (sequence !== this.acknowledged.size)
+          this.failures.push(`p${producerId}.${sequence}: acknowledged out of order`)
         this.acknowledged.set(sequence, outcome.baseOffset)
       }
     })
@@ -104,13 +105,13 @@ export class SetWorkload {
     }
   }
 
-  /** Every acknowledged batch is at its offset; every batch occurs at most once, in its producer's order. */
+  /** Asserts that every acknowledged batch is at its offset, and that each occurs once, in its producer's order. */
   async verify(partition: Partition): Promise<void> {
     const found = await labelsIn(partition)
     const byLabel = new Map<string, number>()
     const last = new Map<string, number>()
     for (const [offset, label] of found) {
-      assert.equal(byLabel.has(label), false, `${label} is there twice`)
+      assert.equal(byLabel.has(label), false, `${label} is duplicated`)
       byLabel.set(label, offset)
       const [producer, sequence] = label.split('.') as [string, string]
       assert.equal(Number(sequence), (last.get(producer) ?? -1) + 1, `${label} after ${producer}.${last.get(producer)}`)

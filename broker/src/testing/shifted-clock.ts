@@ -11,10 +11,10 @@ export class ShiftedClock implements Clock {
     this.#clock = clock
   }
 
-  /** Errors: INVALID_CONFIG for time that would go back. */
+  /** Moves the date ahead. Throws INVALID_CONFIG unless `ms` is finite and not negative. */
   passTime(ms: number): void {
     if (!(ms >= 0 && Number.isFinite(ms))) {
-      throw new StratalogError('INVALID_CONFIG', `passTime got ${ms}; it must be a number of milliseconds from 0 on`)
+      throw new StratalogError('INVALID_CONFIG', `passTime got ${ms}; it must be a non-negative number of milliseconds`)
     }
     // Dates are stored as integers.
     const passedMs = Math.ceil(ms)

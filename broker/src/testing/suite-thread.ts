@@ -1,6 +1,6 @@
 /**
- * Runs a simulation in a thread of its own, away from the test runner's hooks on every promise, which would take most of
- * its time.
+ * Runs a simulation in a thread of its own, away from the test runner's hooks on every promise, which would take most
+ * of its time.
  */
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
@@ -13,9 +13,9 @@ const PROGRAM = `
   })`
 
 /**
- * Calls a function that a module exports. Errors: those of the function.
+ * Calls a function that a module exports, in a worker thread. Rejects with the function's error.
  *
- * @param module its address; it must not define tests.
+ * @param module the module's URL; it must not define tests.
  */
 export async function runInThread<Run extends (task: never) => Promise<unknown>>(
   module: URL,

@@ -15,10 +15,10 @@ import { ShiftedClock } from './shifted-clock.ts'
 
 /** Options for a test broker. */
 export interface TestBrokerOptions {
-  /** Settings by name, such as `{ 'limits.connections.max': 10 }`; the log is silent and reflection is off unless set. */
+  /** Settings by name, such as `{ 'limits.connections.max': 10 }`. Logging and reflection are off by default. */
   readonly settings?: Readonly<Record<string, string | number | boolean>>
   readonly dependencies?: BrokerDependencies
-  /** Names, or names with options: created before the first call. */
+  /** Topics to create at startup, as names or as names with options. */
   readonly topics?: readonly (string | InitialTopic)[]
   /** Directory to use, and to leave in place; a temporary one by default. */
   readonly dataDir?: string
@@ -31,7 +31,7 @@ export interface TestBroker extends AsyncDisposable {
   /** `127.0.0.1:PORT`, the same across restarts. */
   readonly bootstrap: string
   readonly dataDir: string
-  /** The broker that runs now; another one after a restart. */
+  /** The current broker instance, which a restart replaces. */
   readonly broker: Broker
   /** Stops it cleanly; the directory stays until disposal. */
   stop(): Promise<void>
@@ -43,8 +43,8 @@ export interface TestBroker extends AsyncDisposable {
   /** Stops it if it runs, and starts it again on the same directory and port. */
   restart(): Promise<void>
   /**
-   * Moves its date ahead: delayed jobs and retries come due, jobs expire and records age. New delays, TTLs and record timestamps count
-   * from the new date. Locks, sessions and timeouts stay in real time.
+   * Moves the broker's date ahead: delayed jobs and retries become due, jobs expire and records age. New delays, TTLs
+   * and record timestamps count from the new date. Locks, sessions and timeouts stay in real time.
    */
   passTime(ms: number): void
 }

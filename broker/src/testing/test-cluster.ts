@@ -7,9 +7,9 @@ import { CutPeers } from './network/cut-peers.ts'
 import { startTestBroker, type TestBroker, type TestBrokerOptions } from './test-broker.ts'
 
 export interface TestClusterOptions {
-  /** 1..9, default 3. The first three decide about topics and brokers, or the first of two. */
+  /** 1..9, default 3. The first three brokers are the controllers; with fewer than three, only the first is. */
   readonly brokerCount?: number
-  /** Names, or names with options; with a replica on three brokers. */
+  /** Topics to create at startup, as names or as names with options. Each has up to three replicas. */
   readonly topics?: readonly (string | InitialTopic)[]
   /** The `broker.rack` of each broker, in the order of their ids. Default: none. */
   readonly racks?: readonly string[]
@@ -22,21 +22,24 @@ const BROKER_COUNT = { default: 3, max: 9 }
 const CONTROLLER_COUNT = 3
 
 export interface TestCluster extends AsyncDisposable {
-  /** All addresses, for the option of that name. */
+  /** The addresses of all brokers, for a client's `bootstrap` option. */
   readonly bootstrap: string
-  /** With the ids 1, 2, 3... Each can be stopped and restarted. */
+  /** The brokers, with ids 1, 2, 3... Each can be stopped and restarted. */
   readonly brokers: readonly TestBroker[]
-  /** Cuts a broker off from others; clients still reach it. @param others by id; default: all. Errors: INVALID_CONFIG for an unknown id. */
+  /**
+   * Cuts a broker off from the brokers with the ids in `others`, by default from all. Clients still reach it. Throws
+   * INVALID_CONFIG for an unknown id.
+   */
   cut(brokerId: number, others?: readonly number[]): void
   /** Restores all links. */
   heal(): void
-  /** As that of each broker. */
+  /** Calls {@link TestBroker.passTime} on every broker. */
   passTime(ms: number): void
   /** Stops the brokers that are still running, and removes all data directories. */
   close(): Promise<void>
 }
 
-/** Resolves when all brokers serve. Dispose of it (`await using`), or close it. */
+/** Starts a cluster and resolves when all brokers are ready. Dispose of it (`await using`), or close it. */
 export async function startTestCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
   checkOptions('startTestCluster', options, OPTIONS, { brokers: 'did you mean brokerCount?' })
   const { brokerCount = BROKER_COUNT.default, topics = [], racks, settings = {} } = options
@@ -88,12 +91,12 @@ export async function startTestCluster(options: TestClusterOptions = {}): Promis
   }
 }
 
-/** Between brokers. */
+/** The links between the brokers. */
 class Lines {
   readonly #ids: readonly number[]
   /** The cut links, such as `1-2`. */
   readonly #cut = new Set<string>()
-  /** By broker; that of its last start. */
+  /** The network of each broker's latest start. */
   readonly #networks = new Map<number, CutPeers>()
 
   constructor(ids: readonly number[]) {
@@ -111,7 +114,10 @@ class Lines {
   cut(brokerId: number, others: readonly number[]): void {
     for (const id of [brokerId, ...others]) {
       if (this.#ids.includes(id)) continue
-      throw new StratalogError('INVALID_CONFIG', `there is no broker ${id} to cut off, but ${this.#ids.join(', ')}`)
+      throw new StratalogError(
+        'INVALID_CONFIG',
+        `cannot cut off unknown broker ${id}; the brokers are ${this.#ids.join(', ')}`,
+      )
     }
     for (const other of others) if (other !== brokerId) this.#cut.add(lineOf(brokerId, other))
     this.#update()
@@ -131,7 +137,7 @@ function lineOf(a: number, b: number): string {
   return `${Math.min(a, b)}-${Math.max(a, b)}`
 }
 
-/** If another process takes the port meanwhile, the broker reports that. */
+/** Finds a free port. If another process takes it first, the broker fails to start and reports that. */
 export async function freePort(): Promise<number> {
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')

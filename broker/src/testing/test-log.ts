@@ -81,7 +81,7 @@ export async function code(promise: Promise<unknown>): Promise<string | null> {
   }
 }
 
-/** Lets everything run that needs no timer and no held sync. */
+/** Runs all microtasks that do not wait for a timer or a held sync. */
 export async function settle(): Promise<void> {
   for (let turn = 0; turn < 200; turn++) await null
 }

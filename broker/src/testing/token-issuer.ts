@@ -1,10 +1,10 @@
-/** Makes access tokens for tests, and the keys by which a broker checks them. */
+/** Issues access tokens for tests, and provides the keys with which a broker verifies them. */
 import { generateKeyPairSync, type KeyObject, sign } from 'node:crypto'
 
 export class TokenIssuer {
   readonly #keyId: string
   readonly #privateKey: KeyObject
-  /** The document of a JWKS address. */
+  /** The JWKS document with the public key. */
   readonly keys: string
 
   constructor(keyId = 'first') {
@@ -14,7 +14,7 @@ export class TokenIssuer {
     this.keys = JSON.stringify({ keys: [{ ...publicKey.export({ format: 'jwk' }), kid: keyId, use: 'sig' }] })
   }
 
-  /** @param location of {@link keys}: an https address, or the path of a file. */
+  /** Returns the broker settings. `location` is the https URL or file path that serves {@link keys}. */
   settings(location: string): Record<string, string> {
     return {
       'sasl.oauthbearer.jwks.endpoint.url': location,

@@ -51,7 +51,7 @@ export class ApiClient {
     return json as TypesOf<Id>['answer']
   }
 
-  /** The error of a request that fails. */
+  /** Sends a request that must fail, and returns its error. */
   async refusal<Id extends keyof Operations & string>(
     operationId: Id,
     parameters: Partial<TypesOf<Id>['parameters']> = {},

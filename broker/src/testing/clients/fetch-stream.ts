@@ -28,7 +28,7 @@ interface Read {
   readonly nextOffset: number
 }
 
-/** A log of batches of one offset each, `batchBytes` long; offsets in `control` are left out of what is served. */
+/** A log of single-offset batches of `batchBytes` each. Offsets in `control` are not served. */
 export class MemoryPartition implements ReadablePartition, SearchablePartition {
   readonly topicId: Buffer = Buffer.alloc(16)
   readonly traffic: PartitionTraffic = new PartitionTraffic(new BrokerTraffic())
@@ -145,14 +145,14 @@ export class MemoryPartition implements ReadablePartition, SearchablePartition {
   }
 }
 
-/** A stream with what a test needs to drive it. */
+/** A fetch stream and the handles with which a test drives it. */
 export interface TestFetchStream {
   readonly call: MemoryStreamCall<stratalog.v1.FetchRequest, stratalog.v1.FetchResponse.$Properties>
   readonly session: FetchStreamHandler
   readonly fetch: FetchApi
   readonly partition: (topic: string, records: number) => MemoryPartition
   readonly request: (request: stratalog.v1.FetchRequest.$Properties) => void
-  /** Settles all pending work, with a network that takes everything. */
+  /** Runs all pending work without backpressure, and returns the data that was sent. */
   readonly settle: () => Promise<Data[]>
   readonly clock: { nowMs: number; writeCount: number }
   readonly passTime: (ms: number) => void

@@ -1,4 +1,4 @@
-/** Group calls for tests: finds the group's coordinator through any broker, and retries errors that may pass. */
+/** Group calls for tests: finds the group's coordinator through any broker, and retries transient errors. */
 import { GroupsService, isStratalogError, type RpcMethod, type stratalog } from '@stratalog/proto'
 import { WireClient } from './wire-client.ts'
 
@@ -16,7 +16,7 @@ export class GroupsClient implements Disposable {
   readonly #connections = new Map<string, WireClient>()
   readonly #coordinators = new Map<string, FoundCoordinator>()
 
-  /** @param bootstrap `HOST:PORT` of brokers, one or more of them up. */
+  /** @param bootstrap the `HOST:PORT` of brokers, at least one of which is up */
   constructor(bootstrap: readonly string[]) {
     this.#bootstrap = bootstrap
   }
@@ -26,7 +26,7 @@ export class GroupsClient implements Disposable {
     return this.#patiently(() => this.#find(groupId))
   }
 
-  /** Calls the coordinator. Errors: those that last longer than twenty seconds. */
+  /** Calls the coordinator. Retries transient errors for up to a minute. */
   call<RequestIn extends { groupId?: string | null }, RequestOut, ResponseIn, ResponseOut>(
     method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
     request: RequestIn & { readonly groupId: string },

@@ -1,4 +1,4 @@
-/** A request to a broker's HTTP side, as programs send it: with any header, `host` among them. */
+/** Sends a raw HTTP request to a broker. Any header can be set, including `host`. */
 import { request as sendRequest } from 'node:http'
 
 export interface HttpRequest {
@@ -14,17 +14,17 @@ export interface HttpAnswer {
   readonly status: number
   readonly headers: Readonly<Record<string, string | string[] | undefined>>
   readonly text: string
-  /** The body as JSON; null if it is none. */
+  /** The parsed body; null if it is not JSON. */
   readonly json: Readonly<Record<string, unknown>> | null
 }
 
-/** @param bootstrap `HOST:PORT`. @param path with its query. */
+/** Sends a request to `bootstrap` (`HOST:PORT`). `path` may include a query. */
 export function requestHttp(bootstrap: string, path: string, request: HttpRequest = {}): Promise<HttpAnswer> {
   const { method = 'GET', headers: given = {}, body } = request
   const payload =
     body === undefined || typeof body === 'string' || body instanceof Uint8Array ? body : JSON.stringify(body)
   return new Promise((resolve, reject) => {
-    // Node leaves the length out where a method seldom has a body.
+    // Node omits content-length for methods that usually have no body.
     const length = payload === undefined ? {} : { 'content-length': Buffer.byteLength(payload) }
     const options = {
       method,
@@ -53,7 +53,7 @@ export function requestHttp(bootstrap: string, path: string, request: HttpReques
   })
 }
 
-/** `authorization` for a user with a password. */
+/** Returns the `authorization` header for HTTP Basic authentication. */
 export function basicLogin(user: string, password: string): Readonly<Record<string, string>> {
   return { authorization: `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}` }
 }

@@ -1,4 +1,4 @@
-/** Calls handlers of Kafka requests as a connection does: both messages go through their bytes. */
+/** Calls Kafka request handlers as a connection does, encoding and decoding both request and response. */
 import assert from 'node:assert/strict'
 import {
   type Api,
@@ -24,7 +24,7 @@ export type KafkaCall = <Request, Response>(
   request: Draft<Request>,
 ) => Promise<Response>
 
-/** @returns what sends a request; it fails for a version that is not served. */
+/** Returns a function that sends a request. It fails for an unsupported version. */
 export function kafkaCalls(
   handlers: readonly KafkaHandler[],
   clientId = 'test-client',
@@ -72,5 +72,5 @@ function contextOf({ clientId, apiVersion }: ReturnType<typeof readRequestHeader
 }
 
 function noConnection(): Promise<never> {
-  return Promise.reject(new Error('logins need a connection'))
+  return Promise.reject(new Error('authentication needs a connection'))
 }

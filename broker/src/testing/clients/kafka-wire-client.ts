@@ -1,4 +1,4 @@
-/** A Kafka client of one connection for tests of the wire, which can send what no client library would. */
+/** A single-connection Kafka client for protocol tests. It can send requests that no client library would. */
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { type ConnectionOptions, connect as connectTls } from 'node:tls'
@@ -26,7 +26,7 @@ export class KafkaWireClient implements Disposable {
     })
   }
 
-  /** @param address `HOST:PORT`. @param tls null: without. */
+  /** Connects to `address` (`HOST:PORT`), in plaintext if `tls` is null. */
   static async connect(
     address: string,
     tls: ConnectionOptions | null = null,
@@ -50,7 +50,7 @@ export class KafkaWireClient implements Disposable {
     this.send(encodeRequest(api, version, { correlationId, clientId: this.#clientId }, request))
     const decoded = decodeResponse(api, version, await answer)
     if (decoded.correlationId !== correlationId)
-      throw new Error(`request ${correlationId} got answer ${decoded.correlationId}`)
+      throw new Error(`request ${correlationId} got response ${decoded.correlationId}`)
     return decoded.message
   }
 

@@ -1,4 +1,7 @@
-/** One reader for each protocol in which a broker serves records. Each reads the first record of partition 0 over a connection of its own. */
+/**
+ * One reader for each protocol in which a broker serves records. Each reads the first record of partition 0 over a
+ * connection of its own.
+ */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { get, type IncomingMessage } from 'node:http'

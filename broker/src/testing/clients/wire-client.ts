@@ -1,6 +1,6 @@
 /**
- * A client of one broker for tests of the wire: plain grpc-js with nothing in between, so that a test can send what no
- * client library of ours would.
+ * A single-broker gRPC client for protocol tests. It uses grpc-js directly, so a test can send requests that our client
+ * libraries never would.
  */
 import {
   type ChannelCredentials,
@@ -16,7 +16,7 @@ import { decodeStatusDetails, type RpcMethod, STATUS_DETAILS_KEY, StratalogError
 
 const WAIT_MS = 60_000
 
-/** Waits until `condition` holds. Throws after ten seconds, naming what did not happen. */
+/** Waits until `condition` holds. Throws after a minute, naming what did not happen. */
 export async function waitFor(condition: () => boolean | Promise<boolean>, what: string): Promise<void> {
   const deadline = performance.now() + WAIT_MS
   while (!(await condition())) {
@@ -25,16 +25,16 @@ export async function waitFor(condition: () => boolean | Promise<boolean>, what:
   }
 }
 
-/** The error of the broker in what grpc-js throws; what it threw when there is none. */
+/** Extracts the broker's error from a grpc-js error. Returns the original if it has none. */
 export function wireError(error: unknown): unknown {
   const [packed] = (error as ServiceError).metadata?.get(STATUS_DETAILS_KEY) ?? []
   return (Buffer.isBuffer(packed) ? decodeStatusDetails(packed) : null) ?? error
 }
 
-/** Messages of a stream, kept as they come. */
+/** Collects the messages of a stream as they arrive. */
 export class WireStream<In, Out> {
   readonly received: Out[] = []
-  /** `undefined` while it is open, `null` after a good end. */
+  /** `undefined` while the stream is open, `null` after a clean end, otherwise the error. */
   ending: unknown
   readonly #stream: ClientDuplexStream<In, Out> | ClientReadableStream<Out>
 
@@ -57,7 +57,7 @@ export class WireStream<In, Out> {
     ;(this.#stream as ClientDuplexStream<In, Out>).end()
   }
 
-  /** Stops taking messages from the network. */
+  /** Stops reading messages, which applies backpressure. */
   pause(): void {
     this.#stream.pause()
   }
@@ -70,7 +70,7 @@ export class WireStream<In, Out> {
     this.#stream.cancel()
   }
 
-  /** The first message for which `find` gives something, and what it gives; also of those received before. */
+  /** Waits for the first message that `find` matches, including earlier ones, and returns the result of `find`. */
   async next<Found>(find: (message: Out) => Found | undefined | false | null, what: string): Promise<Found> {
     let found: Found | undefined | false | null
     await waitFor(() => {
@@ -84,14 +84,14 @@ export class WireStream<In, Out> {
     return found as Found
   }
 
-  /** Waits for the end and gives the error, or `null`. */
+  /** Waits for the stream to end, and returns its error or `null`. */
   async end(): Promise<unknown> {
     await waitFor(() => this.ending !== undefined, 'the end of the stream')
     return this.ending
   }
 }
 
-/** See the file's header. */
+/** A gRPC connection to one broker, without retries or message size limits. */
 export class WireClient implements Disposable {
   readonly #client: Client
 
@@ -109,12 +109,12 @@ export class WireClient implements Disposable {
     })
   }
 
-  /** Whether the connection has been lost; asking does not make a new one. */
+  /** Whether the connection has been lost. Reading this does not reconnect. */
   get isCutOff(): boolean {
     return this.#client.getChannel().getConnectivityState(false) !== connectivityState.READY
   }
 
-  /** Calls a unary method. Rejects with the broker's StratalogError, or with what grpc-js gives. */
+  /** Calls a unary method. Rejects with the broker's StratalogError, or else with the grpc-js error. */
   call<RequestIn, RequestOut, ResponseIn, ResponseOut>(
     method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
     request: RequestIn,
@@ -133,7 +133,7 @@ export class WireClient implements Disposable {
     })
   }
 
-  /** Calls a unary method that must fail, and gives the error. */
+  /** Calls a unary method that must fail, and returns the error. */
   async failure<RequestIn, RequestOut, ResponseIn, ResponseOut>(
     method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
     request: RequestIn,
@@ -146,7 +146,7 @@ export class WireClient implements Disposable {
     throw error
   }
 
-  /** Opens a stream both ways. */
+  /** Opens a bidirectional stream. */
   stream<RequestIn, RequestOut, ResponseIn, ResponseOut>(
     method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
     headers: Readonly<Record<string, string>> = {},

@@ -12,11 +12,11 @@ import { FileBytes } from './file-bytes.ts'
 export type CrashLoss =
   | { readonly keep: 'all' }
   | { readonly keep: 'none' }
-  /** Each write is kept or lost by a coin; of the names a random beginning of the journal is kept. */
+  /** Each write is kept or lost at random, and so is a suffix of the directory journal. */
   | { readonly keep: 'random'; readonly seed: number }
-  /** Everything is kept, but of the last unsynced write only its first `bytes` (or that fraction of it, below 1). */
+  /** Everything is kept, but the last unsynced write is cut to `bytes` (a fraction of its length if below 1). */
   | { readonly keep: 'torn'; readonly bytes: number }
-  /** Everything is kept, but of the last unsynced write, or that of each file, only some of its 512-byte sectors. */
+  /** Everything is kept, but the last unsynced write (of each file, with `each`) keeps only some 512-byte sectors. */
   | { readonly keep: 'sectors'; readonly seed: number; readonly each?: boolean }
 
 const SECTOR_BYTES = 512
@@ -32,7 +32,7 @@ export class FakeInode {
   #changes: Change[] = []
   /** Changes up to this serial were part of a sync that failed. */
   #lostSerial = -1
-  /** A sync of the whole file system has lost some of them, which no sync of this file has reported yet. */
+  /** A failed syncfs lost some changes, and no sync of this file has reported that yet. */
   #hasUnreportedLoss = false
   #rewriteCount = 0
 
@@ -41,7 +41,7 @@ export class FakeInode {
     this.#content = durable.clone()
   }
 
-  /** As a reader sees it now; valid until the next change. */
+  /** The content that a reader sees. Valid until the next change. */
   get content(): Buffer {
     return this.#content.view
   }
@@ -51,7 +51,7 @@ export class FakeInode {
     return this.#durable.view
   }
 
-  /** Grows whenever bytes that were there, durable or not, may have become others. */
+  /** Incremented whenever existing bytes, durable or not, may have been overwritten or removed. */
   get rewriteCount(): number {
     return this.#rewriteCount
   }
@@ -65,7 +65,7 @@ export class FakeInode {
     return this.#changes.findLast((change) => change.kind === 'write')?.serial ?? -1
   }
 
-  /** @param bytes owned by the inode from here on. */
+  /** Writes to the page cache. The inode takes ownership of `bytes`. */
   write(position: number, bytes: Buffer, serial: number): void {
     if (position < this.#content.length) this.#rewriteCount++
     this.#change({ kind: 'write', position, bytes, serial })
@@ -77,8 +77,8 @@ export class FakeInode {
   }
 
   /**
-   * Makes the changes up to that serial durable: those since the sync began are not part of it, and those that a failed one
-   * has lost are gone, as nothing lies on the disk in any order but the last.
+   * Makes the changes up to `serial` durable. Changes made after the sync began are not included, and changes lost by a
+   * failed sync are skipped.
    */
   syncUpTo(serial: number): void {
     const count = this.#changes.findLastIndex((change) => change.serial <= serial) + 1
@@ -89,12 +89,14 @@ export class FakeInode {
     }
   }
 
-  /** A sync of the changes up to that serial has failed: the page cache calls them clean, and never writes them again. */
+  /**
+   * Records a failed sync of the changes up to `serial`. The page cache marks them clean and never writes them again.
+   */
   loseUpTo(serial: number): void {
     this.#lostSerial = Math.max(this.#lostSerial, serial)
   }
 
-  /** The same for a sync of the whole file system: as on Linux, the next sync of this file fails, too. */
+  /** Like `loseUpTo`, for a failed syncfs. As on Linux, the next sync of this file fails too. */
   loseSilentlyUpTo(serial: number): void {
     if (this.#changes.some((change) => change.serial <= serial && change.serial > this.#lostSerial)) {
       this.#hasUnreportedLoss = true
@@ -114,7 +116,7 @@ export class FakeInode {
     return this.#changes.at(-1)?.serial ?? -1
   }
 
-  /** A file whose durable bytes are what this one keeps after a crash. */
+  /** Returns the file as it is after a crash. */
   afterCrash(loss: CrashLoss, random: () => number, tornSerial: number): FakeInode {
     const kept = this.#durable.clone()
     const last = loss.keep === 'sectors' && loss.each === true ? this.lastWriteSerial : tornSerial
@@ -134,7 +136,7 @@ export class FakeInode {
     return inode
   }
 
-  /** Changes a bit where it lies, as a failing disk does. */
+  /** Flips a bit in place, as a failing disk does. */
   flipBit(position: number, bit: number): void {
     this.#rewriteCount++
     for (const bytes of [this.#content, this.#durable]) bytes.flipBit(position, bit)
@@ -181,19 +183,19 @@ type NameChange =
   | { readonly kind: 'rename'; readonly from: string; readonly to: string }
 
 interface JournalEntry {
-  /** Whose sync makes it durable. */
+  /** The directories whose sync makes the change durable. */
   readonly folders: readonly string[]
   readonly change: NameChange
 }
 
 /** Names of files and directories (inode null), and the journal of those that are not synced. */
 export class FakeNames {
-  /** As a reader sees them now. */
+  /** The entries that a reader sees. */
   readonly current: Map<string, FakeInode | null> = new Map()
-  /** Changes of names in each directory. */
+  /** Number of entry changes, by directory. */
   readonly #changeCounts = new Map<string, number>()
   #renamedFolderCount = 0
-  /** Paths in each directory; null = to be made from the names. */
+  /** Cache of the paths in each directory; null = must be rebuilt from `current`. */
   #folders: Map<string, Set<string>> | null = null
   #durable = new Map<string, FakeInode | null>()
   #journal: JournalEntry[] = []
@@ -203,7 +205,7 @@ export class FakeNames {
     return this.#durable.has(path)
   }
 
-  /** Grows with every change of names in a directory. */
+  /** Increases with every change to the directory's entries. */
   changeCountIn(folder: string): number {
     return (this.#changeCounts.get(folder) ?? 0) + this.#renamedFolderCount
   }
@@ -225,29 +227,29 @@ export class FakeNames {
     this.#change([parentOf(path)], { kind: 'unlink', path })
   }
 
-  /** Moves a file, or a directory with all that is in it. */
+  /** Moves a file, or a directory with its content. */
   rename(from: string, to: string): void {
     this.#change([parentOf(from), parentOf(to)], { kind: 'rename', from, to })
   }
 
-  /** Makes the journal durable up to the last change in the directory: a journal commits in order. */
+  /** Makes the journal durable up to the directory's last change, because a journal commits in order. */
   sync(folder: string): void {
     const last = this.#journal.findLastIndex((entry) => entry.folders.includes(folder))
     for (const { change } of this.#journal.splice(0, last + 1)) applyName(this.#durable, change)
   }
 
-  /** The newest change that a crash may take back. */
+  /** The newest change that a crash may undo. */
   get newestChange(): JournalEntry | null {
     return this.#journal.at(-1) ?? null
   }
 
-  /** Makes the journal durable up to that change, unless it is. */
+  /** Makes the journal durable up to this change, if it is not already. */
   syncUpTo(newest: JournalEntry | null): void {
     const last = newest === null ? -1 : this.#journal.indexOf(newest)
     for (const { change } of this.#journal.splice(0, last + 1)) applyName(this.#durable, change)
   }
 
-  /** The names after a crash, with the inodes' successors. */
+  /** Returns the entries after a crash, with each inode mapped by `successor`. */
   afterCrash(loss: CrashLoss, random: () => number, successor: (inode: FakeInode) => FakeInode): FakeNames {
     const kept =
       loss.keep === 'none' ? 0 : loss.keep === 'random' ? Math.floor(random() * (this.#journal.length + 1)) : Infinity
@@ -262,7 +264,7 @@ export class FakeNames {
     return result
   }
 
-  /** The same names and journal, with the inodes' successors. */
+  /** Copies the entries and the journal, with each inode mapped by `successor`. */
   clone(successor: (inode: FakeInode) => FakeInode): FakeNames {
     const next = (inode: FakeInode | null): FakeInode | null => (inode === null ? null : successor(inode))
     const result = new FakeNames()
@@ -318,7 +320,7 @@ function applyName(names: Map<string, FakeInode | null>, change: NameChange): vo
   }
 }
 
-/** The directory of a path with `/`. */
+/** Returns the parent directory of a `/`-separated path. */
 export function parentOf(path: string): string {
   const slash = path.lastIndexOf('/')
   return slash <= 0 ? '/' : path.slice(0, slash)

@@ -25,9 +25,9 @@ export class CrashError extends Error {
 /** A kind of disk operation. `names` covers creations, removals, renames and directory syncs. */
 export type DiskOperation = 'read' | 'write' | 'sync' | 'names'
 
-/** Operations so far, for proofs of cost. */
+/** Operation counts, for tests that assert on I/O cost. */
 export interface FakeCounters {
-  /** Everything that changes something; what `stopAtOperation` counts. */
+  /** Number of mutating operations, which is what `stopAtOperation` counts. */
   mutations: number
   opens: number
   reads: number
@@ -47,13 +47,13 @@ export class FakeFileSystem implements FileSystem {
     writtenBytes: 0,
     syncs: 0,
   }
-  /** Called before each mutating operation with its number and what it is, for traces. */
+  /** Called before each mutating operation with its number and description, for traces. */
   onMutation: ((number: number, operation: string) => void) | null = null
   /** Simulates the latency of an operation on that many bytes; null = none. Never resolves for a dead process. */
   pace: ((operation: DiskOperation, bytes: number) => Promise<void> | null) | null = null
   /** Called for every file operation. True fails it with EIO, and a code fails it with that code. */
   fails: ((operation: DiskOperation, path: string) => boolean | 'ENOSPC') | null = null
-  /** Changes with {@link crash}. */
+  /** The boot id, which changes with each {@link crash}. */
   boot = '1'
   #names = new FakeNames()
   #stopAt = Number.POSITIVE_INFINITY
@@ -80,7 +80,7 @@ export class FakeFileSystem implements FileSystem {
     return this.#openCount
   }
 
-  /** Whether {@link stopAtOperation} has struck. */
+  /** Whether the operation chosen by {@link stopAtOperation} has been reached. */
   get stopped(): boolean {
     return this.counters.mutations >= this.#stopAt
   }
@@ -99,9 +99,9 @@ export class FakeFileSystem implements FileSystem {
   }
 
   /**
-   * Write-back fails in the background: the chosen files lose their unsynced changes, which remain readable. As on Linux, the
-   * error is reported once by each of these files and once by a shared sync, even if no file was chosen: it then stands for
-   * the error of another program.
+   * Simulates a failed background write-back: the chosen files lose their unsynced changes, which remain readable. As
+   * on Linux, each of these files reports the error once, and so does one shared sync. If no file was chosen, the
+   * shared sync still fails, as it would for another program's error.
    */
   failWriteBack(isAffected: (path: string) => boolean): void {
     this.#hasUnreportedError = true
@@ -110,7 +110,7 @@ export class FakeFileSystem implements FileSystem {
     }
   }
 
-  /** Only `bytes` more can be written; `Infinity` ends it. Freed bytes are not given back. */
+  /** Allows only `bytes` more to be written; `Infinity` removes the limit. Deleting files does not raise it. */
   diskFullAfterBytes(bytes: number): void {
     this.#freeBytes = bytes
   }
@@ -137,22 +137,22 @@ export class FakeFileSystem implements FileSystem {
     this.#file(path).flipBit(position, bit)
   }
 
-  /** Takes away all bytes of a file from `length` on, synced or not. */
+  /** Removes all bytes of a file from `length` on, synced or not. */
   cutFile(path: string, length: number): void {
     this.#file(path).cut(length)
   }
 
-  /** Valid until the next change. */
+  /** Returns a file's content, which is valid until the next change. */
   contentOf(path: string): Buffer {
     return this.#file(path).content
   }
 
-  /** A file to look at without an operation; null when there is none. */
+  /** Returns a file's inode without counting an operation; null if there is none. */
   inode(path: string): FakeInode | null {
     return this.#names.current.get(path) ?? null
   }
 
-  /** Grows with every change of names in a directory. */
+  /** Increases with every change to the directory's entries. */
   nameChangeCountIn(folder: string): number {
     return this.#names.changeCountIn(folder)
   }
@@ -162,7 +162,7 @@ export class FakeFileSystem implements FileSystem {
     return this.#names.isDurable(path)
   }
 
-  /** Names in a directory, to look at without an operation; sorted. */
+  /** Returns the sorted names in a directory without counting an operation. */
   namesIn(folder: string): string[] {
     return Array.from(this.#names.pathsIn(folder), baseName).sort()
   }
@@ -186,7 +186,7 @@ export class FakeFileSystem implements FileSystem {
     return next
   }
 
-  /** The file system after a stop of the process alone: the page cache is as it was, and still unsynced. */
+  /** The file system after a process crash. The page cache is unchanged, and still unsynced. */
   kill(): FakeFileSystem {
     const next = new FakeFileSystem()
     next.boot = this.boot
@@ -360,7 +360,7 @@ export class FakeFileSystem implements FileSystem {
     if (this.stopped) throw new CrashError(`stopped before ${operation}`)
   }
 
-  /** Takes up to `bytes` of what is free; returns how many there were. */
+  /** Allocates up to `bytes` of free space, and returns the amount allocated. */
   #takeSpace(bytes: number): number {
     const taken = Math.min(bytes, this.#roomBytes())
     this.#freeBytes -= taken
@@ -491,7 +491,7 @@ class FakeFileHandle implements FileHandle {
   }
 }
 
-/** One result for each inode, however many names it has. */
+/** Memoizes by inode, so that an inode with several names is mapped only once. */
 function memoized(make: (inode: FakeInode) => FakeInode): (inode: FakeInode) => FakeInode {
   const made = new Map<FakeInode, FakeInode>()
   return (inode) => {

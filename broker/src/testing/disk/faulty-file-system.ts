@@ -11,7 +11,7 @@ import { HangingDisk } from './hanging-disk.ts'
 
 /** The active faults. */
 export interface DiskFaults {
-  /** Files whose path contains it; default all. */
+  /** Limits the faults to files whose path contains this string. Default: all files. */
   readonly only?: string
   /** Nothing can be created or grow: ENOSPC. */
   readonly isFull?: boolean
@@ -23,9 +23,12 @@ export interface DiskFaults {
    * Syncs succeed immediately without effect, as on a disk whose cache ignores flushes. No durability guarantee holds.
    */
   readonly syncLies?: boolean
-  /** Each sync takes that much longer, ms. */
+  /** Extra latency of each sync, ms. */
   readonly syncDelayMs?: number
-  /** Syncs of all files hang. When this fault ends, unsynced bytes are lost and the error is reported once: {@link HangingDisk}. */
+  /**
+   * Syncs of all files hang. When this fault ends, unsynced bytes are lost and the error is reported once: {@link
+   * HangingDisk}.
+   */
   readonly hangs?: boolean
   /** Writes fail with EIO. */
   readonly writeFails?: boolean
@@ -118,7 +121,7 @@ export class FaultyFileSystem implements FileSystem {
     return space === null || this.#faults.isFull !== true ? space : { ...space, freeBytes: 0 }
   }
 
-  /** For handles: throws EIO while syncs fail, and takes its time while they are slow. */
+  /** For handles: throws EIO while syncs fail, and waits while they are slow. */
   async beforeSync(path: string): Promise<void> {
     if (!this.#concerns(path)) return
     const { syncDelayMs = 0 } = this.#faults
@@ -126,7 +129,7 @@ export class FaultyFileSystem implements FileSystem {
     if (this.#faults.syncFails === true) throw fileError('EIO', 'fdatasync', path)
   }
 
-  /** For handles: whether a sync is only pretended. */
+  /** For handles: whether a sync must succeed without effect. */
   syncLies(path: string): boolean {
     return this.#concerns(path) && this.#faults.syncLies === true
   }

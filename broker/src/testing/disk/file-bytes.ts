@@ -1,4 +1,4 @@
-/** The bytes of a file in memory: they grow in place, so that a log of many small writes costs what it holds. */
+/** The bytes of an in-memory file. Capacity doubles, so many small appends take amortized linear time. */
 
 const SPARE_BYTES_MIN = 1024
 
@@ -19,14 +19,14 @@ export class FileBytes {
     return this.#buffer.subarray(0, this.#length)
   }
 
-  /** Writes at a position, with zeros before it where there was nothing. */
+  /** Writes at a position, filling any gap before it with zeros. */
   write(position: number, bytes: Buffer): void {
     const end = position + bytes.length
     if (end > this.#length) this.resize(end)
     bytes.copy(this.#buffer, position)
   }
 
-  /** Cuts, or extends with zeros. */
+  /** Truncates, or extends with zeros. */
   resize(length: number): void {
     if (length > this.#buffer.length) {
       const grown = Buffer.alloc(Math.max(length, 2 * this.#length, SPARE_BYTES_MIN))

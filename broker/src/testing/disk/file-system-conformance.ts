@@ -28,7 +28,7 @@ async function rejectsWith(promise: Promise<unknown>, code: string): Promise<voi
 }
 
 const CASES: Record<string, (fs: FileSystem, folder: string) => Promise<void>> = {
-  'a missing file is ENOENT however it is asked for': async (fs, folder) => {
+  'a missing file is ENOENT for every operation': async (fs, folder) => {
     const path = `${folder}/missing`
     await rejectsWith(fs.open(path), 'ENOENT')
     await rejectsWith(fs.open(path, { readonly: true }), 'ENOENT')
@@ -61,7 +61,7 @@ const CASES: Record<string, (fs: FileSystem, folder: string) => Promise<void>> =
     assert.deepEqual(await fs.readFile(`${folder}/many`), Buffer.concat([...buffers, ...buffers]))
   },
 
-  'a large write lands whole, however its buffers are cut': async (fs, folder) => {
+  'a large write lands whole, however it is split into buffers': async (fs, folder) => {
     const file = await fs.open(`${folder}/large`, { create: true })
     const bytes = Buffer.from(Uint32Array.from({ length: 600_000 }, (_, index) => index).buffer)
     const cuts = [0, 1, 1, 700_000, 1_048_576, 1_048_577, 1_572_864, 2_200_000, bytes.length]
@@ -91,7 +91,7 @@ const CASES: Record<string, (fs: FileSystem, folder: string) => Promise<void>> =
     assert.deepEqual(await fs.readFile(`${folder}/a`), Buffer.from([0, 0, 0, 0x78]))
   },
 
-  'truncate cuts and extends': async (fs, folder) => {
+  'truncate shortens and extends': async (fs, folder) => {
     const file = await fs.open(`${folder}/a`, { create: true })
     await file.write([Buffer.from('abcdef')], 0)
     await file.truncate(2)
@@ -128,7 +128,7 @@ const CASES: Record<string, (fs: FileSystem, folder: string) => Promise<void>> =
     assert.deepEqual(await fs.readDirectory(folder), [])
   },
 
-  'folders: parents are made, listings sorted, removal is recursive and may repeat': async (fs, folder) => {
+  'directories: parents are created, listings sorted, removal is recursive and idempotent': async (fs, folder) => {
     await fs.makeDirectory(`${folder}/x/y`)
     await fs.makeDirectory(`${folder}/x/y`)
     for (const name of ['b', 'a', 'c']) await fs.writeFileAtomic(`${folder}/x/${name}`, Buffer.from(name))
@@ -139,7 +139,7 @@ const CASES: Record<string, (fs: FileSystem, folder: string) => Promise<void>> =
     assert.equal(await fs.exists(`${folder}/x`), false)
   },
 
-  'rename replaces a file and moves a folder with its content': async (fs, folder) => {
+  'rename replaces a file and moves a directory with its content': async (fs, folder) => {
     await fs.writeFileAtomic(`${folder}/a`, Buffer.from('new'))
     await fs.writeFileAtomic(`${folder}/b`, Buffer.from('old'))
     await fs.rename(`${folder}/a`, `${folder}/b`)

@@ -1,9 +1,9 @@
 /**
  * The fault "hangs, then fails, and reports the error once" for real files, as part of `FaultyFileSystem`.
  *
- * While the disk hangs, no sync completes. Then write-back fails: the unsynced bytes that were appended to each open file turn
- * into zeros. As on Linux, the next sync of each such file reports the error, and so does the next shared sync; later ones
- * succeed. From the first hang on, syncs go through the broker's real `SyncQueue`.
+ * While the disk hangs, no sync completes. Then write-back fails: the unsynced bytes that were appended to each open
+ * file turn into zeros. As on Linux, the next sync of each such file reports the error, and so does the next shared
+ * sync; later ones succeed. From the first hang on, syncs go through the broker's real `SyncQueue`.
  */
 
 import { type Resolvers, withResolvers } from '@stratalog/proto'

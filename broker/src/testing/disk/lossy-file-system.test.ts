@@ -154,7 +154,7 @@ lossy('after the power cut nothing settles', async (fileSystem, folder) => {
   assert.equal(settled, 0)
 })
 
-test('faulty: each fault does what it says, for the files it concerns, until it is healed', async () => {
+test('faulty: each fault affects only the selected files, until it is healed', async () => {
   const { folder, cleanUp } = await folders()
   try {
     const fileSystem = new FaultyFileSystem(new NodeFileSystem())

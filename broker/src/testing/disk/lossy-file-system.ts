@@ -24,9 +24,9 @@ export interface PowerLossReport {
   /** Unsynced changes of files that were lost. */
   readonly lostChangeCount: number
   readonly lostBytes: number
-  /** Files whose next change was written in part. */
+  /** Files whose first lost write was partially applied. */
   readonly tornPaths: readonly string[]
-  /** Names created, moved or removed that are as before again. */
+  /** Number of creations, renames and removals that were undone. */
   readonly undoneNameCount: number
 }
 
@@ -34,7 +34,7 @@ interface NameChange {
   /** Directories whose sync commits it. */
   readonly folders: readonly string[]
   undo(): Promise<void>
-  /** It is durable: what undoing needed may go. */
+  /** Called when the change is durable, to delete what was kept for undoing it. */
   commit(): Promise<void>
 }
 
@@ -53,7 +53,7 @@ export class LossyFileSystem implements FileSystem {
     this.#attic = attic
   }
 
-  /** @param attic a directory of its own on the same disk as the files; what is in it is removed */
+  /** @param attic a dedicated directory on the same disk as the files; its content is deleted */
   static async create(attic: string): Promise<LossyFileSystem> {
     await rm(attic, { recursive: true, force: true })
     await mkdir(attic, { recursive: true })
@@ -112,13 +112,13 @@ export class LossyFileSystem implements FileSystem {
     if (await this.#disk.exists(path)) return this.#disk.makeDirectory(path)
     await this.makeDirectory(dirname(path))
     await this.#disk.makeDirectory(path)
-    // Files that were synced inside go with it: nothing leads to them.
+    // Undoing this also removes synced files inside, because they would be unreachable.
     this.#note([dirname(path)], () => rm(path, { recursive: true, force: true }))
   }
 
   async remove(path: string): Promise<void> {
     await this.#running()
-    // A directory is refused as the disk refuses it.
+    // For a directory, fail with the real file system's error.
     if ((await this.#isFolder(path)) === true) return unlink(path)
     const kept = this.#atticPath()
     await rename(path, kept)
@@ -147,7 +147,7 @@ export class LossyFileSystem implements FileSystem {
     await this.#running()
     const replaces = (await this.#isFolder(to)) === false && (await this.#disk.exists(from))
     const kept = this.#atticPath()
-    // A second name first: the replacement itself stays atomic, whenever the process is killed.
+    // Hard-link the old file first, so that the replacement stays atomic even if the process is killed.
     if (replaces) await link(to, kept)
     await this.#disk.rename(from, to)
     this.#unname(to)
@@ -209,7 +209,7 @@ export class LossyFileSystem implements FileSystem {
     return this.#stopped ? NEVER : Promise.resolve()
   }
 
-  /** Null when there is nothing of that name. */
+  /** Returns null if the path does not exist. */
   async #isFolder(path: string): Promise<boolean | null> {
     if (!(await this.#disk.exists(path))) return null
     return this.#disk.readDirectory(path).then(

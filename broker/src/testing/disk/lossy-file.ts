@@ -1,5 +1,5 @@
 /**
- * One file of {@link LossyFileSystem}: the real one, and the changes that only memory has.
+ * One file of {@link LossyFileSystem}: the real file, plus unsynced changes in memory.
  *
  * Invariant: reads see the real file with all changes applied in order; a sync applies those made before it began.
  * Syncs of one file run one after another.
@@ -14,7 +14,7 @@ type Change =
 export interface FileLoss {
   readonly changeCount: number
   readonly bytes: number
-  /** The first lost change was a write, and a beginning of it is there. */
+  /** The first lost change was a write, and a prefix of it reached the disk. */
   readonly isTorn: boolean
 }
 
@@ -30,7 +30,7 @@ export class LossyFile {
   #isOpen = true
   #syncing: Promise<void> = Promise.resolve()
 
-  /** @param onClosed it has neither handles nor changes any more */
+  /** @param onClosed called when the file has neither handles nor unsynced changes */
   constructor(path: string, handle: FileHandle, size: number, onClosed: () => void) {
     this.path = path
     this.#handle = handle
@@ -56,7 +56,7 @@ export class LossyFile {
     await this.#closeIfUnused()
   }
 
-  /** Its name is gone: no sync of others and no power cut concerns it. */
+  /** Marks the file as unlinked, so its unsynced changes are dropped when the last handle closes. */
   abandon(): void {
     this.#isNamed = false
     void this.#closeIfUnused().catch(() => {})
@@ -82,7 +82,7 @@ export class LossyFile {
     return wanted
   }
 
-  /** Brings the changes made so far to the disk. Errors: those of the disk; the changes then stay in memory. */
+  /** Writes and syncs the changes made so far. On a disk error they stay in memory. */
   sync(): Promise<void> {
     const upTo = this.#changes.at(-1)
     const sync = this.#syncing.then(() => this.#syncTo(upTo))
@@ -90,7 +90,7 @@ export class LossyFile {
     return sync
   }
 
-  /** Writes a beginning of the changes, and a part of the next one; the others are gone. */
+  /** Simulates a power loss: writes a prefix of the changes and part of the next one, and drops the rest. */
   async lose(random: () => number): Promise<FileLoss> {
     await this.#syncing
     const kept = Math.floor(random() * (this.#changes.length + 1))

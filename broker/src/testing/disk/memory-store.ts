@@ -18,14 +18,14 @@ export class MemoryStore implements KeyValueStore {
   /** Batches that are not durable, oldest first; the first one has the serial `#journalStart`. */
   #journal: (readonly StoreOperation[])[] = []
   #journalStart = 0
-  /** An append has failed: what follows is in no log that will be read. */
+  /** An append has failed, so later batches are lost when the store is next opened. */
   #isTorn = false
-  /** A sync has failed: nothing is taken any more. */
+  /** A sync has failed, so all further batches are rejected. */
   #isRefusing = false
   #closed = false
   /** Whether a step fails now. */
   fails: (step: StoreStep) => boolean = () => false
-  /** Which part of the unsynced batches is still there after a failed sync, 0 to 1. */
+  /** The fraction of unsynced batches that survives a failed sync, 0 to 1. */
   keptAfterFailedSync: () => number = () => 1
   /** Simulates the latency of a batch; null = none. Never resolves for a dead process. */
   pace: ((sync: boolean) => Promise<void> | null) | null = null
@@ -45,9 +45,9 @@ export class MemoryStore implements KeyValueStore {
   }
 
   /**
-   * The store as it is found after a power loss; this one refuses everything from then on.
+   * Returns the store as it is after a power loss. This instance then rejects every operation.
    *
-   * @param kept which part of the unsynced batches survives, 0 to 1.
+   * @param kept the fraction of unsynced batches that survives, 0 to 1.
    */
   crash(kept = 0): MemoryStore {
     this.#closed = true
@@ -59,7 +59,7 @@ export class MemoryStore implements KeyValueStore {
     return next
   }
 
-  /** The store as it is found after a stop of the process alone: the whole log is there, and still unsynced. */
+  /** Returns the store as it is after a process crash: the whole log survives, still unsynced. */
   kill(): MemoryStore {
     this.#closed = true
     const next = this.copy()
@@ -156,5 +156,5 @@ function applyTo(rows: Map<string, Buffer>, operations: readonly StoreOperation[
 }
 
 function failure(message: string, retriable = true): StoreError {
-  return new StoreError('STORE_FAILED', message, { path: 'memory', hint: 'A test asked for it.', retriable })
+  return new StoreError('STORE_FAILED', message, { path: 'memory', hint: 'A test injected this failure.', retriable })
 }

@@ -15,10 +15,10 @@ export function whyNoSmallDisks(): string | null {
   const mount = ['mount', '-t', 'tmpfs', '-o', 'size=64k', 'tmpfs', tmpdir()]
   const { status, stderr, error } = spawnSync('unshare', [...OWN_MOUNTS, ...mount], { encoding: 'utf8' })
   if (status === 0) return null
-  return (error?.message ?? stderr.trim().split('\n')[0]) || `unshare ended with status ${status}`
+  return (error?.message ?? stderr.trim().split('\n')[0]) || `unshare exited with status ${status}`
 }
 
-/** Runs a file with this process's Node where {@link mountSmallDisk} works. @param args the file and its arguments. */
+/** Spawns Node in a mount namespace in which {@link mountSmallDisk} works. `args` is the script and its arguments. */
 export function spawnWithSmallDisks(
   args: readonly string[],
   options: { readonly stdio: 'inherit' | 'pipe'; readonly env?: NodeJS.ProcessEnv },
@@ -27,7 +27,7 @@ export function spawnWithSmallDisks(
 }
 
 /**
- * Runs a file with this process's Node, with an empty disk of that size on a directory that exists. Other processes find the disk's files
+ * Spawns Node with an empty disk of `bytes` mounted on an existing directory. Other processes find the disk's files
  * below {@link rootSeenBy}.
  */
 export function spawnOnSmallDisk(
@@ -45,13 +45,13 @@ export function rootSeenBy({ pid }: ChildProcess): string {
   return `/proc/${pid}/root`
 }
 
-/** Mounts an empty disk of that size on a directory, which is made. */
+/** Creates the directory and mounts an empty disk of `bytes` on it. */
 export async function mountSmallDisk(folder: string, bytes: number): Promise<void> {
   await mkdir(folder, { recursive: true })
   await run('mount', ['-t', 'tmpfs', '-o', `size=${bytes}`, 'tmpfs', folder])
 }
 
-/** Takes a disk away with all that is on it. */
+/** Unmounts a disk and discards its content. */
 export async function unmountSmallDisk(folder: string): Promise<void> {
   await run('umount', ['--lazy', folder])
 }

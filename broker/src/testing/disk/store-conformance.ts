@@ -8,8 +8,8 @@ export interface StoreUnderTest {
   readonly store: KeyValueStore
   reopen(): Promise<KeyValueStore>
   /**
-   * From now on writes fail, as on a full disk, or do so no more. Returns false where that cannot be arranged. Left out for a
-   * store whose writes wait instead.
+   * Makes writes fail, as on a full disk, or succeed again. Returns false if that is not possible here. Omitted for a
+   * store whose writes block instead of failing.
    */
   failWrites?(failing: boolean): Promise<boolean>
   dispose(): Promise<void>
@@ -31,7 +31,7 @@ export function storeConformance(name: string, open: () => Promise<StoreUnderTes
 
 /** Registers the tests that apply to every store, including one whose writes wait instead of failing. */
 export function keepingConformance(name: string, open: () => Promise<StoreUnderTest>): void {
-  test(`${name}: values come back; missing ones are null`, async () => {
+  test(`${name}: values can be read back; missing ones are null`, async () => {
     const { store, dispose } = await open()
     await store.batch([put('a/1', 'one'), put('a/2', '')], { sync: true })
     assert.equal((await store.get('a/1'))?.toString(), 'one')
@@ -56,7 +56,7 @@ export function keepingConformance(name: string, open: () => Promise<StoreUnderT
     await dispose()
   })
 
-  test(`${name}: what was synced is there when it is opened again`, async () => {
+  test(`${name}: synced values survive reopening`, async () => {
     const { store, reopen, dispose } = await open()
     await store.batch(
       Array.from({ length: 2500 }, (_, i) => put(`k/${String(i).padStart(5, '0')}`, String(i))),
@@ -71,7 +71,7 @@ export function keepingConformance(name: string, open: () => Promise<StoreUnderT
 }
 
 function failureConformance(name: string, open: () => Promise<StoreUnderTest>): void {
-  test(`${name}: after a failed write it is reopened, and what is acknowledged then is there at the next start`, async (t) => {
+  test(`${name}: after a failed write and a reopen, acknowledged writes survive the next start`, async (t) => {
     const { store, reopen, failWrites, dispose } = await open()
     await store.batch([put('k/before', '1')], { sync: true })
     await store.batch([put('k/unsynced', '1')], { sync: false })
@@ -82,7 +82,7 @@ function failureConformance(name: string, open: () => Promise<StoreUnderTest>): 
     }
     await assert.rejects(store.batch([put('k/failed', 'x'.repeat(300))], { sync: true }), isRetriable)
     await assert.rejects(store.reopen(), isRetriable)
-    assert.equal((await store.get('k/before'))?.toString(), '1', 'what was there can be read on a full disk')
+    assert.equal((await store.get('k/before'))?.toString(), '1', 'existing values can be read on a full disk')
     await failWrites(false)
     const visited: string[] = []
     for await (const [key] of store.iterate(keysWithPrefix('k/'))) {

@@ -104,7 +104,8 @@ async function call(input: Buffer): Promise<void> {
   if (partitionCount > PARTITION_COUNT_MAX) request['partitionCount'] = PARTITION_COUNT_MAX
   for (const wait of ['maxWaitMs', 'timeoutMs']) if (wait in request) request[wait] = 1
   const answer = JSON.stringify(await client.call(method, request))
-  if (answer.includes('UNKNOWN_SERVER_ERROR')) throw new Error(`${method.path} answers ${answer.slice(0, 1_000)}`)
+  if (answer.includes('UNKNOWN_SERVER_ERROR'))
+    throw new Error(`${method.path} responded with ${answer.slice(0, 1_000)}`)
 }
 
 export const callTarget: FuzzTarget = {

@@ -68,7 +68,7 @@ const peerFrames: FuzzTarget = {
     return reader.push(input)
   },
   isRefusal: () => false,
-  // The lengths in front fit again, and so does the CRC of what looks like a batch at the end.
+  // Fixes the length prefixes, and the CRC of what looks like a batch at the end.
   repair: (input) => {
     if (input.length < FRAME_PREFIX_BYTES) return input
     input.writeUInt32BE(input.length - 4, 0)

@@ -1,4 +1,4 @@
-/** Records that state machines are replicated by, and the rows that they leave in the key-value store. */
+/** Fuzz targets for the records of the replicated state machines, and for their rows in the key-value store. */
 import type { FuzzTarget } from '@stratalog/proto/fuzzing'
 import { decodeRecord, encodeRecord } from '../../coordinator/consumer-groups/record-codec.ts'
 import { GroupRecordError } from '../../coordinator/consumer-groups/record-error.ts'
@@ -75,8 +75,14 @@ const transactionRecords: FuzzTarget = {
     const names = { alias: { producerId: 5, producerEpoch: 2, sequences: { a: 7 } }, renewedFrom: null }
     const registration = { transactionalId: 'ledger', firstEpoch: 2, joined: participants, ...names }
     const value = {
-      ...{ principal: 'User:ann', timeoutMs: 10_000, producerEpoch: 8, committedEpoch: 7, abandonedEpoch: null },
-      ...{ commits: [{ producerEpoch: 7, decidedAtMs: 5, participants }], successorId: null, registration },
+      principal: 'User:ann',
+      timeoutMs: 10_000,
+      producerEpoch: 8,
+      committedEpoch: 7,
+      abandonedEpoch: null,
+      commits: [{ producerEpoch: 7, decidedAtMs: 5, participants }],
+      successorId: null,
+      registration,
     }
     return [encodeTransactionRecord({ type: 'producer', producerId: 5, value }).value!]
   },

@@ -23,7 +23,7 @@ export class CutPeers implements PeerNetwork {
   readonly #isCut: (brokerId: number) => boolean
   #listener: PeerListener | null = null
   #routes: ReadonlyMap<number, PeerRoute> = new Map()
-  /** Those that the broker believes to be up. */
+  /** The peers that were last reported to the broker as up. */
   readonly #up = new Set<number>()
   readonly #identities = new Map<number, PeerIdentity>()
 
@@ -128,5 +128,5 @@ export class CutPeers implements PeerNetwork {
 }
 
 function unreachable(): StratalogError {
-  return new StratalogError('BROKER_NOT_AVAILABLE', 'the line to this broker is cut')
+  return new StratalogError('BROKER_NOT_AVAILABLE', 'the link to this broker is cut')
 }

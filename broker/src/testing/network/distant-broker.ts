@@ -4,7 +4,7 @@ import { startTestBroker, type TestBroker, type TestBrokerOptions } from '../tes
 import { SlowLine, type SlowLineOptions } from './slow-link.ts'
 
 export interface DistantBroker extends AsyncDisposable {
-  /** The address that leads over the slow link. */
+  /** The broker's address through the slow link. */
   readonly bootstrap: string
   readonly near: TestBroker
   readonly line: SlowLine

@@ -3,7 +3,7 @@ import { StratalogError } from '@stratalog/proto'
 import type { PeerIdentity } from '../../peer/peer-port.ts'
 import { PeerRequests } from '../../peer/peer-requests.ts'
 
-/** Lets a request through, or throws what the asker is to see. */
+/** Forwards a request, or throws the error that the sender should see. */
 export type RequestGate = (from: number, to: number, kind: string, send: () => Promise<Buffer>) => Promise<Buffer>
 
 export class LinkedRequests {
@@ -14,7 +14,7 @@ export class LinkedRequests {
     this.#gate = gate
   }
 
-  /** Adds a broker, or replaces it by its next run. */
+  /** Adds a broker, or replaces it with its next incarnation. */
   add(identity: PeerIdentity): PeerRequests {
     const requests = new PeerRequests(() => identity, {
       request: (to, kind, body) =>

@@ -1,6 +1,6 @@
 /**
- * A host between clients and a broker that sees data connections, and lets them pass, refuses them, or cuts each: after 2 MiB, or at the
- * broker's first byte.
+ * A middlebox between clients and a broker that recognizes data connections. It passes them, refuses them, or cuts each
+ * after 2 MiB or at the broker's first byte.
  */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'

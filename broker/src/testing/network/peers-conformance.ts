@@ -9,13 +9,13 @@ import { appendMessage, groupOf, heartbeat } from '../raft-messages.ts'
 import { RecordingPeerListener } from './recording-peer-listener.ts'
 import { inOwnMemory } from './sim-wire.ts'
 
-/** A network to try, and its time. */
+/** A network under test, with control over its clock. */
 export interface PeersSubject {
-  /** A broker's end of the network, not begun. */
+  /** Creates a broker's endpoint without starting it. */
   create(identity: () => PeerIdentity): Promise<PeerNetwork>
-  /** Lets time pass until it holds; fails after 10 s. */
+  /** Advances time until the condition holds. Fails after 10 s. */
   until(what: string, holds: () => boolean): Promise<void>
-  /** Lets time pass until the promise is settled. */
+  /** Advances time until the promise settles. */
   passing<T>(promise: Promise<T>): Promise<T>
   /** An address with no listener. */
   readonly nowhere: PeerAddress
@@ -111,7 +111,7 @@ async function rejectsWith(promise: Promise<unknown>, code: string, message: Reg
 const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
   'large batches are freed when they are sent, and those that arrive when they are released': async (cluster) => {
     const [one, two] = await cluster.pair()
-    // More than a socket takes at once.
+    // More than a socket accepts in one write.
     const original = dataBatch({ baseOffset: 3, valueBytes: 12_000_000 })
     const batch = inOwnMemory([original])
     adoptMemory(batch, batch.length)
@@ -144,7 +144,7 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
     assert.equal(two.peers.stats.messagesReceived, 2)
   },
 
-  'heartbeats of a thousand groups are one frame, and so are their answers': async (cluster) => {
+  'heartbeats of a thousand groups are one frame, and so are their responses': async (cluster) => {
     const [one, two] = await cluster.pair()
     two.listener.also = (message) => {
       const { group, term } = message
@@ -170,7 +170,7 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
     assert.equal(one.peers.stats.messagesUnsent, 2)
   },
 
-  'messages of a peer that must not replicate are dropped; its requests are answered': async (cluster) => {
+  'messages of a peer that must not replicate are dropped; its requests are served': async (cluster) => {
     const [one, two] = await cluster.pair()
     two.listener.mayReplicateNow = false
     one.peers.send(heartbeat(GROUP, ROUTE))
@@ -181,7 +181,7 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
     assert.equal(answer.toString(), 'hello')
   },
 
-  'a hundred requests at once, small and large, are each answered with their own answer': async (cluster) => {
+  'a hundred concurrent requests, small and large, each get their own response': async (cluster) => {
     const [one, two] = await cluster.pair()
     two.listener.handlers.set('double', async (asked, from) =>
       Buffer.concat([asked, asked, body(String(from.brokerId))]),
@@ -194,7 +194,7 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
     }
   },
 
-  'an error travels with all that it says': async (cluster) => {
+  'an error arrives with all its fields': async (cluster) => {
     const [one, two] = await cluster.pair()
     const thrown = new StratalogError('NOT_CONTROLLER', 'broker 3 is the controller', {
       leader: { leaderId: 3, leaderEpoch: 7, host: null, port: null },
@@ -251,7 +251,7 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
     assert.deepEqual([one.listener.events, two.listener.events], [[], []])
   },
 
-  'news reaches all peers that are up, or one, in order': async (cluster) => {
+  'announcements reach all peers that are up, or one, in order': async (cluster) => {
     const members = [await cluster.add(1), await cluster.add(2), await cluster.add(3)] as const
     await cluster.connect(...members)
     const [one, two, three] = members
@@ -301,7 +301,7 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
     assert.equal(one.peers.isUp(3), false)
   },
 
-  'a peer that goes and comes back is down and up again; messages flow again': async (cluster) => {
+  'a peer that restarts is reported down and up again; messages flow again': async (cluster) => {
     const [one, two] = await cluster.pair()
     await cluster.subject.passing(two.peers.close())
     await cluster.subject.until('it is down', () => !one.peers.isUp(2))
@@ -336,7 +336,7 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
     assert.deepEqual(one.listener.events, ['up 2'])
   },
 
-  'peers may be named before the beginning; after the end nothing happens': async (cluster) => {
+  'peers may be set before begin(); after close() nothing happens': async (cluster) => {
     const two = await cluster.add(2)
     const listener = new RecordingPeerListener()
     const peers = await cluster.subject.create(() => identityOf(1))

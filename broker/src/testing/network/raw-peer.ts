@@ -1,5 +1,5 @@
 /**
- * The other side of a peer connection as bytes, for tests: sends and receives single frames, also ones that no broker
+ * A raw endpoint of a peer connection, for tests. It sends and receives single frames, including ones that no broker
  * would send.
  */
 import { connect, createServer, type Server, type Socket } from 'node:net'
@@ -94,7 +94,7 @@ export class RawListener {
     })
   }
 
-  /** @param accept what to do with each connection. */
+  /** @param accept called for each connection */
   static async start(accept: (peer: RawPeer) => void): Promise<RawListener> {
     const listener = new RawListener(accept)
     await new Promise<void>((resolve) => listener.#server.listen(0, '127.0.0.1', resolve))

@@ -14,11 +14,11 @@ export class RecordingPeerListener implements PeerListener {
   /** `up 2`, `down 2`, in order. */
   readonly events: string[] = []
   readonly handlers: Map<string, RequestHandler> = new Map([['echo', async (body) => body]])
-  /** See the port. */
+  /** Set to false to make `mayReplicate` reject every peer. */
   mayReplicateNow = true
   knows: (peer: PeerIdentity) => boolean = () => true
   refuse: (peer: PeerIdentity) => string | null = () => null
-  /** Called besides. */
+  /** Called for each message after it is recorded. */
   also: ((message: Message<Buffer>) => void) | null = null
   #asked: PeerIdentity[] = []
 

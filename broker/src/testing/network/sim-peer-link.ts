@@ -25,7 +25,7 @@ interface Delivery {
   readonly other: SimPeerEnd | null
 }
 
-/** Messages of the current turn, and frames in flight, first one first. */
+/** The messages of the current turn, and the frames in flight, oldest first. */
 class Channel {
   readonly messages: Message<Buffer>[] = []
   readonly onTheWay: Delivery[] = []
@@ -41,12 +41,12 @@ export class SimLink {
   readonly #requests: PendingRequests
   #control = new Channel()
   #bulk = new Channel()
-  /** Those that a cut holds up. */
+  /** Announcements that are held up by a cut. */
   #announcements: Delivery[] = []
-  /** Each is tried in turn. */
+  /** The peer's addresses, which are tried in turn. */
   #addresses: readonly PeerAddress[]
   #address: PeerAddress
-  /** Whom it is connected with; null while it is not. */
+  /** The connected peer; null while disconnected. */
   #other: SimPeerEnd | null = null
   /** The identity that this broker last sent. */
   #presented: PeerIdentity
@@ -111,11 +111,11 @@ export class SimLink {
     this.#cancelConnect = this.#network.clock.schedule(this.#network.delayMs(), () => this.#connect())
   }
 
-  /** Called once a ping interval. */
+  /** Called once per ping interval. */
   tick(): void {
     if (this.#other === null) return
     this.#announce()
-    // The notice of its end may have been lost in a cut; its host repeats it at the next ping.
+    // A cut may have hidden the peer's exit. Its host resets the connection at the next ping.
     if (this.#other.listener === null && !this.#own.isCutOff(this.#other)) {
       this.lose('the other side closed it')
       return
@@ -137,7 +137,7 @@ export class SimLink {
     return this.#other?.identity() ?? null
   }
 
-  /** The connection is lost: reconnects. */
+  /** Handles a lost connection, and schedules a reconnect. */
   lose(reason: string): void {
     const wasUp = this.#other !== null
     this.#other = null

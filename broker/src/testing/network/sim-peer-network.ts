@@ -1,8 +1,8 @@
 /**
  * The network between simulated brokers: delays, losses, duplicates, reordering and cuts, by seed.
  *
- * One for a cluster. Deterministic: time comes from the Clock, randomness from `random`, and events at one time happen
- * in the order in which they were sent.
+ * A cluster has one instance. Deterministic: time comes from the Clock, randomness from `random`, and simultaneous
+ * events happen in the order in which they were sent.
  */
 import { invariant } from '@stratalog/proto'
 import type { PeerAddress, PeerIdentity } from '../../peer/peer-port.ts'
@@ -68,7 +68,7 @@ export class SimPeerNetwork implements SimMedium {
     return this.#brokers.get(port) ?? null
   }
 
-  /** Drops everything from one broker to another, also what is in flight, without notice. */
+  /** Silently drops all traffic from one broker to another, including messages in flight. */
   cut(from: number, to: number): void {
     this.#cuts.add(`${from}>${to}`)
   }
@@ -98,12 +98,15 @@ export class SimPeerNetwork implements SimMedium {
     return delayMinMs + this.random() * (delayMaxMs - delayMinMs)
   }
 
-  /** Without a rate no random number is drawn, so that a disabled fault does not change the course of a seed. */
+  /**
+   * Returns true with probability `rate`. A rate of 0 draws no number, so a disabled fault does not change a seed's
+   * run.
+   */
   happens(rate: number): boolean {
     return rate > 0 && this.random() < rate
   }
 
-  /** A broker's process has ended: its host notifies connected brokers after a delay, unless the network is cut. */
+  /** Removes a broker whose process has exited. Its peers are notified after a delay, unless the link is cut. */
   leave(broker: SimPeerEnd): void {
     this.#brokers.delete(broker.address.port)
     for (const other of this.#brokers.values()) {

@@ -10,11 +10,11 @@ export interface SimNetworkFaults {
   /** The minimum and maximum one-way delay. */
   readonly delayMinMs: number
   readonly delayMaxMs: number
-  /** Raft messages that vanish. */
+  /** The rate of lost Raft messages. */
   readonly lossRate: number
-  /** Raft messages that arrive twice. */
+  /** The rate of duplicated Raft messages. */
   readonly duplicationRate: number
-  /** Raft messages that are overtaken by later ones: they take up to ten times as long. */
+  /** The rate of reordered Raft messages, which take up to ten times as long. */
   readonly reorderRate: number
   /** The rate of Raft messages that are refused for lack of capacity, which is reported to the sender. */
   readonly refusalRate: number
@@ -29,7 +29,7 @@ export interface SimPeerEnd {
   readonly address: PeerAddress
   readonly identity: () => PeerIdentity
   readonly stats: PeerStats
-  /** Null while it takes no part in the network. */
+  /** Null before the endpoint is started and after it is closed. */
   readonly listener: PeerListener | null
   /** The host of `gone` reports that its process has ended. */
   onReset(gone: SimPeerEnd): void

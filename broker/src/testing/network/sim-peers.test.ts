@@ -135,7 +135,7 @@ test('a short cut is not noticed; what is announced in it arrives late, in order
   assert.deepEqual([ends[0].isUp(2), ends[1].isUp(1)], [true, true])
 })
 
-test('messages are lost, doubled and reordered as often as was asked for; news is not', async () => {
+test('messages are lost, duplicated and reordered at the configured rates; announcements are not', async () => {
   const { clock, network, ends, listeners } = await pair(7)
   network.faults = { ...GOOD_NETWORK, lossRate: 0.2, duplicationRate: 0.1, reorderRate: 0.3 }
   for (let term = 1; term <= 1_000; term++) {
@@ -158,7 +158,7 @@ test('messages are lost, doubled and reordered as often as was asked for; news i
   )
 })
 
-test('the same seed gives the same course, another seed another', async () => {
+test('the same seed gives the same run, and a different seed a different one', async () => {
   const course = async (seed: number) => {
     const { clock, network, ends, listeners } = await pair(seed)
     network.faults = { ...GOOD_NETWORK, lossRate: 0.2, duplicationRate: 0.2, reorderRate: 0.2, refusalRate: 0.1 }
@@ -173,7 +173,7 @@ test('the same seed gives the same course, another seed another', async () => {
   assert.notDeepEqual(await course(3), await course(4))
 })
 
-test('requests time out when they or their answers are lost', async () => {
+test('requests time out when they or their responses are lost', async () => {
   const { clock, network, ends } = await pair()
   network.faults = { ...GOOD_NETWORK, requestLossRate: 1 }
   const asked = ends[0].request(2, 'echo', Buffer.from('x'), 500)

@@ -39,7 +39,7 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
   #cancelTicks: (() => void) | null = null
   #isClosed = false
 
-  /** Made by SimPeerNetwork.create. */
+  /** Use SimPeerNetwork.create instead. */
   constructor(network: SimMedium, address: PeerAddress, identity: () => PeerIdentity) {
     this.#network = network
     this.address = address
@@ -48,7 +48,7 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
     this.#requests = new PendingRequests(network.clock)
   }
 
-  /** Null before the start and after the end. */
+  /** Null before `begin` and after `close`. */
   get listener(): PeerListener | null {
     return this.#isClosed ? null : this.#listener
   }
@@ -136,7 +136,7 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
     this.#isClosed = true
     this.#cancelTicks?.()
     for (const link of this.#links.values()) link.close('this broker stops')
-    this.#requests.failAll(() => new StratalogError('SHUTTING_DOWN', 'this broker stops before there is an answer'))
+    this.#requests.failAll(() => new StratalogError('SHUTTING_DOWN', 'this broker stops before a response arrives'))
     this.#network.leave(this)
     return Promise.resolve()
   }
@@ -162,8 +162,10 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
   }
 
   /**
-   * Handshake in both directions. @param brokerId the expected broker; null for any. @returns the reason for a refusal,
-   * or null. Without a listener it is refused like a closed port.
+   * Runs the handshake in both directions, and returns the rejection or null. A peer without a listener refuses like a
+   * closed port.
+   *
+   * @param brokerId the expected broker; null for any
    */
   greet(other: SimPeerEnd | null, brokerId: number | null): Rejection | null {
     const theirs = other?.listener ?? null
@@ -197,7 +199,7 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
     this.#network.clock.schedule(this.#network.delayMs(), () => {
       const { listener } = other
       if (listener === null || this.#isLost(other)) return
-      invariant(sent.kind === 'request', 'a request stays one')
+      invariant(sent.kind === 'request', 'a request decodes as a request')
       // Broken invariants are not caught: they end the simulation.
       void listener
         .onRequest(sent.request, sent.body, from)
@@ -227,7 +229,7 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
     return this.isCutOff(other) || this.#network.happens(this.#network.faults.requestLossRate)
   }
 
-  /** A broker may have another address, or be another process than the connected one. */
+  /** Applies a new route, and drops the connection if another process is now registered under that id. */
   #update(link: SimLink, route: PeerRoute): void {
     if (this.#links.get(link.brokerId) !== link) return
     link.reroute(route)
@@ -235,10 +237,10 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
       link.lose('another process is registered')
   }
 
-  /** The listener is called after the caller has finished. */
+  /** Removes a link. The listener is notified asynchronously, after the caller has finished. */
   #drop(link: SimLink): void {
     this.#links.delete(link.brokerId)
-    queueMicrotask(() => link.close('it is no peer any more'))
+    queueMicrotask(() => link.close('it is no longer a peer'))
   }
 
   #flushLater(): void {

@@ -1,4 +1,4 @@
-/** The wire of the simulated network: the bytes of the real one, from Buffers of one side to Buffers of the other. */
+/** Passes frames of the simulated network through the real codec, so that sender and receiver share no memory. */
 import { invariant } from '@stratalog/proto'
 import { adoptAppends, decodeFrame, encodeFrame, FRAME_PREFIX_BYTES, type PeerFrame } from '../../peer/frame-codec.ts'
 
@@ -8,12 +8,12 @@ export function overTheWire(frame: PeerFrame): PeerFrame {
   const bytes = frame.kind === 'raft' && payload.length > 0 ? inOwnMemory(payload) : null
   const decoded = decodeFrame(Buffer.from(head.subarray(FRAME_PREFIX_BYTES)), bytes ?? Buffer.concat(payload))
   invariant(decoded.kind === 'frame', () => `a frame does not survive the wire: ${JSON.stringify(decoded)}`)
-  // However small, so that a use of freed memory shows in every run.
+  // Adopt even small buffers, so that a use after free shows in every run.
   if (bytes !== null) adoptAppends(decoded.frame, bytes)
   return decoded.frame
 }
 
-/** A joined copy that shares its memory with nothing. */
+/** Concatenates the pieces into a buffer that shares no memory. */
 export function inOwnMemory(pieces: readonly Uint8Array[]): Buffer {
   const copy = Buffer.allocUnsafeSlow(pieces.reduce((sum, { length }) => sum + length, 0))
   let position = 0

@@ -4,7 +4,7 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { test } from 'node:test'
 import { SlowLine } from './slow-link.ts'
 
-/** Sends back what it gets, and keeps its connections until disposed. */
+/** An echo server that keeps its connections open until disposed. */
 async function startEcho(): Promise<{ port: number } & AsyncDisposable> {
   const sockets = new Set<Socket>()
   const server = createServer((socket) => {
@@ -22,7 +22,7 @@ async function startEcho(): Promise<{ port: number } & AsyncDisposable> {
   }
 }
 
-/** Sends bytes and waits until they are back. @returns how long that took, ms. */
+/** Sends bytes, waits for their echo, and returns the round-trip time, ms. */
 async function thereAndBack(port: number, bytes: Buffer): Promise<number> {
   const socket = connect(port, '127.0.0.1')
   await once(socket, 'connect')
@@ -44,7 +44,7 @@ async function thereAndBack(port: number, bytes: Buffer): Promise<number> {
   return tookMs
 }
 
-test('a line takes its rate for all connections together, and its delay for each', async () => {
+test('the connections of a link share its bandwidth, and each has its delay', async () => {
   await using echo = await startEcho()
   await using line = new SlowLine({ bytesPerSecond: 1_000_000, delayMs: 50 })
   const port = await line.leadTo(() => echo.port)

@@ -13,9 +13,9 @@ import { invariant } from '@stratalog/proto'
 
 /** The link's properties in each direction. */
 export interface SlowLineOptions {
-  /** Bytes a second; 0 = as many as come. */
+  /** Bandwidth in bytes per second; 0 = unlimited. */
   readonly bytesPerSecond: number
-  /** From one end to the other, ms: half a round trip. */
+  /** One-way delay, ms. */
   readonly delayMs: number
 }
 
@@ -27,7 +27,7 @@ const PACKET_BYTES = 4 * 1024
 /** Maximum bytes that the receiver may leave unread. */
 const UNREAD_BYTES_MAX = 1024 * 1024
 
-/** See the file's header. */
+/** A TCP relay with limited bandwidth and a fixed delay, which all its connections share. */
 export class SlowLine implements AsyncDisposable {
   readonly #servers: Server[] = []
   readonly #sockets = new Set<Socket>()
@@ -39,7 +39,7 @@ export class SlowLine implements AsyncDisposable {
     this.#down = new Lane(options)
   }
 
-  /** Bytes that have gone in, towards the targets and back. */
+  /** Bytes that have entered the link, towards the targets (`up`) and back (`down`). */
   get carriedBytes(): { readonly up: number; readonly down: number } {
     return { up: this.#up.carriedBytes, down: this.#down.carriedBytes }
   }
@@ -95,7 +95,7 @@ interface Flow {
 
 interface Packet {
   readonly flow: Flow
-  /** Null is the end of the connection, which comes behind its bytes. */
+  /** Null marks the end of the connection, which is delivered after its bytes. */
   readonly bytes: Buffer | null
   /** When its last byte has left the queue. */
   readonly leavesMs: number

@@ -128,7 +128,9 @@ const ACL = {
 const VERIFIER = {
   mechanism: SCRAM_MECHANISMS['SCRAM-SHA-256'],
   iterations: 4096,
-  ...{ salt: Buffer.from('salt'), storedKey: Buffer.alloc(32, 1), serverKey: Buffer.alloc(32, 2) },
+  salt: Buffer.from('salt'),
+  storedKey: Buffer.alloc(32, 1),
+  serverKey: Buffer.alloc(32, 2),
 }
 
 const SECURITY: readonly GrpcRow[] = [

@@ -1,9 +1,9 @@
 /**
- * The permissions that each HTTP operation requires. They come from `x-rights` in the OpenAPI description if it names a single
- * permission, and are listed here otherwise.
+ * The permissions that each HTTP operation requires. They come from `x-rights` in the OpenAPI description if it names a
+ * single permission, and are listed here otherwise.
  *
- * A new operation with required fields or parameters needs an entry in {@link REQUESTS} that makes its request valid. Changes use
- * `dryRun` if the operation supports it.
+ * A new operation with required fields or parameters needs an entry in {@link REQUESTS} that makes its request valid.
+ * Changes use `dryRun` if the operation supports it.
  */
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -44,22 +44,25 @@ export interface HttpRow extends RightsRow<HttpTarget> {
 }
 
 const PATH: Readonly<Record<string, string>> = {
-  ...{
-    topic: TOPIC,
-    partition: '0',
-    offset: '0',
-    group: GROUP,
-    queue: TOPIC,
-    job: '0-0-1-1',
-    brokerId: '1',
-    user: 'bob',
-  },
+  topic: TOPIC,
+  partition: '0',
+  offset: '0',
+  group: GROUP,
+  queue: TOPIC,
+  job: '0-0-1-1',
+  brokerId: '1',
+  user: 'bob',
 }
 const REFUSALS = { topic: 29, group: 30, cluster: 31 } as const
 const RIGHT = /^([\w-]+) on the (topic|group|cluster)(?:$|[;,] \w)/
 const ACL = {
-  ...{ principal: 'User:bob', host: '*', permission: 'allow', operation: 'read' },
-  ...{ resourceType: 'topic', pattern: 'literal', resourceName: 'x' },
+  principal: 'User:bob',
+  host: '*',
+  permission: 'allow',
+  operation: 'read',
+  resourceType: 'topic',
+  pattern: 'literal',
+  resourceName: 'x',
 }
 
 function need(refusal: Refusal, ...anyOf: RightName[]): Need {
@@ -109,7 +112,8 @@ const REQUESTS: Readonly<Record<string, Request | readonly Request[]>> = {
   },
   deleteGroup: { group: OTHER_GROUP },
   deleteOffsets: {
-    ...{ group: OTHER_GROUP, query: `topic=${TOPIC}` },
+    group: OTHER_GROUP,
+    query: `topic=${TOPIC}`,
     needs: [need(30, 'delete group'), need(29, 'read topic')],
   },
   writeRecords: { body: { records: [{ value: 'x' }] } },

@@ -271,8 +271,13 @@ const REPLICAS: readonly KafkaRow[] = [
 const ACL = { resourceType: 2, resourceName: NEW_TOPIC, resourcePatternType: 3, principal: 'User:bob', host: '*' }
 /** Both 1 and null match any value. */
 const ACLS_OF_BOB = {
-  ...{ resourceTypeFilter: 1, resourceNameFilter: null, patternTypeFilter: 1 },
-  ...{ principalFilter: 'User:bob', hostFilter: null, operation: 1, permissionType: 1 },
+  resourceTypeFilter: 1,
+  resourceNameFilter: null,
+  patternTypeFilter: 1,
+  principalFilter: 'User:bob',
+  hostFilter: null,
+  operation: 1,
+  permissionType: 1,
 }
 const QUOTA = { entity: [{ entityType: 'user', entityName: 'bob' }], ops: [{ key: 'producer_byte_rate', value: 1000 }] }
 
@@ -304,8 +309,12 @@ const GROUPS: readonly KafkaRow[] = [
   row(
     [ConsumerGroupHeartbeat, 1],
     {
-      ...{ groupId: 'subscribed', memberId: 'm', memberEpoch: 0, rebalanceTimeoutMs: 10_000 },
-      ...{ subscribedTopicNames: [TOPIC], topicPartitions: [] },
+      groupId: 'subscribed',
+      memberId: 'm',
+      memberEpoch: 0,
+      rebalanceTimeoutMs: 10_000,
+      subscribedTopicNames: [TOPIC],
+      topicPartitions: [],
     },
     [need(30, 'read group'), need(29, 'describe topic')],
   ),

@@ -26,7 +26,7 @@ import { GROUP, type GrpcTarget, type KafkaTarget, NEW_TOPIC, type RightName, TO
 
 const ADMIN: Principal = { kind: 'User', name: 'admin' }
 const ALICE: Principal = { kind: 'User', name: 'alice' }
-/** For the list of queues. */
+/** A queue, so that the list of queues is not empty. */
 const QUEUE = 'jobs'
 const BYTES = 2 ** 30
 

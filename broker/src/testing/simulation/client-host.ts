@@ -9,9 +9,9 @@ export interface ClientPartition {
   readonly topic: string
   readonly topicId: Buffer
   readonly partition: number
-  /** Over all topics; names it in the history. */
+  /** The partition's number in the history, unique across topics. */
   readonly number: number
-  /** Whether it is part of the history: topics that are to be deleted are not. */
+  /** Whether it is part of the history. Temporary and compacted topics are not. */
   readonly recorded: boolean
   /** Whether it is written and read only now and then. */
   readonly isIdle: boolean

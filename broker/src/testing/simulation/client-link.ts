@@ -19,7 +19,7 @@ export interface ClientCall<T> {
   readonly brokerId: number
   readonly connection: Connection
   readonly timeoutMs: number
-  /** Happens at the broker; `respond` at most once. */
+  /** Runs on the broker. Must call `respond` at most once. */
   readonly ask: (core: BrokerCore, respond: (answer: T) => void) => void
   /** Called on the client exactly once; null = unknown outcome. */
   readonly answered: (answer: T | null) => void

@@ -1,7 +1,7 @@
 /**
  * The clients of a simulated cluster: producers that write to every partition, and for each partition a consumer.
  *
- * What they do and see goes into the history; the observer checks it against the disks as it happens.
+ * Their operations and results go into the history, and the observer checks them against the disks immediately.
  */
 import type { Random } from 'raft-ts/testing'
 import type { ClientHost, ClientPartition } from './client-host.ts'
@@ -15,7 +15,7 @@ import { SimTransactions } from './sim-transactions.ts'
 import type { World } from './world.ts'
 
 const CLIENT_DELAY_MAX_MS = 4
-/** Mean time between two moments at which idle partitions are written, and between two reads of one, ms. */
+/** Mean time between writes to idle partitions, and between reads of each, ms. */
 const IDLE_WRITE_EVERY_MS = 8000
 const IDLE_READ_EVERY_MS = 5000
 /** Clients that write transactions, if there are any. */
@@ -94,12 +94,12 @@ export class Clients implements ClientHost {
     if (idlePartitionCount > 0) this.#writeIdle()
   }
 
-  /** Running batches and reads continue. */
+  /** Stops new writes. Batches in flight and reads continue. */
   stopProducing(): void {
     this.#producing = false
   }
 
-  /** A topic is there to be used. */
+  /** Starts producing to and consuming from a new topic. */
   addTopic({ name: topic, topicId, partitionCount, recorded, isIdle, isCompacted }: UsedTopic): void {
     for (let partition = 0; partition < partitionCount; partition++) {
       const number = this.#partitions.length
@@ -184,7 +184,7 @@ export class Clients implements ClientHost {
     next()
   }
 
-  /** @param isCompacted which partitions it writes to: of the others there is a history, in which no record may be missing. */
+  /** @param isCompacted writes to compacted partitions instead of recorded ones, whose history must have no gaps */
   #runTransactions(producer: number, random: Random, isCompacted: boolean): void {
     const transactions = new SimTransactions(this, {
       producer,
@@ -199,7 +199,7 @@ export class Clients implements ClientHost {
     void transactions.run()
   }
 
-  /** Writes a record to some idle partitions, one to all at once, again and again. */
+  /** Periodically writes a record to a random subset of the idle partitions, from one to all. */
   #writeIdle(): void {
     const random = this.#idleRandom
     this.world.after(random.between(1, 2 * IDLE_WRITE_EVERY_MS), () => {

@@ -34,7 +34,7 @@ interface Written {
 }
 
 export class CompactedLedger {
-  /** Exclusive end of what is known. */
+  /** The exclusive end of the offsets that the ledger has recorded. */
   end = 0
   /** By offset. */
   readonly #records = new Map<number, Written>()
@@ -83,7 +83,7 @@ export class CompactedLedger {
       for (const { offset, key, value } of decodeBatchSync(bytes, position)) {
         const known = this.#records.get(offset)
         if (known?.value !== String(value)) return `${String(value)} at ${offset}, where ${known?.value} was`
-        if (known.isAborted) return `${known.value} at ${offset} was aborted, and no marker says so`
+        if (known.isAborted) return `${known.value} at ${offset} was aborted, but has no abort marker`
         last.set(String(key), known.value)
       }
     }

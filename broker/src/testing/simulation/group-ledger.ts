@@ -24,7 +24,7 @@ export class GroupLedger {
   /** Next sequence of each producer and epoch. */
   readonly #sequences = new Map<string, number>()
   acknowledgedCount = 0
-  /** Highest end that a leader has shown to readers of committed transactions, and the latest term of one that has. */
+  /** The highest end that any leader has exposed to read-committed consumers, and the latest term of such a leader. */
   #readable = { term: 0, end: 0 }
 
   constructor(name: string) {
@@ -36,7 +36,7 @@ export class GroupLedger {
     return this.batches.at(-1)?.end ?? 0
   }
 
-  /** A replica holds this batch below its high watermark. */
+  /** Records a batch that a replica holds below its high watermark. */
   note(batch: SeenBatch, by: string): void {
     const known = this.#indexByBase.get(batch.base)
     if (known !== undefined) {
@@ -57,12 +57,11 @@ export class GroupLedger {
     hold(
       claim.crc === batch.crc && claim.epoch === batch.epoch,
       'committed-immutable',
-      () =>
-        `${this.name}: ${describe(batch)} of ${by} is not what ${claim.by} said: crc ${claim.crc} epoch ${claim.epoch}`,
+      () => `${this.name}: ${describe(batch)} of ${by} differs from ${claim.by}: crc ${claim.crc} epoch ${claim.epoch}`,
     )
   }
 
-  /** A reader got this batch, or a producer an acknowledgement of it. */
+  /** Records that a consumer read this batch, or that a producer received its acknowledgement. */
   claim(base: number, crc: number, epoch: number, by: string): void {
     const index = this.#indexByBase.get(base)
     if (index !== undefined) {
@@ -89,7 +88,10 @@ export class GroupLedger {
     this.#claims.set(base, { crc, epoch, by })
   }
 
-  /** A leader shows records up to there: later ones must not show less, as those are committed and decided. */
+  /**
+   * Records a leader's readable end. Later leaders must not expose less, because those records are committed and
+   * decided.
+   */
   showReadable(term: number, end: number, by: string): void {
     const known = this.#readable
     hold(
@@ -100,13 +102,14 @@ export class GroupLedger {
     this.#readable = { term: Math.max(term, known.term), end: Math.max(end, known.end) }
   }
 
-  /** At the end, when all replicas were read: every claim must have come true. */
+  /** Checks that every claim was confirmed by a replica. Call it after all replicas were read. */
   finish(): void {
     const [claim] = this.#claims
     hold(
       claim === undefined,
       'acknowledged-kept',
-      () => `${this.name}: what ${claim?.[1].by} was told of ${claim?.[0]} is gone; committed up to ${this.end}`,
+      () =>
+        `${this.name}: the batch at ${claim?.[0]}, reported by ${claim?.[1].by}, is lost; committed up to ${this.end}`,
     )
   }
 
@@ -118,7 +121,7 @@ export class GroupLedger {
     )
   }
 
-  /** Each sequence of a producer is in the log once, and in order. */
+  /** Checks that each sequence of a producer is in the log once, and in order. */
   #follow(batch: SeenBatch, by: string): void {
     const { producerId, producerEpoch, baseSequence, recordCount } = batch
     if (producerId === null || baseSequence === null || batch.isControl) return

@@ -12,10 +12,10 @@ import type { SimBroker } from './sim-broker.ts'
 import type { SimCluster } from './sim-cluster.ts'
 import { hold, type InvariantName } from './violation.ts'
 
-/** Time in which a healed cluster must have recovered, virtual ms: the second for each idle partition, as few are moved at a time. */
+/** Time limit for recovery, virtual ms. Each idle partition adds RECOVERY_MS_EACH, because few are moved at a time. */
 const RECOVERY_MS = 120_000
 const RECOVERY_MS_EACH = 1000
-/** Time in which everything must be written again once a broker is lost, virtual ms. */
+/** Time limit for all partitions to accept writes again after a broker is lost, virtual ms. */
 const LOSS_MS = 15_000
 const STEP_MS = 200
 
@@ -56,7 +56,7 @@ export class Healing {
     return tookMs
   }
 
-  /** Without the broker that leads most partitions, each has a leader soon and takes a batch. */
+  /** Checks that after losing the broker that leads most partitions, each soon has a leader and accepts a batch. */
   async #loseOne(): Promise<void> {
     const { world, brokers } = this.#cluster
     const [lost] = [...brokers.values()].sort((a, b) => b.leadCount() - a.leadCount())
@@ -130,7 +130,7 @@ export class Healing {
       if (this.#clients.isGone(partition)) continue
       const end = this.#operator.boundsOf(partition)?.visibleEnd ?? 0
       if (position < end) {
-        return `the consumer of ${partition.topic}-${partition.partition} stands at ${position} of ${end}`
+        return `the consumer of ${partition.topic}-${partition.partition} is at offset ${position} of ${end}`
       }
     }
     return null
@@ -175,7 +175,7 @@ export class Healing {
     for (const [broker, groups] of open) {
       for (const group of broker.damagedGroups) {
         const differing = this.#operator.isGone(group) || !groups.has(group) ? null : this.#differingIn(group, open)
-        if (differing !== null) return `the damage of ${group} on broker ${broker.id} is not repaired: ${differing}`
+        if (differing !== null) return `the corruption of ${group} on broker ${broker.id} is not repaired: ${differing}`
       }
     }
     return null
@@ -201,7 +201,7 @@ export class Healing {
 /** The groups of which each broker has a replica. */
 type OpenGroups = ReadonlyMap<SimBroker, ReadonlySet<string>>
 
-/** Whether replicas differ in their bytes, whatever their segments are; null if not. */
+/** Compares the replicas' bytes regardless of segment boundaries. Describes a difference, or returns null. */
 function differingIn(group: string, open: OpenGroups): string | null {
   let first: { readonly id: number; readonly bytes: Buffer } | null = null
   for (const [broker, groups] of open) {
@@ -213,7 +213,7 @@ function differingIn(group: string, open: OpenGroups): string | null {
     first ??= { id: broker.id, bytes }
     // A replica may have received the log from a later offset on.
     const same = first.bytes.length === bytes.length ? first.bytes.equals(bytes) : endsAlike(first.bytes, bytes)
-    if (!same) return `brokers ${first.id} and ${broker.id} hold other bytes`
+    if (!same) return `brokers ${first.id} and ${broker.id} hold different bytes`
   }
   return null
 }

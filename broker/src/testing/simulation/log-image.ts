@@ -80,7 +80,7 @@ export class LogImage {
     return this.batches.at(-1)?.end ?? 0
   }
 
-  /** Whether it is an image of this file system; a crash makes another one. */
+  /** Whether this is an image of `fileSystem`. A crash creates a new file system. */
   isOf(fileSystem: FakeFileSystem): boolean {
     return this.#fileSystem === fileSystem
   }
@@ -112,7 +112,7 @@ export class LogImage {
     return batch !== undefined && batch.base === base ? batch : null
   }
 
-  /** Index of the first batch that ends behind `offset`. */
+  /** Index of the first batch that ends after `offset`. */
   indexAt(offset: number): number {
     let low = 0
     let high = this.batches.length
@@ -144,7 +144,7 @@ export class LogImage {
         continue
       }
       const inode = this.#fileSystem.inode(path)
-      invariant(inode !== null, () => `${path} is no file`)
+      invariant(inode !== null, () => `${path} is not a file`)
       this.#files.push({ path, inode, rewriteCount: inode.rewriteCount, position: 0 })
     }
   }

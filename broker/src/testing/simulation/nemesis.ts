@@ -1,8 +1,8 @@
 /**
- * Injects faults one after another, of the kinds that the seed allows, each for a while.
- * Invariant: every fault is one that the cluster must survive. Disks lose only unsynced data, except for one broker
- * whose disk may destroy everything: a minority of every partition's replicas. It is not struck again before its
- * replicas were replaced.
+ * Injects faults one after another, of the kinds that the seed allows, each for a limited time.
+ *
+ * Invariant: the cluster must survive every fault. Disks lose only unsynced data, except on one chosen broker, which
+ * holds a minority of every partition's replicas. Its disk is not corrupted again until its replicas are replaced.
  */
 import { lastOffsetOf, sizeOf } from '@stratalog/proto/records'
 import { bridge, halves, isolate, oneWay, type Random, ring } from 'raft-ts/testing'
@@ -24,7 +24,7 @@ type BrokerStrike =
   | 'failing-store'
   | 'skew'
 
-/** Makes faults until it is stopped. */
+/** Injects faults until it is stopped. */
 export class Nemesis {
   readonly #cluster: SimCluster
   readonly #operator: Operator
@@ -192,7 +192,7 @@ export class Nemesis {
     world.after(this.#random.between(500, 8000), () => broker.clock.run(1))
   }
 
-  /** The disk of the marked broker destroys something, and the broker restarts with the rest. */
+  /** Destroys synced data on the chosen broker's disk, and restarts the broker with what remains. */
   #strikeDisk(kind: 'wipe' | 'old-copy' | 'bit-flip' | 'cut-file'): boolean {
     const broker = this.#cursed
     const random = this.#random
@@ -225,7 +225,7 @@ export class Nemesis {
           fileSystem.flipBit(file.path, random.below(length), random.below(8))
           if (random.chance(0.5)) return true
         } else {
-          // Only a process that does not run can lose bytes of an open file.
+          // A file can be truncated only while no process has it open.
           broker.kill()
           fileSystem.cutFile(file.path, random.below(length))
         }
@@ -237,7 +237,10 @@ export class Nemesis {
     return true
   }
 
-  /** Whether a partition has too few replicas to lose one: those of the coordinators' topics begin on the brokers that are up. */
+  /**
+   * Whether the broker holds a replica of a partition with too few replicas to lose one. That happens to the
+   * coordinators' topics, which start on the brokers that are up.
+   */
   #isNeeded({ id }: SimBroker): boolean {
     return this.#cluster.running().some((other) => {
       const partitions = [...(other.image()?.topicsById.values() ?? [])].flatMap((topic) => topic.partitions)
@@ -254,14 +257,14 @@ export class Nemesis {
     return known.length === this.#cluster.options.brokerCount && known.every((run) => !runs.includes(run))
   }
 
-  /** The run under which a broker is registered, as each of those that run has it. */
+  /** The broker's registered run, according to each running broker. */
   #registeredRuns({ id }: SimBroker): string[] {
     return this.#cluster.running().flatMap((other) => other.image()?.brokers.get(id)?.run ?? [])
   }
 
   /**
-   * A log file of the broker, and how many of its bytes may be destroyed: those that are known to be flushed. Damage
-   * after them looks like a torn write.
+   * Picks a log file of the broker, and the number of its bytes that may be corrupted: those known to be flushed.
+   * Corruption after them would look like a torn write.
    */
   #anyLogFile(broker: SimBroker): { readonly path: string; readonly group: string; readonly length: number } | null {
     const files = [...broker.directories()].flatMap(([group, directory]) =>

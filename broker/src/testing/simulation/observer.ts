@@ -20,7 +20,7 @@ import type { SimDisk } from './sim-disk.ts'
 import { hold } from './violation.ts'
 import type { World } from './world.ts'
 
-/** A simulated broker as it is watched. */
+/** The observer's view of a simulated broker. */
 export interface ObservedBroker {
   readonly id: number
   readonly startCount: number
@@ -52,7 +52,7 @@ interface Watched {
   former: { readonly members: ConfState; readonly end: number } | null
   /** Index of the next batch of the content image to compare. */
   compared: number
-  /** Virtual ms of the last look at what compaction has left. */
+  /** When the compacted content was last checked, virtual ms. */
   compactedAt: number
   readonly stop: () => void
 }
@@ -75,23 +75,23 @@ export class Observer {
   readonly #world: World
   readonly #brokers = new Map<number, ObservedBroker>()
   readonly #watched = new Map<Partition, Watched>()
-  /** Their groups, by broker. */
+  /** The groups of the watched replicas, by broker. */
   readonly #groups = new Map<ObservedBroker, Set<string>>()
-  /** Brokers that may have other replicas than at the last look. */
+  /** Brokers whose set of replicas may have changed since the last check. */
   readonly #changed = new Set<ObservedBroker>()
   readonly #dirty = new Set<Watched>()
   /** The serving leader, by group and term. */
   readonly #leaders = new Map<string, string>()
-  /** By broker and directory. */
+  /** The log images, by broker and directory. */
   readonly #copies = new Map<string, CopyImages>()
   /** The metadata that each broker showed last. */
   readonly #images = new Map<ObservedBroker, unknown>()
-  /** Ends of the changes of members that the leader of a term has sent, by group and term. */
+  /** End offsets of the membership changes that each leader has sent, by group and term. */
   readonly #changes = new Map<string, Set<number>>()
   /** Metadata as text, by offset. */
   readonly #metadata = new Map<number, string>()
   electionCount = 0
-  /** Deleted topics guarantee nothing any more. */
+  /** The ids of deleted topics, for which no guarantees are checked. */
   readonly deletedTopicIds: Set<string> = new Set()
 
   constructor(world: World) {
@@ -183,7 +183,7 @@ export class Observer {
     }
   }
 
-  /** A broker shows this metadata as of that offset. */
+  /** Checks that all brokers have the same metadata at this offset. */
   #metadataAt(broker: ObservedBroker, offset: number, shown: string): void {
     const known = this.#metadata.get(offset)
     if (known === undefined) this.#metadata.set(offset, shown)
@@ -201,13 +201,13 @@ export class Observer {
     return images?.content ?? null
   }
 
-  /** At the end: every claim must have come true, except for deleted topics. */
+  /** Checks at the end of the run that every claim was confirmed, except for deleted topics. */
   finish(isGone: (group: string) => boolean): void {
     for (const watched of this.#watched.values()) this.#compare(watched)
     for (const [group, ledger] of this.ledgers) if (!isGone(group)) ledger.finish()
   }
 
-  /** Checks newly opened replicas, and no closed ones. */
+  /** Starts watching newly opened replicas, and stops watching closed ones. */
   #followReplicas(broker: ObservedBroker): void {
     const open = new Set(broker.partitions())
     for (const [partition, watched] of this.#watched) {
@@ -391,7 +391,9 @@ export class Observer {
     hold(held.enough, invariant, () => `${groupOf(partition)} at ${base}: on disk: ${held.text}`)
   }
 
-  /** Whether a majority of the leader's voters have something on disk. @param committers earlier voters whose majority counts too. */
+  /**
+   * Checks whether a majority of the leader's voters, or of the earlier voters `committers`, satisfy `holds` on disk.
+   */
   #holders(
     partition: Partition,
     holds: (image: LogImage) => boolean,
@@ -406,7 +408,7 @@ export class Observer {
       const { brokerId, generation } = replicaOfNode(node)
       const broker = this.#brokers.get(brokerId)
       if (broker === undefined) return false
-      // It had the data before its disk was damaged or it was replaced, or it would not have been counted.
+      // The replica had the data before it was corrupted or replaced, or it would not have been counted.
       if (broker.wasDamaged(group, generation)) return true
       const images = this.#imagesOf(broker, group)
       if (images === null) return false
@@ -458,7 +460,7 @@ function sortedMaps(_key: string, value: unknown): unknown {
 
 function describeBrokers({ brokers }: NonNullable<ReturnType<ObservedBroker['image']>>): string {
   return [...brokers.values()]
-    .map(({ brokerId, run, metadataGeneration }) => `broker ${brokerId} run ${run} copy ${metadataGeneration}`)
+    .map(({ brokerId, run, metadataGeneration }) => `broker ${brokerId} run ${run} generation ${metadataGeneration}`)
     .join(', ')
 }
 

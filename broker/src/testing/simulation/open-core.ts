@@ -1,4 +1,4 @@
-/** Starts the real core of a broker on what the simulation gives it. */
+/** Starts a real broker core on the simulation's disk, clock and network. */
 import { BrokerCore } from '../../broker-core.ts'
 import { FEATURE_LEVEL_MAX } from '../../config/feature-levels.ts'
 import { InlineCompactionEngine } from '../../log/compaction/compaction-work.ts'
@@ -51,7 +51,7 @@ const CLIENT_PORT = 9400
 /** Short enough for a partition to exceed it. */
 const METADATA_AGE_MS_MAX = 5000
 
-/** Resolves when the broker is part of its cluster. @param created called before anything of the core has begun. */
+/** Resolves when the broker has joined its cluster. `created` is called before the core starts any work. */
 export async function openCore(
   broker: CoreHost,
   process: SimProcess,
@@ -104,7 +104,7 @@ export async function openCore(
     },
     onFatal: (error) => process.fail(error as Error),
     process: () => ({ pid: startCount, version: 'simulated', startedAtMs: 0, isStopping: false }),
-    // As with thousands of partitions, at every other start.
+    // Every second start makes all groups dormant when possible, as with thousands of partitions.
     limits: (sim.seed + startCount) % 2 === 0 ? LIMITS : { ...LIMITS, awakeGroupsMax: 0 },
     metadataAgeMsMax: sim.tracksMetadataAge ? () => METADATA_AGE_MS_MAX : null,
     balance: sim.balance,

@@ -17,7 +17,7 @@ import type { BrokerCore, SimBroker } from './sim-broker.ts'
 import type { SimCluster } from './sim-cluster.ts'
 
 const RETRY_MS = 500
-/** Short segments and a short memory for tombstones, so that a run has many rounds of compaction. */
+/** Short segments and a short tombstone retention, so that a run has many compaction rounds. */
 const COMPACTED: readonly (readonly [string, string])[] = [
   ['cleanup.policy', 'compact'],
   ['segment.ms', '1000'],
@@ -26,17 +26,17 @@ const COMPACTED: readonly (readonly [string, string])[] = [
 ]
 /** Topics that share the idle partitions. */
 const IDLE_TOPIC_COUNT = 4
-/** Which part of their number a temporary topic has. */
+/** A temporary topic has this divisor's share of the idle partition count. */
 const TEMPORARY_PART = 8
 
-/** Part of its share of replicas by which a broker may be off, see balance-goals.ts. */
+/** The fraction by which a broker may deviate from its share of replicas. See balance-goals.ts. */
 const BALANCE_TOLERANCE = 0.05
 
 /** A topic that the operator creates. */
 interface NewTopic {
   readonly name: string
   readonly partitionCount: number
-  /** Whether it is there from the beginning to the end of the run. */
+  /** Whether the topic exists for the whole run. */
   readonly isLasting: boolean
   readonly isIdle: boolean
   readonly isCompacted: boolean
@@ -51,9 +51,9 @@ export class Operator {
   #passingCount = 0
   #founded = 0
   #drained: number | null = null
-  /** Requests for a round of balancing that there were before the last one; null until everything else has recovered. */
+  /** The number of balancing requests before the final round; null until everything else has recovered. */
   #lastRoundAfter: number | null = null
-  /** The topics that this round is for. */
+  /** The topic ids for which the final round was requested. */
   #lastRoundTopics = ''
 
   constructor(cluster: SimCluster, clients: Clients) {
@@ -62,7 +62,7 @@ export class Operator {
     this.#random = cluster.world.random(108)
   }
 
-  /** Whether the topics of the run are there. */
+  /** Whether all permanent topics of the run exist. */
   get isFounded(): boolean {
     return this.#founded === this.#lastingTopics().length
   }
@@ -96,7 +96,7 @@ export class Operator {
     return this.#command((core) => core.controller.movePartition(topic.name, partition, chosen))
   }
 
-  /** Drains a broker, or ends that. */
+  /** Drains a broker, or ends the current drain. */
   drain(): boolean {
     const drained = this.#drained ?? this.#random.between(1, this.#cluster.options.brokerCount)
     const begins = this.#drained === null
@@ -113,7 +113,7 @@ export class Operator {
     return this.#command((core) => core.status.transferLeadership(topic.name, partition, to))
   }
 
-  /** Has the cluster balanced, or pauses that. */
+  /** Starts, pauses or resumes balancing. */
   balance(): boolean {
     const action = this.#random.pick(['start', 'start', 'pause', 'resume'])
     return this.#command(({ controller }) =>
@@ -176,7 +176,7 @@ export class Operator {
     return this.#leaderOf(topic, topicId.toString('hex'), partition)?.partition.bounds() ?? null
   }
 
-  /** Whether a group's topic is gone. */
+  /** Whether a group's topic was deleted. */
   isGone(group: string): boolean {
     return this.#cluster.deletedTopicIds.has(group.slice('raft/'.length).split('-')[0]!)
   }
@@ -194,7 +194,7 @@ export class Operator {
     this.#lastRoundAfter ??= balance.requestCount
     if (balance.requestCount === this.#lastRoundAfter) {
       this.#command(({ controller }) => controller.requestBalancing())
-      return 'the cluster is not balanced for the last time'
+      return 'the cluster has not finished its final balancing round'
     }
     const counts = new Map([...brokers.keys()].map((id) => [id, 0]))
     const replicas = [...topicsById.values()].flatMap(({ partitions }) => partitions.flatMap((each) => each.replicas))
@@ -210,8 +210,8 @@ export class Operator {
     const leader = copies.find((copy) => copy.state().kind === 'serving')
     if (leader === undefined) return 'the metadata log has no leader'
     const lagging = leader.replicaStates().find(({ isLive, isCaughtUp }) => !isLive || !isCaughtUp)
-    if (lagging !== undefined) return `the metadata copy ${lagging.nodeId} is not level`
-    if (leader.members().votersOutgoing.length > 0) return 'the metadata is between two memberships'
+    if (lagging !== undefined) return `the metadata replica ${lagging.nodeId} has not caught up`
+    if (leader.members().votersOutgoing.length > 0) return 'the metadata log is in a joint configuration'
     return null
   }
 
@@ -220,7 +220,7 @@ export class Operator {
     if (leader === null) return 'there is no leader'
     const states = leader.partition.replicaStates()
     const lagging = states.find(({ isLive, isCaughtUp }) => !isLive || !isCaughtUp)
-    if (lagging !== undefined) return `copy ${lagging.nodeId} is not level`
+    if (lagging !== undefined) return `replica ${lagging.nodeId} has not caught up`
     const wanted = replicas.map(nodeOfReplica).sort((a, b) => a - b)
     const { voters, votersOutgoing, learners } = leader.partition.members()
     const has = [...voters].sort((a, b) => a - b)
@@ -230,7 +230,7 @@ export class Operator {
     const end = leader.partition.bounds().highWatermark
     for (const { brokerId } of replicas) {
       const copy = this.#copyOn(this.#cluster.brokers.get(brokerId)!, topic.name, topic.topicId, partition)
-      if (copy === null) return `broker ${brokerId} has no copy`
+      if (copy === null) return `broker ${brokerId} has no replica`
       const { highWatermark, logEndOffset } = copy.bounds()
       if (highWatermark !== end || logEndOffset !== end)
         return `broker ${brokerId} is at ${highWatermark} (log end ${logEndOffset}) of ${end}`
@@ -333,7 +333,7 @@ export class Operator {
     return topics.length === 0 ? null : this.#random.pick(topics)
   }
 
-  /** @returns whether any broker could take the command. */
+  /** Sends a command to a random running broker. Returns false if there is none. */
   #command(run: (core: BrokerCore) => Promise<unknown>): boolean {
     const broker = this.#cluster.anyRunning(this.#random)
     if (broker?.process == null || broker.core === null) return false
@@ -342,14 +342,14 @@ export class Operator {
     process.enter(() => {
       run(core).then(
         () => undefined,
-        (error: Error) => world.note(broker.id, () => `refuses a command: ${error.message}`),
+        (error: Error) => world.note(broker.id, () => `rejects a command: ${error.message}`),
       )
     })
     return true
   }
 }
 
-/** The copy of the metadata log. */
+/** Returns the broker's replica of the metadata log. */
 function metadataPartitionOf(core: BrokerCore): Partition | null {
   for (const partition of core.partitions()) if (partition.topic === METADATA_TOPIC) return partition
   return null

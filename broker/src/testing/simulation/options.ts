@@ -7,7 +7,7 @@ import { Random } from 'raft-ts/testing'
 import type { BalanceLimits } from '../../cluster/balance/cluster-balancer.ts'
 import type { DiskSpeed } from './sim-disk.ts'
 
-/** Everything that goes wrong, or is done to the cluster, on purpose. */
+/** All faults and administrative operations that the simulation injects. */
 export const BROKER_FAULT_KINDS = [
   'kill',
   'restart',
@@ -67,14 +67,14 @@ export interface BrokerSimOptions {
   readonly controllerCount: number
   readonly topicCount: number
   readonly partitionsPerTopic: number
-  /** Further partitions, in topics of their own: one to all of them are written now and then, and all fall silent in between. */
+  /** Additional partitions in their own topics. Random subsets are written occasionally, and all go idle in between. */
   readonly idlePartitionCount: number
   /** Whether brokers confirm their metadata with the controllers, as they do with access control. */
   readonly tracksMetadataAge: boolean
   readonly replicationFactor: number
   /** The age at which the topics' segments are rolled. */
   readonly segmentMs: number
-  /** Length of the part with faults, virtual ms. */
+  /** Duration of the fault phase, virtual ms. */
   readonly faultyMs: number
   readonly producerCount: number
   /** Mean time between two batches of a producer, ms. */
@@ -83,7 +83,7 @@ export interface BrokerSimOptions {
   readonly valueBytesMax: number
   /** Mean time between two transactions of a client, ms; 0 = there are none. */
   readonly transactionEveryMs: number
-  /** Partitions of a compacted topic; 0 = there is none. Clients write transactions to them if they do to others. */
+  /** Partitions of a compacted topic; 0 = none. Clients write transactions to them if transactions are enabled. */
   readonly compactedPartitionCount: number
   /** Mean time between two reads of a consumer, ms. */
   readonly readEveryMs: number
@@ -134,7 +134,7 @@ export function drawBrokerOptions(seed: number): BrokerSimOptions {
   }
 }
 
-/** Later kinds are drawn separately, so that older seeds keep their course. */
+/** Kinds that were added later use their own random stream, so that older seeds reproduce the same runs. */
 const LATER_KINDS: ReadonlySet<BrokerFaultKind> = new Set(['failing-store', 'slow-line', 'balance', 'hanging-disk'])
 
 function drawFaults(random: Random, later: Random): BrokerFaultKind[] {

@@ -1,4 +1,4 @@
-/** Whole brokers, simulated, under a schedule that a test chooses: no faults and no clients but its own. */
+/** A simulated cluster that a test drives step by step, without random faults or background clients. */
 import assert from 'node:assert/strict'
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { PartitionImage } from '../../metadata/metadata-image.ts'
@@ -10,13 +10,13 @@ import { World } from './world.ts'
 
 const LIMIT_MS = 60_000
 
-/** See the file's header. Brokers 1, 2, 3 are the controllers. */
+/** A scripted simulation. Brokers 1, 2 and 3 are the controllers. */
 export class Schedule {
   readonly topic = 'orders'
   readonly world: World = new World(1, null)
   readonly cluster: SimCluster
 
-  /** @param changes options; by default replicas of lost brokers stay. */
+  /** @param changes option overrides; by default the replicas of lost brokers are not moved */
   constructor(brokerCount: number, changes: Partial<BrokerSimOptions> = {}) {
     const balance = { movesMax: 2, lostBrokerMs: 0 }
     const options = { ...drawBrokerOptions(1), brokerCount, controllerCount: 3, balance, ...changes }
@@ -45,7 +45,7 @@ export class Schedule {
     await this.until(() => this.world.now >= endMs, 'time passes')
   }
 
-  /** @param brokers all by default. */
+  /** Starts the given brokers, by default all. */
   async startAll(brokers: readonly SimBroker[] = this.brokers): Promise<void> {
     for (const broker of brokers) this.world.after(0, () => broker.start())
     await this.until(() => brokers.every(({ core }) => core !== null), 'the brokers have started')
@@ -68,7 +68,7 @@ export class Schedule {
     return core!.controller.image.topicsByName.get(this.topic)?.partitions ?? []
   }
 
-  /** Whether the partition has a leader and is where it is to be. */
+  /** Whether the partition has a leader and its replicas match the assignment. */
   isSettled({ partition, replicas, target }: PartitionImage): boolean {
     if (target !== null) return false
     const copies = this.brokers.map(({ core }) => core?.registry.get(this.topic, partition))

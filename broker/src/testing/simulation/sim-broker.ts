@@ -1,7 +1,7 @@
 /**
  * One simulated host: a permanent disk and clock, and a process that starts and ends.
  *
- * The process runs the real broker core without sockets and server, on simulated ports.
+ * The process runs the real broker core without sockets or a server, on a simulated disk, clock and network.
  */
 import { join } from 'node:path'
 import type { BrokerCore } from '../../broker-core.ts'
@@ -21,9 +21,9 @@ import { isBroken } from './world.ts'
 
 export type { BrokerCore } from '../../broker-core.ts'
 
-/** A process that ended of itself is started again after this time, ms. */
+/** Delay until a process that exited by itself is restarted, ms. */
 const RESTART_MS = 1000
-/** So few that simulated brokers get there. */
+/** Low enough that simulated brokers share syncs. */
 const SHARED_SYNCS = { separateCountMax: 1, sharedCountMin: 2 }
 
 export class SimBroker implements CoreHost {
@@ -36,11 +36,11 @@ export class SimBroker implements CoreHost {
   process: SimProcess | null = null
   /** Null while it is down, or starting. */
   core: BrokerCore | null = null
-  /** The core from the beginning of its start on. */
+  /** The core, available as soon as its startup begins. */
   #beginning: BrokerCore | null = null
   /** Whether the host has lost power, so that peers are not notified that the process is gone. */
   isDark = false
-  /** Processes so far. */
+  /** Number of times that the broker was started. */
   startCount = 0
   /** Shared syncs that reported an error, over all its processes. */
   failedSharedSyncCount = 0
@@ -108,7 +108,7 @@ export class SimBroker implements CoreHost {
     this.disk.keepAll()
   }
 
-  /** The host is without power. */
+  /** Cuts the host's power. */
   losePower(): void {
     if (this.process === null) return
     this.cluster.world.note(this.id, () => 'loses power')
@@ -117,7 +117,7 @@ export class SimBroker implements CoreHost {
     this.disk.losePower()
   }
 
-  /** Stops in an orderly way; the process ends when it is done. */
+  /** Shuts down gracefully. The process exits when the core has closed. */
   stop(): void {
     const { process, core } = this
     if (process === null || core === null || this.#stopping) {
@@ -134,7 +134,7 @@ export class SimBroker implements CoreHost {
     })
   }
 
-  /** Nothing is wrong with the host any more. */
+  /** Ends all faults of the host. */
   heal(): void {
     this.disk.heal()
     this.clock.run(1)
@@ -146,7 +146,7 @@ export class SimBroker implements CoreHost {
     return this.#beginning?.partitions() ?? []
   }
 
-  /** The metadata that it shows; null while it is down, or has none. */
+  /** The broker's metadata image; null while it is down or has none. */
   image(): BrokerCore['image'] | null {
     return this.#beginning?.image ?? null
   }
@@ -166,7 +166,7 @@ export class SimBroker implements CoreHost {
     return this.#directories
   }
 
-  /** A replica of a later generation holds nothing of the earlier ones. */
+  /** Records an opened replica. A later generation starts empty, so it is no longer corrupt. */
   opened(partition: Partition): void {
     const group = groupOf(partition)
     const { generation } = partition.describe()
@@ -244,11 +244,11 @@ export class SimBroker implements CoreHost {
     return { ...SHARED_SYNCS, clock: this.clock.for(process), logger }
   }
 
-  /** The process has ended by itself: a failed start, a failed disk, or a regular stop. */
+  /** Handles an exit that was not forced: a failed start, a disk failure, or a graceful shutdown. */
   #ended(process: SimProcess, error: Error | null): void {
     if (this.process !== process) return
     const { world } = this.cluster
-    world.note(this.id, () => (error === null ? 'has stopped' : `ends: ${error.message}`))
+    world.note(this.id, () => (error === null ? 'has stopped' : `exits: ${error.message}`))
     this.#die()
     this.disk.keepAll()
     world.after(RESTART_MS, () => this.start())

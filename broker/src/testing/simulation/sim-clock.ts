@@ -6,7 +6,7 @@ import type { World } from './world.ts'
 /** The time of all clocks when a simulation begins. */
 export const START_MS = 1_700_000_000_000
 
-/** See the file's header. It outlives the host's processes. */
+/** A host's clock, which outlives its processes. */
 export class HostClock {
   readonly #world: World
   #rate = 1
@@ -28,14 +28,14 @@ export class HostClock {
     return this.#offsetMs + (this.#world.now - this.#sinceMs) * this.#rate
   }
 
-  /** From now on it shows `rate` ms for each that passes. */
+  /** Sets the clock's speed relative to virtual time. */
   run(rate: number): void {
     this.#offsetMs += (this.#world.now - this.#sinceMs) * this.#rate
     this.#sinceMs = this.#world.now
     this.#rate = rate
   }
 
-  /** Sets it forward, or back. Timers are not touched, as they go by another clock. */
+  /** Moves the date forward or back. Timers are unaffected, because they use the monotonic clock. */
   set(byMs: number): void {
     this.#setMs += byMs
   }

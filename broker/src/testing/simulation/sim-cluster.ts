@@ -11,9 +11,9 @@ export class SimCluster {
   readonly options: BrokerSimOptions
   readonly network: SimNetwork
   readonly brokers: ReadonlyMap<number, SimBroker>
-  /** Topics whose deletion was asked for. */
+  /** Topics whose deletion was requested. */
   readonly deletedTopicIds: Set<string>
-  /** No faults any more. */
+  /** Whether the fault phase is over. */
   healed = false
 
   constructor(world: World, options: BrokerSimOptions, observer: Observer) {
@@ -30,7 +30,7 @@ export class SimCluster {
     return [...this.brokers.values()].filter((broker) => broker.process !== null)
   }
 
-  /** A broker whose core is there, by chance; null when none is. */
+  /** Returns a random broker that has finished starting, or null. */
   anyRunning(random: Random): SimBroker | null {
     const running = this.running().filter(({ core }) => core !== null)
     return running.length === 0 ? null : random.pick(running)

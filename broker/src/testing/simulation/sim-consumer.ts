@@ -112,7 +112,8 @@ export class SimConsumer {
       if (offset < this.position) continue
       const name = decodeValueName(record.value)
       if (name !== null && name.partition === partition) runs.push([offset, name.producer, name.sequence, 1])
-      else this.#clients.tell(this.partition, { kind: 'strange', ...event, offset, reason: 'a value of nobody' })
+      else
+        this.#clients.tell(this.partition, { kind: 'strange', ...event, offset, reason: 'not a value of any producer' })
     }
     this.#clients.tell(this.partition, { kind: 'poll', ...event, epoch, runs })
     this.#clients.readCount += runs.length

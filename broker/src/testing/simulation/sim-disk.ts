@@ -1,7 +1,8 @@
 /**
  * The disk of a simulated broker: files and key-value store on one device, its speed, and its faults.
- * Invariant: after a power loss everything synced remains, and any part of the rest. After destroying synced bytes the
- * disk is `damaged` until the replicas on it were replaced; only then its bytes are checked again.
+ *
+ * Invariant: a power loss keeps everything synced, and any part of the rest. After synced bytes are destroyed, the
+ * replicas on the disk count as corrupt, and their bytes are not checked until they are replaced.
  */
 import type { Random } from 'raft-ts/testing'
 import type { SyncQueueOptions } from '../../storage/sync-queue.ts'
@@ -18,7 +19,7 @@ export interface DiskSpeed {
   readonly slowReads: number
 }
 
-/** A copy of a disk, as a backup of it. */
+/** A backup of a disk. */
 export interface DiskCopy {
   readonly fileSystem: FakeFileSystem
   readonly store: MemoryStore
@@ -36,14 +37,14 @@ export class SimDisk {
   clusterId: string | null = null
   /** Operations that fail with EIO until the process is started again. */
   failing: DiskOperation | null = null
-  /** Which part of those: a disk may fail once and work at the next attempt. */
+  /** The fraction of those operations that fail, so a retry may succeed. */
   failingRate = 1
   slowUntilMs = 0
   /** No sync completes before this time. */
   #hangsUntilMs = 0
   /** The fraction of store operations that fail for lack of space; 0 = none. */
   #storeFullRate = 0
-  /** A step of the store that fails, until then. */
+  /** A store step that fails until `untilMs`. */
   #storeFault: { readonly step: StoreStep; readonly untilMs: number } | null = null
   readonly #world: World
   readonly #random: Random
@@ -85,8 +86,8 @@ export class SimDisk {
   }
 
   /**
-   * Syncs hang for `forMs`. Then write-back fails once, for all files with unsynced changes, for some, or only for another
-   * program, and the disk works again. @returns false if the disk already hangs.
+   * Makes syncs hang for `forMs`. Then write-back fails once, for all files with unsynced changes, for some, or only
+   * for another program, and the disk works again. Returns false if the disk already hangs.
    */
   hangThenFail(forMs: number): boolean {
     if (this.#hangsUntilMs > this.#world.now) return false
@@ -113,7 +114,7 @@ export class SimDisk {
     this.makeRoom()
   }
 
-  /** Fills the disk up to a share of free space. */
+  /** Shrinks the disk until only `freeShare` of it is free. */
   fillUpTo(freeShare: number): void {
     const { fileSystem } = this
     let usedBytes = 0
@@ -121,7 +122,7 @@ export class SimDisk {
     fileSystem.resizeDisk(Math.ceil(usedBytes / (1 - freeShare)))
   }
 
-  /** The process has ended, the host runs on. */
+  /** Handles a process exit. The host keeps running, so no data is lost. */
   keepAll(): void {
     this.store = this.store.kill()
   }

@@ -34,13 +34,13 @@ export interface NetworkHost extends ObservedBroker {
   readonly isDark: boolean
 }
 
-/** See the file's header. */
+/** The network of a simulated cluster. */
 export class SimNetwork {
   sentCount = 0
   readonly #brokerIds: readonly number[]
   readonly #peers: SimPeerNetwork
   readonly #cuts = new Set<string>()
-  /** Hosts without power, and what their processes had open. */
+  /** The endpoints of the last process, by powered-off host. */
   readonly #dark = new Map<number, SimPeers>()
 
   constructor(world: World, link: PeerLink, brokerIds: readonly number[]) {
@@ -78,12 +78,12 @@ export class SimNetwork {
     this.weather(link)
   }
 
-  /** A process takes part in the network from when it begins to. */
+  /** Creates the network endpoint of a starting process. */
   open(broker: NetworkHost, process: SimProcess, identity: () => PeerIdentity): PeerNetwork {
     const before = this.#dark.get(broker.id)
     this.#dark.delete(broker.id)
     this.#cutWhatIsCut()
-    // The host is back, and knows nothing of the connections that others still hold.
+    // The host has rebooted, and resets the connections that its peers still hold.
     if (before !== undefined) this.#peers.leave(before)
     const peers = this.#peers.create(identity, broker.id)
     process.onDeath(() => {
@@ -111,13 +111,13 @@ export class SimNetwork {
     this.#peers.faults = faults
   }
 
-  /** Nothing gets from the one to the other. */
+  /** Drops all traffic from one broker to another. */
   cut(from: number, to: number): void {
     this.#cuts.add(`${from}>${to}`)
     this.#peers.cut(from, to)
   }
 
-  /** Everything gets everywhere, but to hosts without power. */
+  /** Restores all links, except those of powered-off hosts. */
   mend(): void {
     this.#cuts.clear()
     this.#cutWhatIsCut()
@@ -163,7 +163,7 @@ class ProcessPeers implements PeerNetwork {
     this.#peers.begin({
       mayReplicate: (peer) => {
         const may = listener.mayReplicate(peer)
-        if (!may) world.note(this.#broker.id, () => `takes no messages of ${JSON.stringify(peer)}`)
+        if (!may) world.note(this.#broker.id, () => `rejects messages from ${JSON.stringify(peer)}`)
         return may
       },
       refusal: (peer) => listener.refusal(peer),
@@ -203,12 +203,18 @@ class ProcessPeers implements PeerNetwork {
   }
 
   request(brokerId: number, kind: string, body: Buffer, timeoutMs: number): Promise<Buffer> {
-    this.#process.world.note(this.#broker.id, () => `asks broker ${brokerId}: ${kind} ${body.toString().slice(0, 200)}`)
+    this.#process.world.note(
+      this.#broker.id,
+      () => `request to broker ${brokerId}: ${kind} ${body.toString().slice(0, 200)}`,
+    )
     return this.#received(this.#peers.request(brokerId, kind, body, timeoutMs))
   }
 
   requestAt(address: PeerAddress, kind: string, body: Buffer, timeoutMs: number): Promise<PeerAnswer> {
-    this.#process.world.note(this.#broker.id, () => `asks ${address.port}: ${kind} ${body.toString().slice(0, 200)}`)
+    this.#process.world.note(
+      this.#broker.id,
+      () => `request to ${address.port}: ${kind} ${body.toString().slice(0, 200)}`,
+    )
     return this.#received(this.#peers.requestAt(address, kind, body, timeoutMs))
   }
 

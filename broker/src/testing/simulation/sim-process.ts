@@ -5,7 +5,7 @@
  */
 import type { World } from './world.ts'
 
-/** See the file's header. */
+/** A simulated broker process. */
 export class SimProcess {
   readonly world: World
   readonly brokerId: number
@@ -15,7 +15,7 @@ export class SimProcess {
   /** Events that wait for the process to resume; null while it runs. */
   #backlog: (() => void)[] | null = null
 
-  /** @param onFailed an error that the process does not survive. */
+  /** @param onFailed called with an error that kills the process */
   constructor(world: World, brokerId: number, onFailed: (error: Error) => void) {
     this.world = world
     this.brokerId = brokerId
@@ -30,7 +30,7 @@ export class SimProcess {
     return this.#backlog !== null
   }
 
-  /** Plans an event of this process. Returns what cancels it. */
+  /** Schedules an event of this process. Returns a function that cancels it. */
   after(delayMs: number, run: () => void): () => void {
     let due = true
     this.world.timeline.after(delayMs, () => {
@@ -41,7 +41,7 @@ export class SimProcess {
     }
   }
 
-  /** Resolves after that time; never, if the process does not live that long. */
+  /** Resolves after `delayMs`, or never if the process dies first. */
   pause(delayMs: number): Promise<void> {
     return new Promise((resolve) => this.after(delayMs, resolve))
   }
@@ -72,18 +72,18 @@ export class SimProcess {
     for (const run of backlog) this.after(0, run)
   }
 
-  /** Calls back when it dies. Returns how to stop that. */
+  /** Registers a callback for the process's death. Returns a function that unregisters it. */
   onDeath(callback: () => void): () => void {
     this.#onDeath.add(callback)
     return () => this.#onDeath.delete(callback)
   }
 
-  /** Dies of an error. */
+  /** Reports a fatal error of the process. */
   fail(error: Error): void {
     if (this.#alive) this.#onFailed(error)
   }
 
-  /** Dies, without a word. */
+  /** Ends the process immediately. Its pending events never run. */
   die(): void {
     if (!this.#alive) return
     this.#alive = false

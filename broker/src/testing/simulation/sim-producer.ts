@@ -20,13 +20,13 @@ interface Pending {
   readonly baseSequence: number
   readonly recordCount: number
   readonly bytes: Buffer
-  /** Attempt of the lane in which it was sent last. */
+  /** The lane's attempt number when the batch was last sent. */
   attempt: number
 }
 
 /** Maximum batches in flight, as in Kafka's producers. */
 const IN_FLIGHT_MAX = 5
-/** Batches that wait, at most: beyond it the application waits, too. */
+/** Maximum unacknowledged batches. Beyond it, no new ones are produced. */
 const PENDING_MAX = 20
 const TIMEOUT_MS = 3000
 
@@ -151,7 +151,7 @@ export class ProducerLane {
     this.#pump()
   }
 
-  /** Everything that is not acknowledged goes out again, after a while, perhaps to another broker. */
+  /** Resends all unacknowledged batches after a backoff, possibly to another broker. */
   #again(error: StratalogError | null): void {
     this.#clients.count(error?.code ?? 'NO_ANSWER')
     if (this.#clients.isGone(this.partition)) {

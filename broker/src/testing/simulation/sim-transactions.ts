@@ -1,8 +1,8 @@
 /**
- * A client that writes transactions over several partitions, one after the other, and has their coordinator end them.
+ * A client that writes transactions over several partitions, one after another, and has their coordinator end them.
  *
- * Some clients vanish before the end, or without waiting for it. Like one whose calls were delayed, it repeats batches and markers after
- * their transaction has ended.
+ * Sometimes it disappears before ending a transaction, or without waiting for the response. To simulate delayed
+ * requests, it also resends batches and markers after their transaction has ended.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
@@ -27,7 +27,7 @@ export interface TransactionLoad {
   readonly everyMs: number
   readonly random: Random
   readonly partitions: readonly ClientPartition[]
-  /** Whether no further one begins. */
+  /** Whether the client should stop beginning transactions. */
   readonly isOver: () => boolean
 }
 
@@ -57,12 +57,12 @@ const LATE_MS_MAX = 3000
 export class SimTransactions {
   readonly #clients: ClientHost
   readonly #load: TransactionLoad
-  /** Next sequences in the history, by partition: in the log each transaction begins with 0. */
+  /** Next sequences in the history, by partition. In the log, each transaction begins with sequence 0. */
   readonly #sequences = new Map<number, number>()
   readonly #leaders = new Map<number, number>()
   /** By partition, the markers that the coordinator sends for the last transaction. */
   readonly #markers = new Map<number, TransactionEnd>()
-  /** In the history. */
+  /** The number of the next transaction in the history. */
   #number = 0
   /** The id of the next transaction, if known. */
   #next: TransactionId | null = null
@@ -90,7 +90,7 @@ export class SimTransactions {
   async #transact(): Promise<void> {
     const { random, producer, partitions } = this.#load
     this.#openCount++
-    // Another producer may write to a partition that has not got the markers of the last one.
+    // A new producer id may write to a partition that has not received the previous producer's markers yet.
     if (this.#next === null) this.#markers.clear()
     const id = this.#next ?? (await this.#init())
     this.#next = null
@@ -231,7 +231,7 @@ export class SimTransactions {
     await this.#produce(partition, random.pick(batches))
   }
 
-  /** The partition has taken a batch, so it has got the marker of the transaction before. */
+  /** May resend the previous transaction's marker, which the partition must have, because it accepted a new batch. */
   #repeatMarker(partition: ClientPartition): void {
     const { random } = this.#load
     const marker = this.#markers.get(partition.number)
@@ -286,7 +286,7 @@ export class SimTransactions {
     })
   }
 
-  /** The next call goes to another broker, after a while. */
+  /** Looks up the leader again and backs off before the next call. */
   async #failed(partition: ClientPartition, error: StratalogError | null): Promise<void> {
     this.#clients.count(error?.code ?? 'NO_ANSWER')
     const leader = error?.leader?.leaderId ?? this.#clients.leaderOf(partition)

@@ -1,8 +1,8 @@
 /**
  * One seed, from empty disks to a healed cluster.
  *
- * First the cluster founds itself and its topics are created; then things go wrong for a while under load; then everything
- * is mended and the cluster must recover. The invariants are checked after every event of all parts.
+ * First the cluster bootstraps and its topics are created. Then faults are injected under load. Finally all faults end
+ * and the cluster must recover. The invariants are checked after every event.
  */
 import { Clients } from './clients.ts'
 import { Healing } from './healing.ts'
@@ -47,7 +47,7 @@ export interface BrokerSimRun {
 
 const FOUNDING_MS = 60_000
 
-/** Runs one seed, or one set of options. Never throws for what it finds: see {@link BrokerSimReport.violation}. */
+/** Runs one seed, or one set of options. Violations are not thrown: see {@link BrokerSimReport.violation}. */
 export async function simulateBroker(
   seedOrOptions: number | BrokerSimOptions,
   { trace = null, history = null }: BrokerSimRun = {},
@@ -63,7 +63,7 @@ export async function simulateBroker(
   for (const broker of cluster.brokers.values()) world.after(broker.id, () => broker.start())
   operator.createTopics()
   await world.run(() => {
-    if (world.now > FOUNDING_MS) world.violate('progress-after-healing', 'the cluster does not found itself')
+    if (world.now > FOUNDING_MS) world.violate('progress-after-healing', 'the cluster does not bootstrap')
     return operator.isFounded
   })
   if (world.violation === null) {

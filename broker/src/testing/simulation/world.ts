@@ -14,14 +14,14 @@ import { type InvariantName, InvariantViolation } from './violation.ts'
 /** The process whose event is handled. */
 export interface CurrentProcess {
   readonly brokerId: number
-  /** It dies of the error. */
+  /** Reports a fatal error of the process. */
   fail(error: Error): void
 }
 
 /** Receives one line for each thing that happens. */
 export type SimTrace = (timeMs: number, who: number | null, text: string) => void
 
-/** See the file's header. */
+/** The virtual time, event queue and random sources of one run. */
 export class World {
   readonly seed: number
   readonly timeline: Timeline = new Timeline()
@@ -29,7 +29,7 @@ export class World {
   readonly trace: SimTrace | null
   /** The violation that was found. No events run after it. */
   violation: InvariantViolation | null = null
-  /** Whose event this is. */
+  /** The process that owns the current event. */
   current: CurrentProcess | null = null
   /** Called after each event, once everything has settled. */
   settled: () => void = () => undefined
@@ -44,7 +44,7 @@ export class World {
     return this.timeline.now
   }
 
-  /** A stream of chance of its own for each label. */
+  /** Returns an independent random stream for each label. */
   random(label: number): Random {
     return new Random(this.seed, label)
   }
@@ -64,7 +64,7 @@ export class World {
     this.#end(new InvariantViolation(invariant, detail, cause === undefined ? {} : { cause }))
   }
 
-  /** Lets events happen until it is `done`, a violation is found, or nothing is planned any more. */
+  /** Runs events until `done` returns true, a violation is found, or no events remain. */
   async run(done: () => boolean): Promise<void> {
     const onUncaught = (error: unknown): void => this.#uncaught(error)
     process.on('unhandledRejection', onUncaught)
@@ -116,7 +116,7 @@ export class World {
   }
 }
 
-/** Errors that no disk, network or client can be the cause of. */
+/** Whether the error is a programming error, which no disk, network or client can cause. */
 export function isBroken(error: unknown): boolean {
   return (
     error instanceof InvariantError ||
