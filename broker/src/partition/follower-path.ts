@@ -7,6 +7,7 @@
  * commit to that follower immediately.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
+import { brokerOfNode } from '../replication/raft-ids.ts'
 import type { Listeners } from '../runtime/listeners.ts'
 import {
   type EpochEnd,
@@ -84,7 +85,7 @@ export class FollowerPath implements FetchedRecords {
     return this.#records.endOfEpoch(epoch)
   }
 
-  /** Retention may delete the offset during the read. */
+  /** Turns OFFSET_OUT_OF_RANGE into a redirect, because retention may delete the offset during the read. */
   async #withinRange<Read>(offset: number, read: Promise<Read>): Promise<Read> {
     try {
       return await read
@@ -98,7 +99,7 @@ export class FollowerPath implements FetchedRecords {
     const { errors, group } = this.#parts
     if (errors.final !== null || group.leaderId === null) return errors.current()
     if (group.leaderEpoch > this.#leaderEpoch) return this.#backToLeader('has a new leader')
-    if (!group.isConnectedVoter) return this.#backToLeader('is cut off from its leader, or is not a voter')
+    if (!group.isConnectedVoter) return this.#backToLeader('is disconnected from its leader, or is not a voter')
     return group.isLagging ? this.#backToLeader('lags behind its leader') : null
   }
 
@@ -107,4 +108,21 @@ export class FollowerPath implements FetchedRecords {
     const text = `the replica of ${topic}-${partition} on broker ${context.brokerId} ${reason}`
     return errors.notLeader(StratalogError.answer('REPLICA_NOT_AVAILABLE', text, { topic, partition }))
   }
+}
+
+/**
+ * The ids of the other brokers whose replica is a caught-up voter that can serve a client from `offset`, in ascending
+ * order. Empty unless this replica is the serving leader.
+ */
+export function readableFollowers({ log, group, errors, context }: ReplicaParts, offset: number): number[] {
+  if (errors.final !== null || !group.isServing) return []
+  // Followers of release 0.2.0 would redirect every client back to the leader.
+  if (!context.features.allows('follower-fetch')) return []
+  if (offset < log.readableFrom || offset > group.highWatermark) return []
+  return group
+    .replicaStates()
+    .filter(({ role, isCaughtUp, matchOffset }) => role === 'voter' && isCaughtUp && matchOffset >= offset)
+    .map(({ nodeId }) => brokerOfNode(nodeId))
+    .filter((brokerId) => brokerId !== context.brokerId)
+    .sort((left, right) => left - right)
 }

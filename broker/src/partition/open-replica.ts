@@ -1,19 +1,19 @@
 /** Opens a replica: recovers its log if necessary, loads its stored Raft state, and rebuilds the producer state. */
-import { invariant, StratalogError } from '@stratalog/proto'
+import { invariant } from '@stratalog/proto'
 import type { NodeId } from 'raft-ts'
 import { logConfigOf } from '../log/log-config.ts'
 import type { LogListener, LogState, RecoveryReport } from '../log/log-core.ts'
 import { PartitionLog } from '../log/partition-log.ts'
 import { RaftGroupState } from '../replication/raft-group-state.ts'
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
-import { nodeOfReplica, replicaOfNode } from '../replication/raft-ids.ts'
+import { nodeOfReplica } from '../replication/raft-ids.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import type { PartitionContext, PartitionSpec } from './partition-types.ts'
 import { ProducerStateUpdater } from './producer-state-updater.ts'
-import { claimFolder, claimReplica, removeStaleReplicas } from './replica-folder.ts'
+import { claimFolder, claimReplica } from './replica-folder.ts'
 
 const MAY_LACK_RECORDS =
-  'the host has lost power while records were in memory only: this replica has to catch up before its vote counts'
+  'the host lost power before acknowledged records were synced; this replica must catch up before its vote counts'
 
 /** Receives the events of a log. */
 export interface LogEventHandler {
@@ -34,7 +34,8 @@ export interface FailedReplica {
 }
 
 /**
- * Claims the replica's directory, opens the log and the stored Raft state, and creates the partition with `make`. Closes the log if that fails.
+ * Claims the replica's directory, opens the log and the stored Raft state, and creates the partition with `make`.
+ * Closes the log if that fails.
  */
 export async function openReplica<T extends LogEventHandler>(
   spec: PartitionSpec,
@@ -130,8 +131,8 @@ class LogEvents implements LogListener {
     invariant(this.#state !== null, 'a log is written before its group is open')
     const { fileSystem } = this.#context
     await claimFolder(fileSystem, this.#spec, true)
-    // Not awaited, because the store may reject writes for a while. Until then, only the removal of the directory would
-    // go undetected.
+    // Not awaited, because the store may reject writes for a while. The only risk until it is stored is that a removal
+    // of the directory goes undetected.
     this.#state.folderMade().catch(() => undefined)
   }
 }
@@ -139,12 +140,6 @@ class LogEvents implements LogListener {
 /** Raft id of this broker's replica. */
 export function nodeIdOf({ generation }: PartitionSpec, { brokerId }: PartitionContext): NodeId {
   return nodeOfReplica({ brokerId, generation })
-}
-
-/** Reports that a replica has lost acknowledged records. */
-export function reportLost(spec: PartitionSpec, context: PartitionContext, node: NodeId, error: StratalogError): void {
-  const { topic, topicId, partition } = spec
-  context.onReplicaLost({ topic, topicId, partition, ...replicaOfNode(node), error })
 }
 
 function nameOf({ topic, partition }: PartitionSpec): { readonly topic: string; readonly partition: number } {
@@ -155,45 +150,4 @@ function logRecovery(logger: EventLog, spec: PartitionSpec, report: RecoveryRepo
   if (report.truncatedBytes === 0) return
   const { topic, partition } = spec
   logger.warn({ topic, partition, ...report }, 'a torn write at the end of the log was truncated')
-}
-
-const NONE: readonly NodeId[] = []
-
-/** Reports lost replicas of a partition to the cluster, each once, and deletes the directories of abandoned ones. */
-export class LostReplicaReporter {
-  readonly #spec: PartitionSpec
-  readonly #context: PartitionContext
-  #lostNodes: readonly NodeId[] = NONE
-  #hasStale: boolean
-
-  constructor(spec: PartitionSpec, context: PartitionContext) {
-    this.#spec = spec
-    this.#context = context
-    this.#hasStale = spec.generation > 0
-  }
-
-  /** Returns the PARTITION_DAMAGED error for a replica that has lost acknowledged records. */
-  lossOf(node: NodeId, detail: string): StratalogError {
-    const { topic, partition } = this.#spec
-    const { brokerId, generation } = replicaOfNode(node)
-    const text = `generation ${generation} of ${topic}-${partition} on broker ${brokerId} has lost records that it had acknowledged: ${detail}`
-    return new StratalogError('PARTITION_DAMAGED', text, { topic, partition })
-  }
-
-  report(node: NodeId, error: StratalogError): void {
-    if (this.#lostNodes.includes(node)) return
-    this.#lostNodes = [...this.#lostNodes, node]
-    reportLost(this.#spec, this.#context, node, error)
-  }
-
-  /** Called when this replica has become a voter, after which its older generations are no longer needed. */
-  removeStale(): void {
-    if (!this.#hasStale) return
-    this.#hasStale = false
-    const { topic, partition, directory } = this.#spec
-    const { fileSystem, logger } = this.#context
-    removeStaleReplicas(fileSystem, directory).catch((error: unknown) => {
-      logger.warn({ topic, partition, err: error }, 'an abandoned replica could not be removed')
-    })
-  }
 }

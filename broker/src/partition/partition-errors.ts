@@ -16,7 +16,7 @@ export interface PartitionName {
   readonly partition: number
 }
 
-/** The error for clients. Broken invariants are rethrown: they stop the process. */
+/** Returns the error for clients. Rethrows invariant violations, which must stop the process. */
 export function publicError(error: unknown, name: PartitionName): StratalogError {
   if (error instanceof StratalogError) return error
   if (error instanceof InvariantError || error instanceof RaftInvariantError) throw error
@@ -57,14 +57,14 @@ export function outOfRange(name: PartitionName, offset: number, logStartOffset: 
   return new StratalogError('OFFSET_OUT_OF_RANGE', text, { ...name, metadata })
 }
 
-/** OVERLOADED or NOT_LEADER_OR_FOLLOWER. Any other rejection of a validated batch violates an invariant. */
+/** Converts a rejected proposal to OVERLOADED or NOT_LEADER_OR_FOLLOWER. Other rejections violate an invariant. */
 export function refusalError(
   refusal: ProposeRefusal | { readonly kind: 'forwarded' },
   { topic, partition, group }: PartitionName & { readonly group: RaftGroup },
 ): StratalogError {
   switch (refusal.kind) {
     case 'overloaded': {
-      const text = `${refusal.uncommittedBytes} bytes of this partition wait to be committed; the limit is ${refusal.limitBytes}`
+      const text = `${refusal.uncommittedBytes} bytes of this partition are uncommitted; the limit is ${refusal.limitBytes}`
       return new StratalogError('OVERLOADED', text, { topic, partition })
     }
     case 'not-leader':
@@ -112,11 +112,21 @@ export class ServingErrors {
     return this.finalForClients() ?? this.notServing()
   }
 
-  /** {@link final} for clients: after a failure they should look for the next leader if there are other replicas. */
+  /**
+   * {@link final} as reported to clients. If there are other replicas, a failure redirects clients to the next leader.
+   */
   finalForClients(): StratalogError | null {
     const { final } = this
     if (final === null || this.#group.isAlone) return final
     return final.code === 'PARTITION_DAMAGED' || final.code === 'STORAGE_ERROR' ? this.notLeader(final) : final
+  }
+
+  /** The replica's current problem, for operators, on leaders and followers alike; else null. */
+  problem(): StratalogError | null {
+    if (this.final !== null) return this.final
+    if (this.#group.isServing) return null
+    const error = this.notServing()
+    return error.code === 'NOT_LEADER_OR_FOLLOWER' ? null : error
   }
 
   /** The error of a replica that is not the leader, or is not ready to serve yet. */
@@ -128,7 +138,7 @@ export class ServingErrors {
     return StratalogError.answer('LEADER_NOT_AVAILABLE', undefined, this.#leaderHint())
   }
 
-  /** Names the leader if it is known. */
+  /** NOT_LEADER_OR_FOLLOWER, with the current leader if it is known. */
   notLeader(cause?: StratalogError): StratalogError {
     return StratalogError.answer('NOT_LEADER_OR_FOLLOWER', cause?.message, { ...this.#leaderHint(), cause })
   }

@@ -2,11 +2,11 @@
  * One replica of a partition: its log, its Raft group, and the operations that clients use.
  *
  * A replica serves clients while it is the leader and has committed an entry of its own term; otherwise they get an
- * error. Corrupt, failed, closed and deleted are final states. A corrupt replica neither votes nor acknowledges, and is
- * reported once so that it is rebuilt. Invariant: logStartOffset <= visibleEnd <= highWatermark <= logEndOffset; the
- * high watermark never decreases. Owner: ReplicaRegistry opens and closes it.
+ * error. Corrupt, failed, closed and deleted are final states; see replica-failures.ts for the first two.
+ * Invariant: logStartOffset <= visibleEnd <= highWatermark <= logEndOffset; the high watermark never decreases.
+ * ReplicaRegistry opens and closes it.
  */
-import { invariant, type Offset, StratalogError } from '@stratalog/proto'
+import { invariant, type Offset, type StratalogError } from '@stratalog/proto'
 import type { ConfState, Entry, NodeId, TransferResult } from 'raft-ts'
 import type { PartitionConfig } from '../config/partition-config.ts'
 import type { LogState } from '../log/log-core.ts'
@@ -18,23 +18,16 @@ import type { ReconcileResult, ReplicaState } from '../replication/group-members
 import { RaftGroup } from '../replication/raft-group.ts'
 import type { RaftGroupState } from '../replication/raft-group-state.ts'
 import type { RaftGroupListener } from '../replication/raft-group-types.ts'
-import { brokerOfNode, nodeOfReplica, type ReplicaId } from '../replication/raft-ids.ts'
+import { nodeOfReplica, type ReplicaId } from '../replication/raft-ids.ts'
 import { Listeners } from '../runtime/listeners.ts'
 import { awaitAcknowledged } from './acknowledged-writes.ts'
 import { AppendPath } from './append-path.ts'
-import { FollowerPath } from './follower-path.ts'
+import { FollowerPath, readableFollowers } from './follower-path.ts'
 import { KafkaReadPath } from './kafka-read-path.ts'
 import { describeReplica, ReplicaInspection } from './log-details.ts'
 import { LogSettings } from './log-settings.ts'
 import type { ProduceCallback } from './offset-waiters.ts'
-import {
-  type FailedReplica,
-  type LogEventHandler,
-  LostReplicaReporter,
-  nodeIdOf,
-  openReplica,
-  reportLost,
-} from './open-replica.ts'
+import { type FailedReplica, type LogEventHandler, nodeIdOf, openReplica } from './open-replica.ts'
 import { PartitionCompaction } from './partition-compaction.ts'
 import { type PartitionName, publicError, ServingErrors } from './partition-errors.ts'
 import {
@@ -51,6 +44,7 @@ import type { ProduceOptions } from './produce-outcome.ts'
 import type { ProducerStateUpdater } from './producer-state-updater.ts'
 import { type PartitionRead, type PartitionReadOptions, ReadPath } from './read-path.ts'
 import { type DeletionListener, type DeletionOutcome, RecordDeletion } from './record-deletion.ts'
+import { type FailureListener, ReplicaFailures, reportLost } from './replica-failures.ts'
 import { enforceRetention, logState, scrubReplica, trimLog } from './replica-maintenance.ts'
 import { RestorePath, type StoredRange } from './restore-path.ts'
 import { PartitionTraffic } from './traffic.ts'
@@ -59,7 +53,7 @@ import type { FinishedEnd } from './unfinished-jobs.ts'
 
 const SERVING: PartitionState = { kind: 'serving' }
 
-export class Partition implements LogEventHandler, RaftGroupListener, DeletionListener {
+export class Partition implements LogEventHandler, RaftGroupListener, DeletionListener, FailureListener {
   readonly topic: string
   readonly topicId: Buffer
   readonly partition: number
@@ -84,7 +78,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   readonly #errors: ServingErrors
   readonly #readPath: ReadPath
   readonly #listeners = new Listeners()
-  readonly #lostReplicas: LostReplicaReporter
+  readonly #failures: ReplicaFailures
   /** Term in which the waiting batches were proposed. */
   #leaderTerm = 0
   /** {@link committedEnd} when the listeners were last called. */
@@ -108,7 +102,6 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.#config = config
     this.#logSettings = new LogSettings(log, state)
     this.#producers = producers
-    this.#lostReplicas = new LostReplicaReporter(spec, context)
     this.#group = new RaftGroup({
       context,
       nodeId: nodeIdOf(spec, context),
@@ -123,6 +116,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.traffic = new PartitionTraffic(context.traffic)
     const [group, errors, traffic] = [this.#group, this.#errors, this.traffic]
     this.#parts = { topic, partition, log, group, producers: producers.state, errors, traffic, context }
+    this.#failures = new ReplicaFailures(spec, this.#parts, this)
     this.inspection = new ReplicaInspection(this.#parts)
     this.#readPath = new ReadPath(this.#parts)
     this.records = new KafkaReadPath(this.#parts, this.#listeners)
@@ -188,16 +182,9 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     return new FollowerPath(this.#parts, this.#listeners, this.#readPath, leaderEpoch)
   }
 
-  /** Brokers of the voters that are caught up and can serve a client from `offset`, in ascending order; none unless this replica leads. */
+  /** See {@link readableFollowers}. */
   readableFollowers(offset: number): number[] {
-    // Followers of release 0.2.0 would redirect every client back to the leader.
-    if (!this.isServing || !this.#context.features.allows('follower-fetch')) return []
-    if (offset < this.#log.readableFrom || offset > this.#group.highWatermark) return []
-    return this.replicaStates()
-      .filter(({ role, isCaughtUp, matchOffset }) => role === 'voter' && isCaughtUp && matchOffset >= offset)
-      .map(({ nodeId }) => brokerOfNode(nodeId))
-      .filter((brokerId) => brokerId !== this.#context.brokerId)
-      .sort((left, right) => left - right)
+    return readableFollowers(this.#parts, offset)
   }
 
   /** See RaftGroup.announceCommitsTo. */
@@ -205,7 +192,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.#group.announceCommitsTo(brokerId)
   }
 
-  /** See ReadPath. {@link onAdvance} reports changes. */
+  /** See ReadPath.committedEnd. {@link onAdvance} reports changes. */
   get committedEnd(): Offset {
     return this.#readPath.committedEnd
   }
@@ -242,13 +229,15 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     return this.#errors.final === null && this.#group.isServing
   }
 
-  /** Whether clients are served, else the error for them. */
+  /** Whether the replica serves clients, and if not, the error that they get. */
   state(): PartitionState {
     const error = this.#errors.current()
     return error === null ? SERVING : { kind: 'unavailable', error }
   }
 
-  /** Whether {@link readCommitted} serves, on leader and followers alike, else the error for readers. */
+  /**
+   * Whether {@link readCommitted} is available, on leaders and followers alike, and if not, the error that it throws.
+   */
   anyReplicaState(): PartitionState {
     const error = this.#errors.finalForClients()
     return error === null ? SERVING : { kind: 'unavailable', error }
@@ -256,19 +245,15 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
 
   /** This replica's current problem, for operators, on leaders and followers alike; else null. */
   problem(): StratalogError | null {
-    if (this.#errors.final !== null) return this.#errors.final
-    if (this.#group.isServing) return null
-    const refusal = this.#errors.notServing()
-    return refusal.code === 'NOT_LEADER_OR_FOLLOWER' ? null : refusal
+    return this.#errors.problem()
   }
 
-  /** State of a replica that failed because of disk or store and may be reopened; else null. */
+  /** See ReplicaFailures.failedReplica. */
   failedReplica(): FailedReplica | null {
-    if (this.#errors.final?.code !== 'STORAGE_ERROR') return null
-    return { generation: this.#spec.generation, flushedEnd: this.#log.flushedEndOffset }
+    return this.#failures.failedReplica()
   }
 
-  /** Node ids, see raft-ids.ts. */
+  /** The members of the Raft group, as node ids; see raft-ids.ts. */
   members(): ConfState {
     return this.#group.members
   }
@@ -331,7 +316,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     return this.#readPath.checkEpoch(lastEpoch, offset)
   }
 
-  /** Size of the segment files. */
+  /** Total size of the segment files. */
   get logBytes(): number {
     return this.#log.sizeBytes
   }
@@ -457,18 +442,16 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   }
 
   onMembers(): void {
-    if (this.members().voters.includes(this.#group.nodeId)) this.#lostReplicas.removeStale()
+    if (this.members().voters.includes(this.#group.nodeId)) this.#failures.removeStale()
     this.#notify()
   }
 
   onReplicaLost(node: NodeId, detail: string): void {
-    const error = this.#lostReplicas.lossOf(node, detail)
-    if (node === this.#group.nodeId) this.onDamage(error)
-    else this.#lostReplicas.report(node, error)
+    this.#failures.onReplicaLost(node, detail)
   }
 
   onFailed(error: unknown): void {
-    this.#stopServing(publicError(error, this))
+    this.#failures.stopServing(publicError(error, this))
   }
 
   onWritten(endOffset: number): void {
@@ -486,7 +469,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   onLogState(state: LogState): void {
     logState(this.#context.logger, this.#name, state)
     if (state.kind === 'open') this.#group.resume()
-    else if (state.kind === 'failed') this.#onLogFailed(publicError(state.error, this))
+    else if (state.kind === 'failed') this.#failures.onLogFailed(publicError(state.error, this))
     else if (state.kind === 'disk-full') {
       this.#group.pause()
       this.#appendPath?.answerAll(publicError(state.error, this))
@@ -494,32 +477,12 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.#notify()
   }
 
-  /**
-   * Unflushed data is lost. A replica that acknowledged more than it flushed, as `flush.policy=replicated` allows, must
-   * be rebuilt. A partition's only replica cannot be rebuilt, so it reopens with the flushed data.
-   */
-  #onLogFailed(error: StratalogError): void {
-    const { acknowledgedEnd, isAlone } = this.#group
-    const { flushedEndOffset } = this.#log
-    const text = `${error.message}; it has acknowledged up to ${acknowledgedEnd} and is durable up to ${flushedEndOffset}`
-    if (isAlone || acknowledgedEnd <= flushedEndOffset) this.#stopServing(error)
-    else this.onDamage(new StratalogError('PARTITION_DAMAGED', text, { ...this.#name, cause: error }))
+  onDamage(error: unknown): void {
+    this.#failures.onCorruption(error)
   }
 
-  /** Data below the flushed end is missing or corrupt, so this replica no longer votes or acknowledges. */
-  onDamage(thrown: unknown): void {
-    const error = publicError(thrown, this)
-    if (this.#errors.final !== null) return
-    this.#context.logger.error({ ...this.#name, err: error, hint: error.hint }, 'the partition is damaged')
-    this.#stopServing(error)
-    this.#lostReplicas.report(this.#group.nodeId, error)
-  }
-
-  #stopServing(error: StratalogError): void {
-    if (this.#errors.final !== null) return
-    this.#errors.final = error
-    this.#group.halt()
-    this.#appendPath?.failAll(this.#errors.finalForClients() ?? error)
+  onStoppedServing(error: StratalogError): void {
+    this.#appendPath?.failAll(error)
     this.#notify()
   }
 

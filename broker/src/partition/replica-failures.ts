@@ -1,0 +1,110 @@
+/**
+ * Handles the failure of a replica: stops it, and reports it to the cluster if it has lost acknowledged records.
+ *
+ * A replica that failed without losing such records (STORAGE_ERROR) may be reopened. One that lost them
+ * (PARTITION_DAMAGED) is reported once and rebuilt as the next generation.
+ */
+import { StratalogError } from '@stratalog/proto'
+import type { NodeId } from 'raft-ts'
+import { replicaOfNode } from '../replication/raft-ids.ts'
+import type { FailedReplica } from './open-replica.ts'
+import { publicError } from './partition-errors.ts'
+import type { PartitionContext, PartitionSpec, ReplicaParts } from './partition-types.ts'
+import { removeStaleReplicas } from './replica-folder.ts'
+
+export interface FailureListener {
+  /** Called once, after the replica has stopped serving. @param error the error for waiting producers. */
+  onStoppedServing(error: StratalogError): void
+}
+
+const NONE: readonly NodeId[] = []
+
+export class ReplicaFailures {
+  readonly #spec: PartitionSpec
+  readonly #parts: ReplicaParts
+  readonly #listener: FailureListener
+  #reportedNodes: readonly NodeId[] = NONE
+  #hasStale: boolean
+
+  constructor(spec: PartitionSpec, parts: ReplicaParts, listener: FailureListener) {
+    this.#spec = spec
+    this.#parts = parts
+    this.#listener = listener
+    this.#hasStale = spec.generation > 0
+  }
+
+  /** The state needed to reopen the replica after a failure of the disk or the store; null in all other cases. */
+  failedReplica(): FailedReplica | null {
+    const { errors, log } = this.#parts
+    if (errors.final?.code !== 'STORAGE_ERROR') return null
+    return { generation: this.#spec.generation, flushedEnd: log.flushedEndOffset }
+  }
+
+  /** Stops the replica permanently. Only the first error takes effect. */
+  stopServing(error: StratalogError): void {
+    const { errors, group } = this.#parts
+    if (errors.final !== null) return
+    errors.final = error
+    group.halt()
+    this.#listener.onStoppedServing(errors.finalForClients() ?? error)
+  }
+
+  /**
+   * Handles a failed write or sync, which loses the unflushed data. A replica that acknowledged more than it flushed,
+   * as `flush.policy=replicated` allows, must be rebuilt. A partition's only replica cannot be rebuilt, so it reopens
+   * with the flushed data.
+   */
+  onLogFailed(error: StratalogError): void {
+    const { topic, partition, group, log } = this.#parts
+    const { acknowledgedEnd, isAlone } = group
+    const { flushedEndOffset } = log
+    const text = `${error.message}; it has acknowledged up to ${acknowledgedEnd} and is durable up to ${flushedEndOffset}`
+    if (isAlone || acknowledgedEnd <= flushedEndOffset) this.stopServing(error)
+    else this.onCorruption(new StratalogError('PARTITION_DAMAGED', text, { topic, partition, cause: error }))
+  }
+
+  /** Handles missing or corrupt data below the flushed end: this replica no longer votes or acknowledges. */
+  onCorruption(thrown: unknown): void {
+    const { topic, partition, group, errors, context } = this.#parts
+    const error = publicError(thrown, this.#parts)
+    if (errors.final !== null) return
+    context.logger.error({ topic, partition, err: error, hint: error.hint }, 'the partition is damaged')
+    this.stopServing(error)
+    this.#report(group.nodeId, error)
+  }
+
+  /** Handles evidence that `node`, which is this replica or one of its followers, has lost acknowledged records. */
+  onReplicaLost(node: NodeId, detail: string): void {
+    const { topic, partition, group } = this.#parts
+    const { brokerId, generation } = replicaOfNode(node)
+    const text = `generation ${generation} of ${topic}-${partition} on broker ${brokerId} has lost records that it had acknowledged: ${detail}`
+    const error = new StratalogError('PARTITION_DAMAGED', text, { topic, partition })
+    if (node === group.nodeId) this.onCorruption(error)
+    else this.#report(node, error)
+  }
+
+  /**
+   * Deletes the directories of this replica's older generations. Called once it is a voter and so has replaced them.
+   */
+  removeStale(): void {
+    if (!this.#hasStale) return
+    this.#hasStale = false
+    const { topic, partition, directory } = this.#spec
+    const { fileSystem, logger } = this.#parts.context
+    removeStaleReplicas(fileSystem, directory).catch((error: unknown) => {
+      logger.warn({ topic, partition, err: error }, 'an abandoned replica could not be removed')
+    })
+  }
+
+  #report(node: NodeId, error: StratalogError): void {
+    if (this.#reportedNodes.includes(node)) return
+    this.#reportedNodes = [...this.#reportedNodes, node]
+    reportLost(this.#spec, this.#parts.context, node, error)
+  }
+}
+
+/** Reports to the cluster that a replica has lost acknowledged records. */
+export function reportLost(spec: PartitionSpec, context: PartitionContext, node: NodeId, error: StratalogError): void {
+  const { topic, topicId, partition } = spec
+  context.onReplicaLost({ topic, topicId, partition, ...replicaOfNode(node), error })
+}
