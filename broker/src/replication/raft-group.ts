@@ -7,8 +7,9 @@
  *                             │        └──> committed, role ──> listener                │
  *                             └───────────────── persisted ─────────────────────────────┘
  * ```
- * All proposals of one turn of the event loop become one Ready. `#drain` handles it without waiting for I/O. Invariant:
- * only this class calls the node, and not after a failure, so that a failed replica neither votes nor acknowledges.
+ * All proposals of one turn of the event loop become one Ready. `#drain` handles it without waiting for I/O.
+ * Invariant: only this class and its helpers call the node, and never after a failure, so that a failed replica neither
+ * votes nor acknowledges.
  */
 import type { BrokerId, LeaderEpoch, Offset } from '@stratalog/proto'
 import {
@@ -27,9 +28,10 @@ import {
 } from 'raft-ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { Tickable } from '../runtime/tick-loop.ts'
+import { CampaignPolicy } from './campaign-policy.ts'
 import { Confirmations } from './confirmations.ts'
+import { DeferredMessages } from './deferred-messages.ts'
 import { DiskSpaceGate } from './disk-space-gate.ts'
-import { EarlyCampaign } from './early-campaign.ts'
 import type { Candidate } from './election-limiter.ts'
 import { EntryBatches, entriesDefect, stampEntry } from './entry-codec.ts'
 import { releasePersisted } from './entry-memory.ts'
@@ -49,13 +51,10 @@ import { ResignationNotice } from './resignation-notice.ts'
 /** Proposals of this many bytes are persisted immediately instead of at the end of the turn. */
 const DRAIN_BYTES = 512 * 1024
 /**
- * Batches of this size are evicted once all replicas have them, unless consumers are reading: older ones need a full GC
- * to free.
+ * Batches of at least this size are evicted from the cache once all replicas have them, unless consumers are reading,
+ * because long-lived buffers are freed only by a full GC.
  */
 const BULK_BYTES = 64 * 1024
-
-/** Messages waiting for a read of the log; Raft repeats those that are dropped. */
-const LOOK_UP_COUNT_MAX = 64
 
 export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candidate, PersistedNode, LoadingNode {
   readonly key: string
@@ -81,14 +80,15 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   #highWatermark: Offset
   #drainScheduled = false
   #draining = false
-  /** Proposed since the last drain. */
+  /** Bytes proposed since the last drain. */
   #undrainedBytes = 0
   #isBulkProposed = false
-  #lookUpCount = 0
+  /** Created on first use. */
+  #deferred: DeferredMessages | null = null
   /** Created on first use. */
   #confirmations: Confirmations | null = null
   #ticking = false
-  readonly #earlyCampaign: EarlyCampaign
+  readonly #campaigns: CampaignPolicy
   #stopped = false
 
   constructor(options: RaftGroupOptions) {
@@ -111,7 +111,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
       group: state.key,
       storage: this.#storage,
       ...raftSettings({ random, uncommittedBytesMax, commitNews }),
-      mayStand: () => this.#members.hasReachableMajority(context.groups) && context.elections.enter(this),
+      mayStand: () => this.#campaigns.tryAcquireSlot(),
       mayForget: () => log.flushedEndOffset < log.writtenEndOffset,
       applied: commit,
     })
@@ -120,10 +120,10 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     this.#members = new GroupMembers(this.#node, this.#liveness)
     this.#lostLogs = new LostLogDetector(ticks.clock)
     this.#gate = new DiskSpaceGate(this.#node, context.room, context.transport, log)
-    this.#earlyCampaign = new EarlyCampaign(state.isNew && this.isPreferred && this.#node.term === 0)
+    this.#campaigns = new CampaignPolicy(this, this.#node, this.#members, context)
   }
 
-  /** Exclusive end of what is committed and durable here, as far as this broker knows. */
+  /** Exclusive end of the entries that this replica knows to be committed and has persisted. */
   get highWatermark(): Offset {
     return this.#highWatermark
   }
@@ -138,19 +138,19 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     return leaderId === null ? null : brokerOfNode(leaderId)
   }
 
-  /** This broker leads and has committed an entry of its own term: only then it may serve clients. */
+  /** Whether this broker is the leader and has committed an entry of its own term. Only then may it serve clients. */
   get isServing(): boolean {
     return this.#ready && this.#softState.role === 'leader' && !this.#stopped
   }
 
-  /** This node is a voter with an intact log, and its broker is connected to the leader's. */
+  /** Whether this node is a voter with an intact log, and its broker is connected to the leader's. */
   get isConnectedVoter(): boolean {
     const { leaderId } = this
     if (leaderId === null || this.#node.recovering || !this.members.voters.includes(this.nodeId)) return false
     return this.#context.groups.isUp(leaderId)
   }
 
-  /** Exclusive end of what a leader has reported as committed; this log may not have all of it. */
+  /** The highest commit position that a leader has reported. This log may end below it. */
   get leaderCommit(): number {
     return this.#lag?.leaderCommit ?? 0
   }
@@ -172,35 +172,30 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     return this.#node.confState
   }
 
-  /** Exclusive end of this node's log, with what is not written yet. */
+  /** Exclusive end of this node's log, including entries that are not written yet. */
   get endOffset(): Offset {
     return endOffsetAt(this.#node.endPosition)
   }
 
-  /** This node alone is a majority. */
+  /** Whether this node is the only voter. */
   get isAlone(): boolean {
     const { voters, votersOutgoing } = this.members
     return voters.length === 1 && voters[0] === this.nodeId && votersOutgoing.length === 0
   }
 
-  /** Exclusive end of the log that this node has acknowledged: to its leader, or as the leader to itself. */
+  /**
+   * Exclusive end of the entries that this node has acknowledged to its leader or, as the leader, counted as its own.
+   */
   get acknowledgedEnd(): Offset {
     return endOffsetAt(this.#node.persistedPosition)
   }
 
-  /** A group that is its own majority elects itself immediately, unless it leads already. */
   start(): void {
-    const { groups, dormant } = this.#context
-    groups.register(this)
-    const mayStand = !this.#state.isNew && !this.#state.isRecovering && !this.isAlone
-    const isDormant = mayStand && dormant?.add(this) === true
-    this.#members.lookAround(groups, mayStand && !isDormant)
-    if (isDormant) return
-    if (this.isAlone || this.#earlyCampaign.isDue) this.#node.campaign()
-    this.#scheduleDrain()
+    this.#context.groups.register(this)
+    if (this.#campaigns.start(this.#state)) this.#scheduleDrain()
   }
 
-  /** A client needs the partition. */
+  /** Called when a client needs the partition. Delivers pending broker events and wakes the group if it is dormant. */
   wanted(): void {
     this.#context.groups.inform(this)
     this.#context.dormant?.wanted(this)
@@ -234,7 +229,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     if (this.#undrainedBytes >= DRAIN_BYTES) this.#drain()
   }
 
-  /** Handles a message of another node. @returns null if it must first read the log, or drops the message. */
+  /** Handles a message from another node. @returns null if the message is deferred until a log read, or dropped. */
   step(message: Message<Buffer>): StepResult | null {
     if (this.#stopped) return { kind: 'refused', reason: 'wrong-group', detail: 'the group has stopped' }
     const defect = message.type === 'append' ? entriesDefect(message.entries) : null
@@ -242,7 +237,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     if (!this.#gate.takes(message)) return null
     const unknown = positionsToLookUp(message, this.#node, this.#storage).filter((at) => !this.#storage.knows(at))
     if (unknown.length === 0) return this.#step(message)
-    if (this.#lookUpCount < LOOK_UP_COUNT_MAX) void this.#stepAfterLookUp(message, unknown)
+    this.#defer(message, unknown)
     return null
   }
 
@@ -252,7 +247,10 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     this.#scheduleDrain()
   }
 
-  /** The connection to the broker was lost. A group that it led, or that has no majority without it, wakes or is dormant. */
+  /**
+   * Called when the connection to a broker is lost. If that broker was the leader or is needed for a majority, the
+   * group wakes or becomes dormant.
+   */
   peerLost(brokerId: number): void {
     if (this.#stopped) return
     const wasQuiescent = this.isQuiescent
@@ -260,11 +258,13 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
       this.#liveness.lost(node)
       this.#node.peerLost(node)
     }
-    const mayBeDormant = wasQuiescent && !this.#node.quiescent && !this.#node.isLeader
-    if (!(mayBeDormant && this.#context.dormant?.add(this))) this.#resumeIfWoken()
+    if (!this.#campaigns.deferAfterLoss(wasQuiescent)) this.#resumeIfWoken()
   }
 
-  /** The broker is connected again. A group that became quiescent without its replica there wakes. */
+  /**
+   * Called when a broker reconnects. Wakes the group if it became quiescent while that broker's replica was
+   * unreachable.
+   */
   peerUp(brokerId: number): void {
     if (this.#stopped) return
     for (const node of this.#members.on(brokerId)) this.#node.peerFound(node)
@@ -272,10 +272,9 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   }
 
   standAfterWait(): boolean {
-    if (this.#stopped || !this.#members.hasReachableMajority(this.#context.groups)) return false
-    const stands = this.#node.standAfterWait()
-    if (stands) this.#scheduleDrain()
-    return stands
+    const hasStarted = !this.#stopped && this.#campaigns.startDeferred()
+    if (hasStarted) this.#scheduleDrain()
+    return hasStarted
   }
 
   /** A follower forwards the request to its leader. */
@@ -285,14 +284,14 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     return result
   }
 
-  /** How soon this node stands for election: 10 is normal, lower is later, 0 only on request. */
+  /** Sets the election priority: 10 is normal, a lower one campaigns later, and 0 campaigns only on request. */
   setPriority(priority: number): void {
     this.#node.setPriority(priority)
   }
 
   /**
-   * Calls `confirmed` once a majority has confirmed this leadership, as of a moment after the call; never if leadership
-   * is lost, which the listener reports.
+   * Calls `confirmed` once a majority has confirmed that this node was the leader at some time after the call. If
+   * leadership is lost first, `confirmed` is never called and the listener is notified instead.
    */
   confirmLeadership(confirmed: () => void): void {
     this.#confirmations ??= new Confirmations()
@@ -300,7 +299,10 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     this.#scheduleDrain()
   }
 
-  /** For the rest of this leadership, the broker's replica learns of each commit immediately instead of with the next message. */
+  /**
+   * For the rest of this term, sends each new commit position to the broker's replica immediately instead of with the
+   * next message.
+   */
   announceCommitsTo(brokerId: number): void {
     if (this.#stopped) return
     for (const node of this.#members.on(brokerId)) this.#node.announceCommitsTo(node)
@@ -330,7 +332,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     this.#gate.tick()
     // While the node sends nothing, no responses are expected, so liveness is not updated.
     if (!this.#node.hushing && !this.#node.quiescent) this.#liveness.tick(this.#node.endPosition)
-    this.#earlyCampaign.tick(this.#node)
+    this.#campaigns.tick()
     this.#drain()
     this.#ticking = !this.#node.quiescent
     if (!this.#ticking) this.#log.dropUnread()
@@ -346,7 +348,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     this.#persister.storeFlushedEnd().catch((error: unknown) => this.onStorageFailed(error))
   }
 
-  /** The disk is full: writes wait until {@link resume}. */
+  /** Called when the disk is full. Writes wait until {@link resume}. */
   pause(): void {
     this.#persister.pause()
   }
@@ -356,8 +358,8 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   }
 
   /**
-   * Stops immediately, because the replica has failed: running writes are not acknowledged, and followers elect a new
-   * leader.
+   * Stops immediately, because the replica has failed. Writes in flight are not acknowledged, and the followers elect a
+   * new leader.
    */
   halt(): void {
     if (this.#stopped) return
@@ -368,7 +370,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     this.#resignation.send({ group: this.key, nodeId: this.nodeId, term, members: this.#members.others() })
   }
 
-  /** Stops once running writes are durable, or the disk is full. The log stays open. */
+  /** Stops once the writes in flight are durable, or the disk is full. The log stays open. */
   async close(): Promise<void> {
     this.#drain()
     await this.#persister.close()
@@ -392,8 +394,8 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   }
 
   #step(message: Message<Buffer>): StepResult {
-    // The message may truncate entries that the listener does not know yet. A node that is about to lead must first
-    // apply what the message before committed.
+    // Drain first, because the message may truncate entries that the listener has not seen yet, and because a node that
+    // is about to lead must apply the entries that the previous message committed.
     if (this.#undrainedBytes > 0 || message.type === 'timeout-now') this.#drain()
     this.#liveness.heard(message.from)
     const result = this.#node.step(message)
@@ -407,16 +409,11 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     return result
   }
 
-  async #stepAfterLookUp(message: Message<Buffer>, unknown: readonly LookUp[]): Promise<void> {
-    this.#lookUpCount++
-    try {
-      for (const lookUp of unknown) await this.#storage.learn(lookUp)
-      if (!this.#stopped) this.#step(message)
-    } catch {
-      // The log has reported corruption itself; after a truncation or retention the message is simply outdated.
-    } finally {
-      this.#lookUpCount--
-    }
+  #defer(message: Message<Buffer>, lookups: readonly LookUp[]): void {
+    this.#deferred ??= new DeferredMessages(this.#storage, (deferred) => {
+      if (!this.#stopped) this.#step(deferred)
+    })
+    this.#deferred.add(message, lookups)
   }
 
   #scheduleDrain(): void {
@@ -431,7 +428,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     queueMicrotask(() => this.#drain())
   }
 
-  /** Handles all Readys of the node. If a listener proposes meanwhile and calls it again, the outer call handles that too. */
+  /** Handles every pending Ready. A nested call, caused by a listener's proposal, leaves the work to the outer call. */
   #drain(): void {
     if (this.#draining) return
     this.#draining = true
@@ -503,7 +500,6 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     this.#persister.submit(request)
   }
 
-  /** End of what is committed and durable here, for the persister. */
   durableCommit(): Position {
     return Math.min(this.#node.commit, this.#node.persistedPosition)
   }

@@ -1,0 +1,82 @@
+/**
+ * Decides when the local replica of one Raft group campaigns for leadership.
+ *
+ * A replica campaigns only if it can reach a majority and the broker's ElectionLimiter has a free slot. On a broker
+ * with very many groups, an idle one defers its election; see dormant-groups.ts. The preferred leader of a new group
+ * campaigns repeatedly during its first ticks, without waiting for the election timeout, because other replicas may
+ * open the group later.
+ */
+import type { RawNode } from 'raft-ts'
+import type { DormantGroup } from './dormant-groups.ts'
+import type { Candidate } from './election-limiter.ts'
+import type { GroupMembers } from './group-members.ts'
+import type { RaftGroupState } from './raft-group-state.ts'
+import type { RaftGroupContext } from './raft-group-types.ts'
+
+/** Ticks during which the preferred leader of a new group campaigns early. */
+const EARLY_TICKS = 10
+/** Ticks between two early campaigns. */
+const EARLY_INTERVAL_TICKS = 2
+
+interface CampaigningGroup extends Candidate, DormantGroup {
+  /** Whether this node is the only voter. */
+  readonly isAlone: boolean
+}
+
+export class CampaignPolicy {
+  readonly #group: CampaigningGroup
+  readonly #node: RawNode<Buffer>
+  readonly #members: GroupMembers
+  readonly #context: RaftGroupContext
+  #earlyTicksLeft = 0
+
+  constructor(group: CampaigningGroup, node: RawNode<Buffer>, members: GroupMembers, context: RaftGroupContext) {
+    this.#group = group
+    this.#node = node
+    this.#members = members
+    this.#context = context
+  }
+
+  /**
+   * Starts the first campaign if one is due; a sole voter elects itself immediately.
+   * @returns false if the group starts dormant and so needs no ticks.
+   */
+  start({ isNew, isRecovering }: RaftGroupState): boolean {
+    const { groups, dormant } = this.#context
+    const group = this.#group
+    if (isNew && group.isPreferred && this.#node.term === 0) this.#earlyTicksLeft = EARLY_TICKS
+    const mayCampaign = !isNew && !isRecovering && !group.isAlone
+    const isDormant = mayCampaign && dormant?.add(group) === true
+    this.#members.lookAround(groups, mayCampaign && !isDormant)
+    if (isDormant) return false
+    if (group.isAlone || this.#earlyTicksLeft > 0) this.#node.campaign()
+    return true
+  }
+
+  /** Whether the node may start an election now. If so, the group holds a slot of the ElectionLimiter. */
+  tryAcquireSlot(): boolean {
+    const { groups, elections } = this.#context
+    return this.#members.hasReachableMajority(groups) && elections.enter(this.#group)
+  }
+
+  /** Starts the election that waited for a slot, if it is still needed and can be won. @returns whether it started. */
+  startDeferred(): boolean {
+    return this.#members.hasReachableMajority(this.#context.groups) && this.#node.standAfterWait()
+  }
+
+  /**
+   * Makes the group dormant if the loss of a broker has just woken it as a follower, and the broker defers elections.
+   * @returns whether it did.
+   */
+  deferAfterLoss(wasQuiescent: boolean): boolean {
+    const isWokenFollower = wasQuiescent && !this.#node.quiescent && !this.#node.isLeader
+    return isWokenFollower && this.#context.dormant?.add(this.#group) === true
+  }
+
+  tick(): void {
+    if (this.#earlyTicksLeft === 0) return
+    this.#earlyTicksLeft--
+    if (this.#node.leaderId !== null) this.#earlyTicksLeft = 0
+    else if (this.#earlyTicksLeft % EARLY_INTERVAL_TICKS === 0) this.#node.campaign()
+  }
+}
