@@ -2,8 +2,9 @@
  * The log of one partition, which is also its Raft log: batches in segment files, appended at the end, flushed in
  * groups, read by offset or timestamp, truncated at either end.
  *
- * LogWriter, LogReader, LogTrimming, Checkpointer, log-recovery and log-truncation do the work; LogCore is their shared
- * state, with its invariants. Layout on disk: docs/log-format.md "Segment files".
+ * The work is done by LogWriter, LogReader, LogTrimming, Checkpointer, CompactionRunner, log-recovery, log-truncation
+ * and log-shutdown. They share a LogCore, which lists the invariants. Layout on disk: docs/log-format.md "Segment
+ * files".
  *
  * Only the partition's Raft group appends and truncates. Reads, getters and maintenance may run at any time.
  */
@@ -11,18 +12,19 @@ import { InvariantError, invariant, type LeaderEpoch, type Offset, toOffset } fr
 import { baseOffsetOf, lastOffsetOf, sizeOf } from '@stratalog/proto/records'
 import type { EpochEntry } from '@stratalog/proto/segment-files'
 import type { Checkpointer } from './checkpointer.ts'
-import { Compaction, type CompactionReport, type CompactionRound } from './compaction/compaction.ts'
+import type { CompactionReport, CompactionRound } from './compaction/compaction.ts'
 import { type CompactionConfig, type CompactionPlan, planCompaction } from './compaction/compaction-plan.ts'
+import { CompactionRunner } from './compaction/compaction-runner.ts'
 import { CopyPages } from './copy-pages.ts'
 import type { DeletionRequest } from './deletion-requests.ts'
-import { DELETED_DIRECTORY_SUFFIX } from './file-names.ts'
 import type { LeaderEpochCache } from './leader-epoch-cache.ts'
 import type { LogConfig } from './log-config.ts'
 import { LogCore, type LogState, type PartitionLogOptions } from './log-core.ts'
-import { LogClosedError, LogDiskFullError, LogError, LogIoError, LogOffsetOutOfRangeError } from './log-errors.ts'
+import { LogError, LogIoError, LogOffsetOutOfRangeError } from './log-errors.ts'
 import { LogReader, type ReadResult, type TimestampHit } from './log-reader.ts'
 import { recoverLog } from './log-recovery.ts'
 import { type ScrubCursor, type ScrubStep, scrubLog } from './log-scrub.ts'
+import { closeLog, deleteLog, syncLog } from './log-shutdown.ts'
 import { LogTrimming } from './log-trimming.ts'
 import { resetLog, truncateLog } from './log-truncation.ts'
 import { LogWriter } from './log-writer.ts'
@@ -44,7 +46,8 @@ export class PartitionLog {
   readonly #checkpointer: Checkpointer
   readonly #writer: LogWriter
   #copyPages: CopyPages | null = null
-  #compaction: { readonly round: Compaction; readonly ended: Promise<unknown> } | null = null
+  /** Created by the first compaction round. */
+  #compactions: CompactionRunner | null = null
 
   private constructor(core: LogCore, checkpointer: Checkpointer) {
     this.#core = core
@@ -67,7 +70,7 @@ export class PartitionLog {
       const log = new PartitionLog(core, checkpointer)
       await log.#replayState()
       if (due === 'checkpoint') await log.#writer.checkpoint()
-      // The replica may acknowledge the scanned batches from now on: the next start must notice their loss.
+      // The replica may acknowledge the scanned batches from now on, so the next startup must detect their loss.
       else if (due === 'recovery-point') await checkpointer.writeRecoveryPoint()
       core.checkInvariants()
       options.listener?.onRecovered?.(report)
@@ -84,12 +87,12 @@ export class PartitionLog {
     return this.#core.directory
   }
 
-  /** First offset of the log, a batch boundary: where replication begins. */
+  /** First offset of the log, always a batch boundary. Replication starts here. */
   get logStartOffset(): Offset {
     return this.#core.logStartOffset
   }
 
-  /** First offset for clients: {@link logStartOffset}, or the end of deletions on request. */
+  /** First offset that clients can read: {@link logStartOffset}, or higher after a deletion request. */
   get readableFrom(): Offset {
     return this.#core.readableFrom
   }
@@ -108,12 +111,12 @@ export class PartitionLog {
     return this.#core.logEndOffset
   }
 
-  /** End of what is in the page cache (exclusive). */
+  /** Exclusive end of the data that was written to the page cache. */
   get writtenEndOffset(): Offset {
     return this.#core.writtenEndOffset
   }
 
-  /** End of what is durable (exclusive), whatever the flush policy. */
+  /** Exclusive end of the durable data, under any flush policy. */
   get flushedEndOffset(): Offset {
     return this.#core.flushedEndOffset
   }
@@ -123,12 +126,12 @@ export class PartitionLog {
     return this.#core.epochs.latestEpoch
   }
 
-  /** Includes pending batches. Read only. */
+  /** The leader epochs, including those of batches that are not written yet. Must not be modified. */
   get epochs(): LeaderEpochCache {
     return this.#core.epochs
   }
 
-  /** Increased when compaction replaces a part of the log: earlier reads may contain removed records. */
+  /** Incremented when compaction replaces a segment. Reads that began earlier may contain removed records. */
   get replacementCount(): number {
     return this.#core.replacementCount
   }
@@ -137,7 +140,7 @@ export class PartitionLog {
     return this.#core.state
   }
 
-  /** Without pending batches. */
+  /** Total size of the segment files, excluding batches that are not written yet. */
   get sizeBytes(): number {
     let sizeBytes = 0
     for (const segment of this.#core.segments) sizeBytes += segment.sizeBytes
@@ -160,10 +163,10 @@ export class PartitionLog {
   }
 
   /**
-   * Appends batches, one whole batch a buffer, with contiguous offsets from {@link logEndOffset} on and epochs that do
-   * not decrease (asserted). The log owns the bytes from now on.
-   * Durability: memory; await {@link flush}. No I/O in the call. Errors: LOG_DISK_FULL, LOG_IO_FAILED, LOG_CLOSED; then
-   * nothing was appended.
+   * Appends batches to memory, without I/O; await {@link flush} for durability. The log takes ownership of the bytes.
+   * @param batches one whole batch per buffer, with contiguous offsets from {@link logEndOffset} and non-decreasing
+   * epochs (asserted).
+   * Errors: LOG_DISK_FULL, LOG_IO_FAILED, LOG_CLOSED; in these cases nothing is appended.
    */
   append(batches: readonly Buffer[]): void {
     const core = this.#core
@@ -193,12 +196,12 @@ export class PartitionLog {
 
   /** Syncs what was appended, whatever the flush policy. Disk errors only change the {@link state}. */
   sync(): Promise<void> {
-    return this.#core.steps.run(() => this.#ignoreDiskErrors(() => this.#writer.drain()))
+    return syncLog(this.#core, this.#writer)
   }
 
   /**
-   * Reads whole batches from the one with `from` on that end below `endOffset`.
-   * @param maxBytes exceeded only by a larger first batch. @param memory for what comes from files.
+   * Reads whole batches that end at or below `endOffset`, starting with the one that contains `from`.
+   * @param maxBytes exceeded only if the first batch is larger.
    * Errors: LOG_OFFSET_OUT_OF_RANGE, LOG_SEGMENT_CORRUPT, LOG_CLOSED.
    */
   read(from: Offset, endOffset: Offset, maxBytes: number, options?: ReadOptions): Promise<ReadResult> {
@@ -213,7 +216,10 @@ export class PartitionLog {
     return chunks === null || chunks.length === 0 ? null : chunks
   }
 
-  /** Drops written batches from memory, all or those below an offset, unless {@link read} was called recently: the page cache suffices. */
+  /**
+   * Evicts written batches from the tail cache, either all or those below `endOffset`, unless {@link read} was called
+   * recently. Later reads are served from the page cache.
+   */
   dropUnread(endOffset?: Offset): void {
     this.#core.tail.evictUnread(endOffset)
   }
@@ -226,7 +232,9 @@ export class PartitionLog {
     this.#copyPages.advance()
   }
 
-  /** Checks a piece of the files below the flushed end, see log-scrub.ts. Errors: LOG_SEGMENT_CORRUPT, LOG_CLOSED. */
+  /**
+   * Verifies one chunk of the files below the flushed end; see log-scrub.ts. Errors: LOG_SEGMENT_CORRUPT, LOG_CLOSED.
+   */
   scrub(from: ScrubCursor | null, buffer: Buffer): Promise<ScrubStep> {
     return scrubLog(this.#core, from, buffer)
   }
@@ -244,7 +252,7 @@ export class PartitionLog {
     return this.#reader.greatestTimestamp(endOffset)
   }
 
-  /** Base offset of the batch with `offset`; at the log end the offset itself. Errors: as {@link read}. */
+  /** Base offset of the batch that contains `offset`, or `offset` itself at the log end. Errors: as {@link read}. */
   batchOffsetAt(offset: number): Promise<Offset> {
     return this.#reader.batchOffsetAt(toOffset(offset))
   }
@@ -263,23 +271,23 @@ export class PartitionLog {
   }
 
   /**
-   * The end of the log that clients see if the high watermark is `endOffset`: control batches right below it do not
-   * count. O(1); exact for high watermarks since the last few leader changes.
+   * The end of the log as clients see it if the high watermark is `endOffset`, excluding the control batches directly
+   * below it. O(1); exact for any high watermark since the last few leader changes.
    */
   visibleEnd(endOffset: Offset): Offset {
     return toOffset(Math.max(this.#core.logStartOffset, this.#core.controlRuns.visibleEnd(endOffset)))
   }
 
-  /** Offsets from the first readable one to `endOffset`, without those of the newest control batches. */
+  /** Number of offsets from {@link readableFrom} to `endOffset`, excluding those of recent control batches. */
   recordCount(endOffset: number): number {
     const { readableFrom, controlRuns } = this.#core
     return endOffset - readableFrom - controlRuns.countFrom(readableFrom)
   }
 
   /**
-   * The range of the records below `endOffset` for clients of the Kafka protocol: without the control batches at either
-   * side. The start is never beyond the end, also if retention has deleted all but newer control batches; so neither
-   * goes back when the first record after them comes. O(1).
+   * The range of records below `endOffset` for Kafka clients, excluding leading and trailing control batches. The start
+   * never exceeds the end, even if retention has left only control batches, so neither decreases when the next record
+   * is appended. O(1).
    */
   recordRange(endOffset: Offset): { readonly start: Offset; readonly end: Offset } {
     const { readableFrom, controlRuns } = this.#core
@@ -289,7 +297,8 @@ export class PartitionLog {
 
   /**
    * Drops everything at or beyond `endOffset`, a batch boundary (asserted); nothing may be appended until it resolves.
-   * Flushes that wait for dropped batches reject immediately; none completes later with an end beyond it.
+   * Flushes that wait for dropped batches are rejected immediately, and no flush later resolves with an offset beyond
+   * it.
    *
    * Durable when it resolves; on a full disk it waits for space. Errors: LOG_IO_FAILED, LOG_CLOSED.
    * @param options.replay rebuilds the derived state, as at open. Default false: the caller adjusts its state itself.
@@ -307,8 +316,8 @@ export class PartitionLog {
 
   /**
    * Empties the log and restarts it at `startOffset`, for a follower whose leader has nothing older.
-   * @param previous epoch of the batch before `startOffset`, and an offset at which it had begun; null if there is
-   * none. Durable when it resolves.
+   * @param previous the epoch of the batch before `startOffset`, and an offset within that epoch; null if there is no
+   * such batch. Durable when it resolves.
    */
   async resetTo(startOffset: Offset, previous: EpochEntry | null): Promise<void> {
     const core = this.#core
@@ -326,14 +335,14 @@ export class PartitionLog {
     return this.#trimming().deleteTo(logStartOffset)
   }
 
-  /** Requests to delete records that are not carried out yet, committed or not. */
+  /** Deletion requests, committed or not, that have not been carried out yet. */
   get deletionRequests(): readonly DeletionRequest[] {
     return this.#core.deletions.requests
   }
 
   /**
-   * Hides records below `beforeOffset` from readers, after a committed request. In memory; see {@link
-   * carryOutDeletions}. @returns whether that changed anything.
+   * Hides records below `beforeOffset` from readers, after a deletion request was committed. Changes memory only; see
+   * {@link carryOutDeletions}. @returns whether that changed anything.
    */
   deleteRecords(beforeOffset: number): boolean {
     return this.#core.deletions.takeEffect(beforeOffset)
@@ -362,7 +371,7 @@ export class PartitionLog {
     return retentionStart(this.#core.segments, this.#core.config, nowMs, highWatermark, leaderStart)
   }
 
-  /** Bytes that retention would delete now with these settings, and not with the present ones. */
+  /** The additional bytes that retention would delete now with `config`, compared with the current settings. */
   expiringBytes(config: LogConfig, nowMs: number, highWatermark: Offset): number {
     const { segments, config: present } = this.#core
     const expired = expiredBytes(segments, config, nowMs, highWatermark)
@@ -373,7 +382,7 @@ export class PartitionLog {
     return this.#trimming().dependsOnLeader(nowMs, highWatermark)
   }
 
-  /** Plans the compaction below `committedEnd`, which is committed and durable. Cheap. */
+  /** Plans a compaction round below `committedEnd`, the end of the committed and durable data. Cheap. */
   compactionPlan(config: CompactionConfig, committedEnd: Offset): CompactionPlan {
     const { segments, cleanedEnd, logStartOffset, options } = this.#core
     const from = toOffset(Math.max(cleanedEnd, logStartOffset))
@@ -384,24 +393,14 @@ export class PartitionLog {
    * Runs one round, see compaction.ts. One at a time; appends, flushes and reads continue.
    * Errors: see Compaction.run. All but LOG_IO_FAILED leave the log usable.
    */
-  async compact(round: CompactionRound): Promise<CompactionReport> {
-    const core = this.#core
-    invariant(this.#compaction === null, 'two concurrent rounds of compaction')
-    this.#core.assertReadable()
-    if (core.closing) throw new LogClosedError(core.directory)
-    const compaction = new Compaction(core, this.#checkpointer, this.#writer, this.#reader, round)
-    const report = compaction.run()
-    this.#compaction = { round: compaction, ended: report.catch(() => undefined) }
-    try {
-      return await report
-    } finally {
-      this.#compaction = null
-    }
+  compact(round: CompactionRound): Promise<CompactionReport> {
+    this.#compactions ??= new CompactionRunner(this.#core, this.#checkpointer, this.#writer, this.#reader)
+    return this.#compactions.run(round)
   }
 
-  /** Ends a running round early, with LOG_CLOSED. */
+  /** Makes the running round, if any, fail with LOG_CLOSED. */
   abortCompaction(): void {
-    this.#compaction?.round.abort()
+    this.#compactions?.abort()
   }
 
   /** Begins a new segment unless the active one is empty. Errors: LOG_DISK_FULL, LOG_IO_FAILED, LOG_CLOSED. */
@@ -423,34 +422,22 @@ export class PartitionLog {
   }
 
   /**
-   * Flushes, and writes a checkpoint if recovery would otherwise read much. Disk errors are ignored: recovery then
-   * reads more. May be called again.
+   * Flushes, and writes a checkpoint if much was written since the last one. Disk errors are ignored, because they only
+   * make the next recovery read more. Idempotent.
    */
   async close(): Promise<void> {
-    const core = this.#core
-    core.closing = true
-    await this.#endCompaction()
-    await core.steps.run(async () => {
-      if (core.state.kind === 'closed') return
-      await this.#ignoreDiskErrors(async () => {
-        await this.#writer.drain()
-        if (this.#checkpointer.isDueAtClose) await this.#writer.checkpoint()
-      })
-      await this.#end()
-    })
+    this.#core.closing = true
+    await this.#compactions?.stop()
+    await closeLog(this.#core, this.#checkpointer, this.#writer)
   }
 
-  /** Deletes the directory, which is first renamed with the suffix `.deleted`: a later start completes the deletion. */
+  /**
+   * Deletes the directory. It is first renamed with the suffix `.deleted`, so that startup can finish after a crash.
+   */
   async delete(): Promise<void> {
-    const core = this.#core
-    core.closing = true
-    await this.#endCompaction()
-    await core.steps.run(() => this.#end())
-    if (!this.#checkpointer.isFolderBegun) return
-    const renamed = core.directory + DELETED_DIRECTORY_SUFFIX
-    await core.fileSystem.removeDirectory(renamed)
-    await core.fileSystem.rename(core.directory, renamed)
-    await core.fileSystem.removeDirectory(renamed)
+    this.#core.closing = true
+    await this.#compactions?.stop()
+    await deleteLog(this.#core, this.#checkpointer, this.#writer)
   }
 
   /** For tests and simulation. */
@@ -472,30 +459,6 @@ export class PartitionLog {
     } finally {
       core.truncatingTo = null
     }
-  }
-
-  async #endCompaction(): Promise<void> {
-    this.abortCompaction()
-    await this.#compaction?.ended
-  }
-
-  /** Runs `work` in a step unless the log has failed. A disk error ends it and is left in the log's state. */
-  async #ignoreDiskErrors(work: () => Promise<void>): Promise<void> {
-    const { kind } = this.#core.state
-    if (kind === 'failed' || kind === 'closed') return
-    try {
-      await work()
-    } catch (error) {
-      if (!(error instanceof LogIoError || error instanceof LogDiskFullError)) throw error
-    }
-  }
-
-  async #end(): Promise<void> {
-    const core = this.#core
-    await this.#writer.close()
-    core.tail.clear()
-    for (const segment of core.segments) segment.forget()
-    this.#checkpointer.close()
   }
 
   /** Rebuilds the producer state from the newest snapshot and the headers of all later batches. */
