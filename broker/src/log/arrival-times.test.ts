@@ -149,7 +149,7 @@ test('compaction does not change the age of a segment', async () => {
   assert.equal(await isKeptAt(ARRIVED_MS + KEPT_MS + 1, later), false)
 })
 
-test('retention of a copied folder counts from its first start here', async () => {
+test('retention of a copied directory counts from its first start here', async () => {
   const disk = await emptyDisk()
   const log = await openAt(ARRIVED_MS - 300 * DAY_MS, disk)
   await appendDated(log, 1, 2)

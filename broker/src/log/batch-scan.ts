@@ -21,8 +21,9 @@ export interface ScanEnd {
 }
 
 /**
- * Yields the batches in bytes [start, end) of the file; checks nothing but their sizes.
- * @returns where it ended: at `end`, or at the first batch with an impossible size or beyond `end`, with the reason.
+ * Yields the batches in bytes [start, end) of the file, validating only their sizes.
+ * @returns the position at which the scan stopped: `end`, or the first batch that has an invalid size or extends beyond
+ * `end`, together with the reason.
  */
 export async function* scanChunks(
   file: FileHandle,
@@ -48,7 +49,7 @@ export async function* scanChunks(
 
 /**
  * Visits the batches in bytes [start, end) of the file until `visit` returns a fault.
- * @returns where it ended and why, as {@link scanChunks}, and how many bytes of whole batches were read.
+ * @returns the position and reason, as {@link scanChunks} does, and the size of the whole batches that were read.
  */
 export async function scanBatches(
   file: FileHandle,
@@ -79,12 +80,12 @@ export function segmentBytes(file: FileHandle, sizeBytes: number): SegmentBytes 
 interface Split {
   readonly starts: number[]
   readonly wholeBytes: number
-  /** Bytes that the next read needs at least to get a whole batch. */
+  /** Minimum size of the next read that yields a whole batch. */
   readonly nextBytes: number
   readonly reason: string | null
 }
 
-/** @param restBytes bytes of the file from the start of `buffer` on. */
+/** @param restBytes bytes from the start of `buffer` to the end of the scan. */
 function splitBatches(buffer: Buffer, restBytes: number): Split {
   const starts: number[] = []
   let at = 0

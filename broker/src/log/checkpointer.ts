@@ -1,13 +1,13 @@
 /**
- * Writes the recovery checkpoint, and what must be durable before it: indexes, state snapshot, epoch file.
+ * Writes the recovery checkpoint and the files that must be durable before it: indexes, state snapshot and epoch file.
  *
- * The checkpoint is replaced atomically when a segment is sealed, every `checkpointIntervalBytes`, and at a close if
- * much was written since. Segments, epochs, log start and flushed end thus change together, in one rename. Before a
- * truncation it records what will be truncated, so that the next start completes a truncation that a crash interrupted.
+ * The checkpoint is replaced atomically when a segment is sealed, every `checkpointIntervalBytes`, and at close if much
+ * was written since the last one. Segments, epochs, log start and flushed end thus change together, in one rename. A
+ * truncation is recorded in the checkpoint first, so that startup can complete it after a crash.
  *
- * Order: log bytes (synced by the caller), indexes, state snapshot, `leader-epoch-checkpoint`, `log-checkpoint`. After
- * a crash in between the old checkpoint applies, and everything newer is untrusted. Every method runs in a step of the
- * writer loop and may be repeated after an error.
+ * Write order: log bytes (synced by the caller), indexes, state snapshot, `leader-epoch-checkpoint`, `log-checkpoint`.
+ * After a crash in between, the old checkpoint applies and everything newer is untrusted. Every method runs in a step
+ * of the writer loop and may be retried after an error.
  */
 import { join } from 'node:path'
 import { invariant } from '@stratalog/proto'
@@ -44,16 +44,16 @@ export class Checkpointer {
   #generation: number
   #scan: ScanStart
   #writtenEpochVersion: number | null = null
-  /** Whether the directory exists, in whole or in part. */
+  /** Whether creation of the directory has started. It may be incomplete. */
   #isFolderBegun: boolean
   /** Whether the directory is known to be complete. */
   #isFolderMade: boolean
-  /** Whether the directory has a checkpoint, and so a log to write to. */
+  /** Whether the directory has a checkpoint, and therefore a segment file to write to. */
   #hasFiles: boolean
 
   /**
-   * @param last the directory's checkpoint; null for an empty log without files. @param epochFileIsCurrent whether the
-   * epoch file equals the epoch cache.
+   * @param last the directory's checkpoint; null for an empty log without files.
+   * @param epochFileIsCurrent whether the epoch file equals the epoch cache.
    */
   constructor(
     core: LogCore,
@@ -85,7 +85,7 @@ export class Checkpointer {
     await this.write(this.#scan, segments, null)
   }
 
-  /** Cached from the first flush on: a new string would be rehashed for each lookup of the open file. */
+  /** Cached at the first flush, because a new string would be rehashed for each lookup of the open file. */
   get #recoveryPointPath(): string {
     this.#knownRecoveryPointPath ??= join(this.#core.directory, RECOVERY_POINT_FILE)
     return this.#knownRecoveryPointPath
@@ -108,10 +108,9 @@ export class Checkpointer {
   }
 
   /**
-   * Records the flushed end after each flush: recovery reports corruption below it, and truncates a torn write above
-   * it.
+   * Records the flushed end after each flush. Recovery reports corruption below it and truncates a torn write above it.
    * Durability: page cache, which takes microseconds; it survives a killed process, but not always a power loss. If the
-   * disk is full, the previous one stays and the flush still succeeds.
+   * disk is full, the previous recovery point stays and the flush still succeeds.
    */
   async writeRecoveryPoint(): Promise<void> {
     const core = this.#core
@@ -155,13 +154,13 @@ export class Checkpointer {
       await this.#saveSnapshot()
       await this.write(await next.describeScanStart(), [...core.segments, next], null)
     } catch (error) {
-      // The segment stays active: compaction must not replace its file during a write.
+      // The segment stays active, so compaction must not see it as sealed and replace its file during a write.
       activeSegment.sealedAtMs = null
       throw error
     }
   }
 
-  /** Writes log start, segments and epochs without moving the scan start: after retention. */
+  /** Writes log start, segments and epochs without moving the scan start, for example after retention. */
   rewrite(): Promise<void> {
     return this.write(this.#scan, this.#core.segments, null)
   }
@@ -201,7 +200,7 @@ export class Checkpointer {
     this.#generation++
     this.#scan = scan
     this.#hasFiles = true
-    // A recovery point of this generation shows the next start that the rename of the checkpoint is durable.
+    // At startup, a recovery point of this generation proves that the rename of the checkpoint is durable.
     await this.writeRecoveryPoint()
   }
 

@@ -1,8 +1,7 @@
 /**
- * The newest runs of consecutive control batches that no reader sees: Raft's own, and markers of committed transactions.
+ * Tracks the newest runs of consecutive control batches that readers never see: Raft's own batches and commit markers.
  *
- * All that are not committed are kept, and some before them, so that the visible end is exact for every high watermark to
- * come.
+ * It keeps all uncommitted runs and a few earlier ones, so that the visible end is exact for any future high watermark.
  * Invariant: runs are disjoint, not adjacent, and ascending. Changed by the writer loop only.
  */
 import type { Offset } from '@stratalog/proto'
@@ -29,7 +28,7 @@ export class ControlRuns {
     return this.#runs
   }
 
-  /** @param committedEnd runs below it may be forgotten. Default: all. */
+  /** @param committedEnd runs below this offset may be dropped. Default: any run may be. */
   add(start: Offset, end: Offset, committedEnd: number = end): void {
     const last = this.#runs.at(-1)
     if (last !== undefined && last.end === start) this.#runs[this.#runs.length - 1] = { start: last.start, end }
@@ -39,19 +38,19 @@ export class ControlRuns {
     this.#runs.splice(0, Math.min(committedCount, this.#runs.length - RUN_COUNT_MAX))
   }
 
-  /** `endOffset` without the run of control batches right below it. */
+  /** `endOffset`, or the start of the run of control batches that ends there or contains it. */
   visibleEnd(endOffset: Offset): Offset {
     const run = this.#runs[lowerBound(0, this.#runs.length, (index) => this.#runs[index]!.start < endOffset) - 1]
     return run === undefined || run.end < endOffset ? endOffset : run.start
   }
 
-  /** `offset`, or if a control batch is there, the end of the last one that follows without a gap. */
+  /** The end of the run of control batches that contains `offset`, or `offset` if there is none. */
   endOfRunAt(offset: Offset): Offset {
     const run = this.#runs[lowerBound(0, this.#runs.length, (index) => this.#runs[index]!.end <= offset)]
     return run === undefined || run.start > offset ? offset : run.end
   }
 
-  /** How many offsets from `offset` on are those of control batches. */
+  /** The number of control batch offsets at or after `offset`. */
   countFrom(offset: Offset): number {
     return this.#runs.reduce((sum, { start, end }) => sum + Math.max(0, end - Math.max(start, offset)), 0)
   }

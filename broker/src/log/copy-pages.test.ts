@@ -5,7 +5,10 @@ import type { LogConfig } from './log-config.ts'
 
 const MIB = 1024 * 1024
 
-/** A follower writes a MiB after each of the pauses. @returns what was dropped: the segment's first offset, and MiB from and to. */
+/**
+ * A follower writes a MiB after each of the pauses.
+ * @returns what was dropped: the segment's first offset, and MiB from and to.
+ */
 async function dropped(pausesMs: readonly number[], config: Partial<LogConfig> = {}): Promise<string[]> {
   const disk = await bench()
   const drops: string[] = []
@@ -26,15 +29,15 @@ async function dropped(pausesMs: readonly number[], config: Partial<LogConfig> =
 
 const times = (count: number, pauseMs: number): number[] => Array<number>(count).fill(pauseMs)
 
-test('what is written in bulk leaves the page cache but for its last 4 MiB, in every segment', async () => {
+test('bulk writes are evicted from the page cache except for the last 4 MiB, in every segment', async () => {
   const drops = await dropped(times(15, 10), { segmentBytesMax: 10 * MIB })
   assert.deepEqual(drops, ['0: 0..2', '0: 2..4', '9: 0..2'])
 })
 
-test('nothing leaves while the log grows by less than 4 MiB a second', async () => {
+test('nothing is evicted while the log grows by less than 4 MiB per second', async () => {
   assert.deepEqual(await dropped([...times(6, 251), ...times(2, 250), ...times(2, 251)]), ['0: 2..4'])
 })
 
-test('a compacted log stays', async () => {
+test('a compacted log is not evicted', async () => {
   assert.deepEqual(await dropped(times(21, 10), { isCompacted: true }), [])
 })

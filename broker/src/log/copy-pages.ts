@@ -2,9 +2,9 @@
  * Evicts a follower's bulk writes from the page cache, except for the newest bytes.
  *
  * Consumers read from leaders, yet with a replication factor of 3, two thirds of a broker's writes are follower writes.
- * Without them the cache holds three times as much for lagging consumers, and later writes reuse the same pages instead
- * of new ones, which a virtual machine may first have to get from its host. Slow logs are not evicted, because they may
- * fit entirely.
+ * Evicting them lets the cache hold three times as much for lagging consumers. Later writes also reuse the same pages
+ * instead of new ones, which a virtual machine may first have to get from its host. Logs with a low write rate are not
+ * evicted, because they may fit in the cache entirely.
  */
 import type { LogCore } from './log-core.ts'
 import type { Segment } from './segment.ts'
@@ -28,12 +28,12 @@ export class CopyPages {
     this.#core = core
   }
 
-  /** Small logs need none. Every replica reads a compacted log again. */
+  /** False for small logs, and for compacted ones, which every replica reads again. */
   static isNeededBy({ activeSegment, config }: LogCore): boolean {
     return activeSegment.sizeBytes >= KEPT_BYTES && !config.isCompacted
   }
 
-  /** A follower has written. */
+  /** Called after each write of a follower. */
   advance(): void {
     const { activeSegment: segment, fileSystem, options } = this.#core
     const from = this.#position

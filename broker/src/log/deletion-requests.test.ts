@@ -34,7 +34,7 @@ test('a request is due when it took effect and is committed and durable', () => 
   assert.deepEqual(deletions.requests, [])
 })
 
-test('other batches are no requests', () => {
+test('other batches are not deletion requests', () => {
   const deletions = new DeletionRequests()
   for (const batch of [dataBatch({ baseOffset: 0 }), leaderChangeBatch(1, 1)]) deletions.maybeAdd(batch, 0)
   assert.deepEqual(deletions.requests, [])

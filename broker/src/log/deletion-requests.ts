@@ -9,25 +9,25 @@
  *  [ batch | batch deleted in part   :   records                   |CTRL| ...
  * ```
  * Invariant: {@link DeletionRequests.deletedEnd} never decreases, as committed deletions are final.
- * Invariant: segments are deleted only below it, so a request that is truncated again has deleted nothing. Changed by
- * the writer loop only; {@link DeletionRequests.takeEffect} may be called at any time.
+ * Invariant: segments are deleted only below it, so a request that is later truncated has deleted nothing.
+ * Changed by the writer loop only; {@link DeletionRequests.takeEffect} may be called at any time.
  */
 import { type Offset, toOffset } from '@stratalog/proto'
 import { decodeBatchSync, decodeControlRecord, isControl, lastOffsetOf } from '@stratalog/proto/records'
 import type { StoredDeletionRequests } from '@stratalog/proto/segment-files'
 
 export interface DeletionRequest {
-  /** End of its control batch (exclusive): committed when the high watermark reaches it. */
+  /** Exclusive end of the request's control batch. The request is committed when the high watermark reaches it. */
   readonly endOffset: number
   /** First offset to keep. */
   readonly beforeOffset: number
-  /** Base offset of the batch with that offset. */
+  /** Base offset of the batch that contains `beforeOffset`. */
   readonly batchOffset: number
 }
 
 export class DeletionRequests {
   #deletedEnd: number
-  /** Requests that are not carried out, in log order. There are few, as operators make them. */
+  /** Requests whose segments have not been deleted yet, in log order. The list is short. */
   #requests: DeletionRequest[]
 
   constructor(stored: StoredDeletionRequests = { deletedEnd: 0, requests: [] }) {
@@ -44,37 +44,37 @@ export class DeletionRequests {
     return toOffset(this.#deletedEnd)
   }
 
-  /** Requests that are not carried out, committed or not. */
+  /** Requests, committed or not, whose segments have not been deleted yet. */
   get requests(): readonly DeletionRequest[] {
     return this.#requests
   }
 
-  /** Adds the control batch if it is a request. */
+  /** Adds the control batch if it is a deletion request. */
   maybeAdd(batch: Buffer, at: number): void {
     const request = deletionIn(batch, at)
     if (request !== null) this.#requests.push(request)
   }
 
-  /** Records below `beforeOffset` are deleted permanently. @returns whether that changed anything. */
+  /** Permanently hides the records below `beforeOffset`. @returns whether that changed anything. */
   takeEffect(beforeOffset: number): boolean {
     if (beforeOffset <= this.#deletedEnd) return false
     this.#deletedEnd = beforeOffset
     return true
   }
 
-  /** Whether a request that took effect and ends at or below `endOffset` is to be carried out. */
+  /** Whether any request at or below `endOffset` has taken effect and awaits the deletion of its segments. */
   isDue(endOffset: number): boolean {
     return this.#requests.some((request) => this.#isDue(request, endOffset))
   }
 
-  /** Removes requests in effect up to `endOffset`. @returns the greatest batch offset that they free, or 0. */
+  /** Removes the due requests up to `endOffset`. @returns their highest batch offset, or 0 if there are none. */
   takeDue(endOffset: number): Offset {
     const due = this.#requests.filter((request) => this.#isDue(request, endOffset))
     this.#requests = this.#requests.filter((request) => !due.includes(request))
     return toOffset(due.reduce((most, { batchOffset }) => Math.max(most, batchOffset), 0))
   }
 
-  /** The log was truncated at `endOffset`, or restarted (0). */
+  /** Drops the requests beyond `endOffset` after a truncation; 0 after a reset. */
   truncateTo(endOffset: number): void {
     this.#requests = this.#requests.filter((request) => request.endOffset <= endOffset)
   }
@@ -92,7 +92,7 @@ export class DeletionRequests {
   }
 }
 
-/** Null for other batches. Errors: CORRUPT_MESSAGE. */
+/** Decodes the deletion request in a batch; null for other batches. Errors: CORRUPT_MESSAGE. */
 export function deletionIn(batch: Buffer, at: number): DeletionRequest | null {
   if (!isControl(batch, at)) return null
   const record = decodeBatchSync(batch, at).next()

@@ -66,7 +66,7 @@ test('segments can be deleted on a disk without a free byte', async () => {
   await again.close()
 })
 
-test('segments whose deletion failed for lack of room are deleted by the next call', async () => {
+test('segments whose deletion failed for lack of space are deleted by the next call', async () => {
   const { fileSystem, log } = await filledLog(0)
   const { segments } = log
   // Deleting their indexes frees nothing either, as if other programs took the space.
@@ -85,7 +85,7 @@ test('segments whose deletion failed for lack of room are deleted by the next ca
   assert.equal(fileSystem.paths.filter((path) => path.endsWith('.log')).length, 2)
 })
 
-test('a sync that fails for lack of room fails the log, like any other', async () => {
+test('a sync that fails for lack of space fails the log, like any other', async () => {
   const { fileSystem, log } = await filledLog(1e6, { segmentBytesMax: 1e6 })
   fileSystem.failNextDatasync('ENOSPC')
   log.append([dataBatch({ baseOffset: log.logEndOffset, recordCount: 1 })])
@@ -94,7 +94,7 @@ test('a sync that fails for lack of room fails the log, like any other', async (
   assert.equal(log.flushedEndOffset, BATCH_COUNT)
 })
 
-test('retention of a whole log first deletes old segments if there is no room for a new one', async () => {
+test('retention of a whole log first deletes old segments if there is no space for a new one', async () => {
   const { fileSystem, log } = await filledLog(0)
   const laterMs = 2 * DEFAULT_LOG_CONFIG.retentionMs
   const freed = await log.enforceRetention(laterMs, log.logEndOffset)
@@ -114,7 +114,7 @@ function refuse(fileSystem: FakeFileSystem, name: string): void {
   fileSystem.fails = (operation, path) => (operation === 'write' && path.includes(name) ? 'ENOSPC' : false)
 }
 
-test('a segment stays active if there is no room for the checkpoint of its roll, and is not compacted', async () => {
+test('a segment stays active if there is no space for the checkpoint of its roll, and is not compacted', async () => {
   const { fileSystem, log } = await filledLog(1e6, { segmentBytesMax: 1e6 })
   refuse(fileSystem, 'log-checkpoint')
   await assert.rejects(log.roll(), { code: 'LOG_DISK_FULL' })
@@ -133,7 +133,7 @@ test('a segment stays active if there is no room for the checkpoint of its roll,
   assert.equal(log.compactionPlan(compaction, log.logEndOffset).end, 0)
 })
 
-test('a checkpoint is valid although there was no room for its recovery point', async () => {
+test('a checkpoint is valid although there was no space for its recovery point', async () => {
   const { fileSystem, log } = await filledLog(1e6, { segmentBytesMax: 1e6 })
   refuse(fileSystem, 'recovery-point')
   await log.roll()

@@ -85,7 +85,7 @@ for (const state of ['closed', 'killed', 'segment file only'] as const) {
   })
 }
 
-test('a torn write is no corruption, wherever it ends and even if a record in it contains a batch', async () => {
+test('a torn write is not corruption, wherever it ends and even if a record in it contains a batch', async () => {
   const { disk } = await written('killed')
   const builder = new RecordBatchBuilder({ codec: 'none' })
   const value = Buffer.concat([dataBatch({ baseOffset: 100 }), Buffer.alloc(200, 'x')])

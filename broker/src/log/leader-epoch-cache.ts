@@ -1,9 +1,9 @@
 /**
  * Maps offsets to leader epochs (Raft terms).
  *
- * An entry says that batches from `startOffset` on have `epoch`, up to the next entry. It answers Raft's previous-term
- * checks and the search for divergence without reading the log. The entry just below the log start is kept for
- * followers that begin there.
+ * An entry means that the batches from `startOffset` up to the next entry have `epoch`. The cache serves Raft's
+ * previous-term checks and the search for divergence without reading the log. The entry just below the log start is
+ * kept for followers that begin there.
  * Invariant: epochs and start offsets ascend strictly. Changed by the writer loop only. Source: Kafka
  * LeaderEpochFileCache.
  */
@@ -35,7 +35,7 @@ export class LeaderEpochCache {
     return this.#entries.at(-1)?.epoch ?? toLeaderEpoch(0)
   }
 
-  /** @param epoch of the batch at `startOffset`; not below the latest. */
+  /** Records the epoch of the batch at `startOffset`. It must not be lower than the latest epoch. */
   assign(epoch: LeaderEpoch, startOffset: Offset): void {
     const last = this.#entries.at(-1)
     if (last !== undefined && epoch === last.epoch) return
@@ -47,7 +47,7 @@ export class LeaderEpochCache {
     this.#version++
   }
 
-  /** 0 below all entries. @param offset below the log end. */
+  /** The epoch at `offset`, which must be below the log end; 0 if it precedes all entries. */
   epochAt(offset: number): LeaderEpoch {
     const entry = this.#entries[this.#indexAt(offset)]
     return entry === undefined ? toLeaderEpoch(0) : entry.epoch
@@ -79,7 +79,7 @@ export class LeaderEpochCache {
     }
   }
 
-  /** Forgets epochs that end below `logStartOffset`, except the last of them. */
+  /** Drops the epochs that end below `logStartOffset`, except the last of them. */
   dropBelow(logStartOffset: Offset): void {
     const keepFrom = this.#indexAt(logStartOffset - 1)
     if (keepFrom <= 0) return
@@ -94,7 +94,7 @@ export class LeaderEpochCache {
     this.#version++
   }
 
-  /** -1 if none covers `offset`. */
+  /** Index of the entry that covers `offset`; -1 if there is none. */
   #indexAt(offset: number): number {
     return lowerBound(0, this.#entries.length, (index) => this.#entries[index]!.startOffset <= offset) - 1
   }

@@ -10,23 +10,23 @@ type TopicSetting =
   | 'retentionBytes'
   | 'flushPolicy'
 
-/** All may change while the log is open. */
+/** All settings may change while the log is open. */
 export interface LogConfig extends Pick<PartitionConfig, TopicSetting> {
   readonly isCompacted: boolean
-  /** Bytes of one write and fdatasync, unless a single batch is larger. Default 4 MiB. */
+  /** Size limit of one write and fdatasync, unless a single batch is larger. Default 4 MiB. */
   readonly groupBytesMax: number
   /** Groups up to this size are written on the main thread: the default of 128 KiB takes about 40 us at 3.5 GB/s. */
   readonly inlineWriteBytesMax: number
   /** Log bytes between two checkpoints, which bounds what recovery reads after a crash. Default 64 MiB. */
   readonly checkpointIntervalBytes: number
   /**
-   * A close skips the checkpoint if at most this many bytes follow the last one: recovery checks the default of 1 MiB
-   * in a millisecond or two, and the syncs of a checkpoint take several times as long.
+   * Closing skips the checkpoint if at most this many bytes were written since the last one. Recovery verifies the
+   * default of 1 MiB in a millisecond or two, whereas the syncs of a checkpoint take several times as long.
    */
   readonly closeWithoutCheckpointBytes: number
-  /** `replicated` only: greatest delay of the sync after a write. Default 100 ms. */
+  /** With `flush.policy=replicated`, the longest delay between a write and its sync. Default 100 ms. */
   readonly backgroundSyncDelayMs: number
-  /** Time between two attempts on a full disk. Default 1 s. */
+  /** Retry interval on a full disk. Default 1 s. */
   readonly diskFullRetryMs: number
 }
 
@@ -56,7 +56,7 @@ export function logConfigOf(config: PartitionConfig): LogConfig {
   return known
 }
 
-/** The partitions of a topic share both. */
+/** Lets the partitions of a topic share one LogConfig, as they share one PartitionConfig. */
 const LOG_CONFIGS = new WeakMap<PartitionConfig, LogConfig>()
 
 function newLogConfig(config: PartitionConfig): LogConfig {

@@ -28,7 +28,7 @@ import { TailCache, TailCacheBudget } from './tail-cache.ts'
 
 /** The producer state as the partition encodes it. */
 export interface StateSnapshot {
-  /** It covers all batches below this offset. */
+  /** The snapshot covers all batches below this offset. */
   readonly offset: Offset
   readonly bytes: Buffer
 }
@@ -36,9 +36,11 @@ export interface StateSnapshot {
 /** Whether a log accepts appends, and if not, why. */
 export type LogState =
   | { readonly kind: 'open' }
-  /** No disk space, file handles or memory: appends are refused, flushes wait until a write succeeds; reads work. */
+  /**
+   * Out of disk space, file handles or memory. Appends are rejected, flushes wait for a successful write, reads work.
+   */
   | { readonly kind: 'disk-full'; readonly error: LogDiskFullError }
-  /** Final: nothing more is acknowledged; durable data can be read. */
+  /** A final state. Nothing more is acknowledged, but durable data can be read. */
   | { readonly kind: 'failed'; readonly error: LogIoError }
   | { readonly kind: 'closed' }
 
@@ -53,25 +55,25 @@ export interface RecoveryReport {
 
 export interface LogListener {
   onStateChange?(state: LogState): void
-  /** A read found corruption below the flushed end: the replica must stop serving. */
+  /** Called when a read finds corruption below the flushed end. The replica must stop serving. */
   onDamage?(error: LogSegmentCorruptError): void
   onRecovered?(report: RecoveryReport): void
-  /** @param writtenEndOffset end of what is in the page cache (exclusive). */
+  /** @param writtenEndOffset exclusive end of the data in the page cache. */
   onWritten?(writtenEndOffset: Offset, sizeBytes: number): void
-  /** @param flushedEndOffset end of what is durable (exclusive). */
+  /** @param flushedEndOffset exclusive end of the durable data. */
   onFlushed?(flushedEndOffset: Offset): void
   /** Durably creates the directory of an unwritten log before the first write. Called again after an error. */
   makeFolder?(): Promise<void>
 }
 
-/** State that follows from the batches of a log, and is rebuilt from them. */
+/** State that is derived from the batches of a log and can be rebuilt from them. */
 export interface DerivedState {
   /**
-   * The newest valid snapshot, at open and after a truncation with `replay`, before any {@link onRecoveredBatch}; null
-   * if there is none: the state is then empty.
+   * Called with the newest valid snapshot at open and after a truncation with `replay`, before any
+   * {@link onRecoveredBatch}. Null means that there is no snapshot and the state starts empty.
    */
   onRecoveredSnapshot(snapshot: StateSnapshot | null): void
-  /** Header of every batch from the snapshot's offset, or the log start, to the log end. */
+  /** Called with the header of every batch from the snapshot's offset, or the log start, to the log end. */
   onRecoveredBatch(header: BatchHeader): void
   /**
    * Returns a snapshot of exactly the batches below `endOffset`, the current log end; called at rolls, checkpoints and
@@ -84,8 +86,8 @@ export interface PartitionLogOptions {
   /** `<topic>-<partition>` directory; created if missing. */
   readonly directory: string
   /**
-   * The log was never written and has no directory: the listener creates it later. Default false: it is created
-   * immediately.
+   * Whether the log was never written and has no directory, in which case the listener creates it at the first write.
+   * Default false, which creates it immediately.
    */
   readonly isUnwritten?: boolean
   readonly fileSystem: FileSystem
@@ -96,11 +98,11 @@ export interface PartitionLogOptions {
   readonly tails?: TailCacheBudget
   readonly clock: Pick<Clock, 'nowMs' | 'schedule'>
   readonly listener?: LogListener
-  /** End of the log that is known to be flushed: bad bytes below it are corruption, not a torn write. Default 0. */
+  /** Known flushed end of the log. Invalid bytes below it are corruption, not a torn write. Default 0. */
   readonly knownFlushedEnd?: number
   /**
-   * A write or sync has failed in this process: everything beyond the flushed end is truncated, even if the page cache
-   * shows valid batches. Default false: what a killed process has written is kept.
+   * Whether to truncate everything beyond the flushed end, even if the page cache shows valid batches. Set after a
+   * write or sync has failed in this process. Default false, which keeps the batches that a killed process wrote.
    */
   readonly dropUnflushed?: boolean
   readonly derivedState?: DerivedState
@@ -130,23 +132,23 @@ export class LogCore {
   flushedEndOffset: Offset = toOffset(0)
   writtenEndOffset: Offset = toOffset(0)
   logEndOffset: Offset = toOffset(0)
-  /** Increased by every truncation: reads that began before are repeated. */
+  /** Incremented by every truncation, so that reads in progress detect it and retry. */
   truncationCount = 0
-  /** Increased when the log restarts. */
+  /** Incremented by every reset of the log. */
   resetCount = 0
-  /** Below it compaction has left each key at most once (exclusive). */
+  /** Exclusive end of the compacted part, in which each key occurs at most once. */
   cleanedEnd: Offset = toOffset(0)
   /** Segments below the log start whose files still exist, see log-trimming.ts. */
   undeletedSegments: Segment[] = []
-  /** Increased when a compacted file replaces a segment's: earlier reads may contain removed records. */
+  /** Incremented when compaction replaces a segment's file. Reads that began earlier may contain removed records. */
   replacementCount = 0
-  /** The segment that is being replaced: its path may have either file. */
+  /** The segment that is being replaced. Its path may refer to the old or the new file. */
   replacing: Segment | null = null
   /** Serialises replacements and repairs of the index files of sealed segments. */
   readonly indexWork: SerialQueue = new SerialQueue()
-  /** Target of a running truncation or restart, during which nothing may be appended; else null. */
+  /** Target of a running truncation or reset, during which nothing may be appended; else null. */
   truncatingTo: Offset | null = null
-  /** Set when the log starts to close: operations fail instead of waiting for disk space. */
+  /** Set when the log starts to close. Operations then fail instead of waiting for disk space. */
   closing = false
   #state: LogState = OPEN
 
@@ -163,7 +165,7 @@ export class LogCore {
     return this.#state
   }
 
-  /** First offset for readers: the log start, or the end of deletions on request; at most the log end. */
+  /** First offset that clients can read: the log start, or higher after a deletion request; at most the log end. */
   get readableFrom(): Offset {
     return toOffset(Math.max(this.logStartOffset, Math.min(this.deletions.deletedEnd, this.logEndOffset)))
   }
@@ -172,13 +174,13 @@ export class LogCore {
     return this.segments[this.segments.length - 1]!
   }
 
-  /** Updates epochs, transactions and the log's own state for the batch at `at`, which now ends the log. */
+  /** Updates epochs, transactions, control runs and deletion requests for the batch at `at`, the last in the log. */
   follow(buffer: Buffer, at: number, start: Offset, end: Offset): void {
     this.epochs.assign(toLeaderEpoch(leaderEpochOf(buffer, at)), start)
     const isOfTransaction = isTransactional(buffer, at)
     if (isOfTransaction) {
       this.transactions ??= new LogTransactions()
-      // Kafka's clients need the marker after aborted records, to move past them.
+      // Abort markers stay visible, because Kafka clients need them to move past aborted records.
       if (this.transactions.append(buffer, at) !== null) return
     }
     if (!isControl(buffer, at)) return
@@ -206,7 +208,7 @@ export class LogCore {
     if (error !== null && !(error instanceof LogDiskFullError)) throw error
   }
 
-  /** Why appends are refused, or null. */
+  /** The error with which appends are rejected, or null. */
   stateError(): LogIoError | LogDiskFullError | LogClosedError | null {
     const state = this.#state
     if (state.kind === 'open') return null
@@ -242,7 +244,7 @@ export class LogCore {
   checkInvariants(): void {
     const { logStartOffset, flushedEndOffset, writtenEndOffset, logEndOffset, segments } = this
     invariant(logStartOffset <= flushedEndOffset, 'flushed end below log start')
-    invariant(flushedEndOffset <= writtenEndOffset, 'flushed end beyond what was written')
+    invariant(flushedEndOffset <= writtenEndOffset, 'flushed end beyond the written end')
     invariant(writtenEndOffset <= logEndOffset, 'written end beyond the log end')
     invariant(segments.length > 0, 'no segment')
     invariant(this.activeSegment.endOffset === writtenEndOffset, 'the active segment does not end at the written end')

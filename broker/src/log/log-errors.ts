@@ -23,13 +23,13 @@ export abstract class LogError extends Error {
   abstract readonly hint: string
 }
 
-/** A write or sync failed. Final: nothing later is acknowledged, and no sync is repeated. */
+/** A write or sync failed. This is final: nothing later is acknowledged, and the sync is not retried. */
 export class LogIoError extends LogError {
   override readonly name = 'LogIoError'
   readonly code = 'LOG_IO_FAILED'
   readonly hint = 'Check the disk (kernel log, SMART). The broker reopens the replica with what was synced.'
 
-  /** @param operation for example `datasync` or `write`. @param flushedEndOffset end of what is durable. */
+  /** @param operation for example `datasync` or `write`. @param flushedEndOffset end of the durable data. */
   constructor(path: string, operation: string, flushedEndOffset: Offset, cause: unknown) {
     super(`${operation} of ${path} failed; durable up to offset ${flushedEndOffset}: ${messageOf(cause)}`, { cause })
   }
@@ -97,7 +97,7 @@ export class LogOffsetOutOfRangeError extends LogError {
 export class LogFlushSupersededError extends LogError {
   override readonly name = 'LogFlushSupersededError'
   readonly code = 'LOG_FLUSH_SUPERSEDED'
-  readonly hint = 'None needed: another leader replaced these batches.'
+  readonly hint = 'No action is needed: another leader replaced these batches.'
 
   constructor(targetOffset: Offset, truncatedTo: Offset) {
     super(`a flush up to offset ${targetOffset} was superseded by a truncation to ${truncatedTo}`)
@@ -115,21 +115,21 @@ export class LogCompactionError extends LogError {
   }
 }
 
-/** A replica that lacks what a compaction round was about to remove has joined meanwhile. */
+/** A replica joined during a compaction round and still needs data that the round was about to remove. */
 export class LogCompactionOvertakenError extends LogError {
   override readonly name = 'LogCompactionOvertakenError'
   readonly code = 'LOG_COMPACTION_OVERTAKEN'
-  readonly hint = 'None needed: compaction is repeated.'
+  readonly hint = 'No action is needed: compaction is retried.'
 
   constructor(path: string) {
-    super(`${path} is not compacted now: a replica that needs it has joined`)
+    super(`compaction of ${path} was postponed because a new replica still needs its records`)
   }
 }
 
 export class LogClosedError extends LogError {
   override readonly name = 'LogClosedError'
   readonly code = 'LOG_CLOSED'
-  readonly hint = 'The partition is moving away or the broker is stopping; go to its leader.'
+  readonly hint = 'The partition is being reassigned or the broker is stopping; retry on the partition leader.'
 
   constructor(directory: string) {
     super(`the log in ${directory} is closed`)

@@ -4,8 +4,8 @@
  * The newest batches come from memory, older ones from a segment file, located by its offset index. An index entry that
  * contradicts the log costs a slower read and is repaired.
  *
- * Reads run in parallel to the writer loop. A read during which its segment was truncated, deleted or replaced by a
- * compacted file is repeated.
+ * Reads run concurrently with the writer loop. A read is retried if its segment is truncated, deleted or replaced by a
+ * compacted file in the meantime.
  */
 import {
   InvariantError,
@@ -41,7 +41,10 @@ const TIMESTAMP_READ_BYTES = 256 * 1024
 const FIRST_STEP_MS = 1
 
 export class ReadResult {
-  /** One or more whole batches each; must not be changed. The first may begin before the requested offset. */
+  /**
+   * Each chunk holds one or more whole batches and must not be modified. The first may begin before the requested
+   * offset.
+   */
   readonly chunks: readonly Buffer[]
   readonly sizeBytes: number
   /** End of the last batch, or the requested offset if there is none. */
@@ -53,7 +56,7 @@ export class ReadResult {
     this.sizeBytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0)
   }
 
-  /** Copies unless there is exactly one chunk. */
+  /** The batches in one buffer, copied unless there is exactly one chunk. */
   get bytes(): Buffer {
     return this.chunks.length === 1 ? this.chunks[0]! : Buffer.concat(this.chunks)
   }
@@ -61,7 +64,7 @@ export class ReadResult {
 
 export interface TimestampHit {
   readonly offset: Offset
-  /** ms. */
+  /** In ms since 1970. */
   readonly timestamp: number
   readonly leaderEpoch: LeaderEpoch
 }
@@ -79,9 +82,9 @@ const CONTINUATIONS_MAX = 16
 
 export class LogReader {
   readonly #core: LogCore
-  /** Segments whose indexes were rebuilt since the start; each is rebuilt once. */
+  /** Segments whose indexes were rebuilt since the log was opened. Each is rebuilt at most once. */
   #repaired: Set<Segment> | null = null
-  /** By the offset that is read next. */
+  /** Keyed by the next offset to read. */
   #continuations: Map<Offset, Continuation> | null = null
 
   constructor(core: LogCore) {
@@ -104,7 +107,7 @@ export class LogReader {
       core.tail.spare()
       const cached = core.tail.read(from, query.endOffset, maxBytes, enoughBytes)
       if (cached !== null) {
-        // A response keeps these batches in memory after the cache has evicted them.
+        // Cached batches need admission too, because a response keeps them in memory after the cache has evicted them.
         const result = resultOf(cached, from)
         return options.admission?.admit(result.sizeBytes) === false ? new ReadResult([], from) : result
       }
@@ -115,7 +118,7 @@ export class LogReader {
 
   async offsetForTimestamp(timestampMs: number, endOffset: Offset): Promise<TimestampHit | null> {
     const core = this.#core
-    // The active segment may grow meanwhile: its new batches are searched last.
+    // The active segment may grow during the search, so its new batches are searched last.
     let searchedEnd = core.logStartOffset
     for (const segment of core.segments) {
       const end = toOffset(Math.min(segment.endOffset, endOffset))
@@ -130,8 +133,8 @@ export class LogReader {
   }
 
   /**
-   * See PartitionLog.greatestTimestamp. A segment's own timestamp is only an upper bound: it may be that of a control batch, or of a record
-   * that is deleted or lies beyond `endOffset`.
+   * See PartitionLog.greatestTimestamp. A segment's maximum timestamp is only an upper bound, because it may belong to
+   * a control batch, or to a record that is deleted or lies beyond `endOffset`.
    */
   async greatestTimestamp(endOffset: Offset): Promise<number> {
     const { segments, activeSegment, readableFrom } = this.#core
@@ -145,7 +148,7 @@ export class LogReader {
     return greatest
   }
 
-  /** Searches backwards in growing steps, until the time index shows that no earlier record can exceed the result, or `known`. */
+  /** Searches backwards in growing steps, until the time index shows that no earlier record exceeds the best so far. */
   async #greatestInSegment(segment: Segment, endOffset: Offset, known: number): Promise<number> {
     let greatest = known
     let end = toOffset(Math.min(segment.endOffset, endOffset))
@@ -187,7 +190,7 @@ export class LogReader {
     }
   }
 
-  /** Reads [from, endOffset) piece by piece. */
+  /** Reads [from, endOffset) in chunks. */
   async *#reads(from: Offset, endOffset: Offset, maxBytes: number): AsyncGenerator<ReadResult, void> {
     for (let next = from; next < endOffset; ) {
       const found = await this.read(next, endOffset, maxBytes)
@@ -269,7 +272,7 @@ export class LogReader {
     })
   }
 
-  /** An offset at or before the first record with that timestamp, as close as the time index knows. */
+  /** An offset at or before the first record with that timestamp, as close to it as the time index allows. */
   async #timestampStart(segment: Segment, timestampMs: number, endOffset: Offset): Promise<Offset> {
     const segmentStart = toOffset(Math.max(segment.baseOffset, this.#core.logStartOffset))
     const entry = await segment.timeIndex.floor(timestampMs)
@@ -294,7 +297,7 @@ export class LogReader {
     return null
   }
 
-  /** @param bound no record has a greater timestamp, so the search ends at one that has it. */
+  /** @param bound an upper bound on the timestamps. The search stops at a record that reaches it. */
   async #greatestBetween(from: Offset, endOffset: Offset, bound: number): Promise<number> {
     let greatest = NO_TIMESTAMP
     for await (const { bytes } of this.#reads(from, endOffset, TIMESTAMP_READ_BYTES)) {
@@ -318,15 +321,15 @@ export class LogReader {
       return null
     } catch (error) {
       if (!isStratalogError(error)) throw error
-      // The producer sent bytes that are not records (the log checks batches, not records): the batch's own timestamp
-      // is the best estimate.
+      // The producer sent undecodable records, which the log does not validate. The batch's timestamp is the best
+      // estimate.
       const offset = Math.max(baseOffsetOf(bytes, position), this.#core.readableFrom)
       return { offset: toOffset(offset), timestamp: maxTimestampOf(bytes, position), leaderEpoch }
     }
   }
 }
 
-/** Greatest timestamp of the records from `from` on; the batch's own if they cannot be decoded. */
+/** Greatest timestamp of the records at or after `from`; the batch's maximum if they cannot be decoded. */
 async function greatestIn(bytes: Buffer, position: number, header: BatchHeader, from: Offset): Promise<number> {
   if (header.baseOffset >= from) return header.maxTimestamp
   try {

@@ -35,13 +35,13 @@ import { type RecoveryInputs, readRecoveryInputs } from './recovery-inputs.ts'
 import { Segment, scanFrom } from './segment.ts'
 import { StateSnapshotFiles } from './state-snapshot-files.ts'
 
-/** Bytes of one call when batches are written again. */
+/** Chunk size for rewriting scanned batches. */
 const REWRITE_BYTES = 1024 * 1024
-/** A longer scan takes more time than the syncs of a checkpoint, so the next start should not repeat it. */
+/** A longer scan is followed by a checkpoint, because repeating it would take longer than the checkpoint's syncs. */
 const RESCANNED_BYTES_MAX = 8 * 1024 * 1024
 
 /**
- * The write that is due before the first append, when the producer state is rebuilt: a `checkpoint`; only the
+ * The write that is due after the producer state is rebuilt and before the first append: a `checkpoint`; only the
  * `recovery-point`, if the scanned part is short; or `nothing`.
  */
 export type DueWrite = 'checkpoint' | 'recovery-point' | 'nothing'
@@ -68,7 +68,7 @@ export async function recoverLog(core: LogCore): Promise<RecoveredLog> {
   return created
 }
 
-/** Without its files. */
+/** Initialises an empty log in memory, without creating its files. */
 function emptyLog(core: LogCore, snapshots: StateSnapshotFiles, recoveryPointSequence = 0): RecoveredLog {
   core.segments = [Segment.trusted(core.directory, scanFrom(0), core.openFiles, core.options.clock.nowMs())]
   const checkpointer = new Checkpointer(core, { snapshots, recoveryPointSequence }, null, true)
@@ -85,9 +85,9 @@ class Recovery {
   #scannedBytes = 0
   /** Position in each segment, by base offset, from which batches may not be synced. */
   readonly #unsyncedFrom = new Map<Offset, number>()
-  /** File names changed: a checkpoint, whose directory sync makes them durable, is due. */
+  /** Whether files were created or removed. A checkpoint is then due, whose directory sync makes that durable. */
   #namesChanged = false
-  /** The age of some records is unknown: it counts from this start, which the checkpoint must record. */
+  /** Whether some records have an unknown age. It then counts from this startup, which the checkpoint must record. */
   #isAgeUnknown = false
   /** End of the batches in the scan segment whose times are known (exclusive). */
   #timedEnd = 0
@@ -102,7 +102,7 @@ class Recovery {
   async run(): Promise<RecoveredLog> {
     const core = this.#core
     const checkpoint = this.#checkpoint
-    // A process killed between a checkpoint's rename and its directory sync leaves names in the page cache only.
+    // If the process was killed between a checkpoint's rename and its directory sync, the rename is not durable yet.
     if (this.#inputs.recoveryPoint === null) await core.fileSystem.syncDirectory(core.directory)
     await this.#redo()
     await this.#removeLeftovers()
@@ -127,7 +127,7 @@ class Recovery {
     const report: RecoveryReport = {
       scannedBytes: this.#scannedBytes,
       truncatedBytes,
-      truncatedReason: truncatedBytes > 0 ? (stop.reason ?? 'segments behind a gap') : null,
+      truncatedReason: truncatedBytes > 0 ? (stop.reason ?? 'segments after a gap') : null,
       logEndOffset: core.logEndOffset,
     }
     const isDueNow = this.#scannedBytes > RESCANNED_BYTES_MAX || (await this.#mustCheckpoint())
@@ -136,9 +136,9 @@ class Recovery {
   }
 
   /**
-   * Whether the directory needs a new checkpoint: names that are not durable, segments that are not sealed, index
-   * entries that are not trusted, an epoch file that contradicts the log, and above all a truncation that the next
-   * start would repeat.
+   * Whether a new checkpoint is needed because of unsynced directory entries, unsealed segments, untrusted index
+   * entries, an epoch file that contradicts the log, or, most importantly, a truncation that the next startup would
+   * repeat.
    */
   async #mustCheckpoint(): Promise<boolean> {
     const { redo, generation } = this.#checkpoint
@@ -156,7 +156,7 @@ class Recovery {
     return decodeEpochCheckpoint(epochFile)?.every(isKnown) ?? false
   }
 
-  /** Whether the recovery point is current, so that a start without changes writes nothing. */
+  /** Whether the recovery point is current, in which case startup need not write anything. */
   #isRecoveryPointCurrent(): boolean {
     const { recoveryPoint } = this.#inputs
     const { logEndOffset, activeSegment } = this.#core
@@ -164,7 +164,7 @@ class Recovery {
     return recoveryPoint.times !== null || activeSegment.sizeBytes === 0
   }
 
-  /** Completes an interrupted truncation or restart. */
+  /** Completes an interrupted truncation or reset. */
   async #redo(): Promise<void> {
     const { redo, scan } = this.#checkpoint
     if (redo === null) return
@@ -202,8 +202,8 @@ class Recovery {
   }
 
   /**
-   * After an interrupted replacement the file is the old or the compacted one, which its size shows. The indexes may
-   * belong to the other and are deleted.
+   * Determines from its size whether an interrupted replacement left the old or the compacted file. Deletes the
+   * indexes, because they may belong to the other one.
    */
   async #settleReplacement(sealed: SealedSegment, sizeBytes: number): Promise<SealedSegment> {
     const { replacement, ...before } = sealed
@@ -215,7 +215,7 @@ class Recovery {
       openFiles.indexes.forget(path)
       if (await fileSystem.exists(path)) await fileSystem.remove(path)
     }
-    // The checkpoint must not name a file whose rename is not durable.
+    // The checkpoint must not refer to a file whose rename is not durable.
     await fileSystem.syncDirectory(directory)
     this.#namesChanged = true
     return sizeBytes === replacement.sizeBytes ? { ...before, ...replacement } : before
@@ -273,7 +273,7 @@ class Recovery {
     if (baseOffset >= this.#inputs.flushedEndOffset && !this.#unsyncedFrom.has(segment.baseOffset)) {
       this.#unsyncedFrom.set(segment.baseOffset, segment.sizeBytes)
     }
-    // The recovery point has the segment's time for earlier batches.
+    // The arrival times of earlier batches were restored from the recovery point.
     const arrivedMs = baseOffset < this.#timedEnd ? null : core.options.clock.nowMs()
     segment.addBatch(buffer, at, core.config.indexIntervalBytes, arrivedMs)
     return null
@@ -316,7 +316,7 @@ class Recovery {
     return truncatedBytes
   }
 
-  /** The scanned epochs must equal those that were flushed. */
+  /** Checks that the scanned epochs equal those that were flushed. */
   #checkEpochDigest(path: string): void {
     const { recoveryPoint } = this.#inputs
     if (recoveryPoint === null) return
@@ -327,7 +327,7 @@ class Recovery {
       path,
       offset,
       position,
-      'leader epochs behind the scan start are not those flushed',
+      'the leader epochs after the scan start differ from those that were flushed',
     )
   }
 
@@ -349,8 +349,8 @@ class Recovery {
   /**
    * Syncs the scanned batches beyond the flushed end, which a killed process has left in the page cache.
    *
-   * They are written again first: if an earlier sync has failed, the kernel marks their pages as clean, and another
-   * sync would succeed without writing them.
+   * They are rewritten first, because after a failed sync the kernel marks their pages as clean, and another sync would
+   * succeed without writing them.
    */
   async #syncScanned(): Promise<void> {
     const { segments, openFiles, options } = this.#core

@@ -102,7 +102,7 @@ test('every flipped bit of a flushed log is found, in sealed segments and in the
   await bench.pass()
 })
 
-test('damage is reported with offset and position, as by a read', async () => {
+test('corruption is reported with offset and position, as by a read', async () => {
   const bench = await Scrubbed.open()
   await bench.append(20)
   const bytes = bench.fileSystem.contentOf(FIRST)
@@ -128,7 +128,7 @@ test('unflushed batches are not checked', async () => {
   assert.equal(await bench.pass(), 0)
 })
 
-test('a truncation, deletion, reset or close during a check is not reported as damage', async () => {
+test('a truncation, deletion, reset or close during a check is not reported as corruption', async () => {
   const changes: readonly ((bench: Scrubbed) => Promise<unknown>)[] = [
     ({ log }) => log.truncateTo(toOffset(5)),
     ({ log }) => log.deleteTo(toOffset(35)),
@@ -173,7 +173,7 @@ test('a check waits for a running truncation', async () => {
   assert.deepEqual(bench.damages, [])
 })
 
-test('a log that begins within a segment is sound, whatever leader epochs there were before', async () => {
+test('a log that starts inside a segment passes, regardless of earlier leader epochs', async () => {
   const subject = await Scrubbed.open()
   for (const epoch of [1, 2, 3]) await subject.append(5, 50, epoch)
   const { log } = subject

@@ -1,13 +1,14 @@
 /**
- * Checks a log in the background: reads the batches below the flushed end piece by piece, so that corruption is found
- * while other replicas are intact.
+ * Verifies a log in the background by reading the batches below the flushed end in chunks, so that corruption is found
+ * while other replicas are still intact.
  *
- * It checks what a read checks (no gaps, epochs, CRCs), and that a segment ends where the next one begins. Indexes are
- * not checked: they can be rebuilt.
+ * It makes the same checks as a read (no gaps, epochs, CRCs), and checks that each segment ends where the next one
+ * begins. Indexes are not checked, because they can be rebuilt.
  *
- * Runs in parallel to writer loop and readers. Invariant: corruption counts only if it is found twice, below what was
- * flushed before the read, without a truncation or deletion in between. Logs are not read during a truncation. Memory:
- * the caller's buffer, which must hold a batch header.
+ * Runs concurrently with the writer loop and readers, but not during a truncation.
+ * Invariant: corruption is reported only if it is found twice, in data that was flushed before the read, without a
+ * truncation or deletion in between.
+ * Memory: the caller's buffer, which must be large enough for a batch header.
  */
 import { toOffset } from '@stratalog/proto'
 import {
@@ -29,11 +30,11 @@ import type { Segment } from './segment.ts'
 export interface ScrubCursor {
   readonly segmentBaseOffset: number
   readonly offset: number
-  /** Byte in the segment's file. */
+  /** Byte position in the segment's file. */
   readonly position: number
-  /** See {@link LogCore.truncationCount}: after a truncation the segment is read again. */
+  /** See {@link LogCore.truncationCount}. After a truncation the segment is read again. */
   readonly truncationCount: number
-  /** Revision of the segment's file: after a compaction it is read again. */
+  /** Revision of the segment's file. After a compaction the segment is read again. */
   readonly revision: number
 }
 
@@ -48,7 +49,7 @@ const ATTEMPT_COUNT = 2
 export const SCRUB_ENDED: ScrubStep = { readBytes: 0, next: null }
 
 /**
- * Checks what fits into `buffer`, from `from` or the log start on.
+ * Verifies as many batches as fit in `buffer`, starting at `from` or at the log start.
  * Errors: LOG_SEGMENT_CORRUPT, also reported to the log's listener; LOG_CLOSED; those of the file system.
  */
 export async function scrubLog(core: LogCore, from: ScrubCursor | null, buffer: Buffer): Promise<ScrubStep> {
@@ -74,7 +75,7 @@ function isClosed({ state }: LogCore): boolean {
   return state.kind === 'closed'
 }
 
-/** The cursor itself while it is valid, else where to continue; null at the end. */
+/** Returns the cursor if it is still valid, else the position to continue from; null at the end of the log. */
 function placeOf(core: LogCore, cursor: ScrubCursor): ScrubCursor | null {
   const segment = core.segments.find((each) => each.baseOffset >= cursor.segmentBaseOffset)
   if (segment === undefined) return null
@@ -103,7 +104,7 @@ async function attempt(
   }
 }
 
-/** One piece of one segment, up to the flushed end at its start. */
+/** Verifies one chunk of one segment, up to the flushed end as of its construction. */
 class SegmentScrub {
   readonly #core: LogCore
   readonly #segment: Segment
@@ -154,7 +155,7 @@ class SegmentScrub {
     return wanted
   }
 
-  /** The CRC of a batch larger than the buffer is computed piece by piece. */
+  /** Verifies a batch that is larger than the buffer, computing its CRC incrementally. */
   async #checkLarge(file: FileHandle, filled: number): Promise<void> {
     if (filled < RECORD_BATCH_OVERHEAD_BYTES) throw this.#damage(`${filled} bytes are too few for a batch header`)
     const buffer = this.#buffer
@@ -176,7 +177,7 @@ class SegmentScrub {
     this.#advance(0, sizeBytes)
   }
 
-  /** Checks that the batch fits the segment. */
+  /** Returns the size of the batch after checking that it fits in the segment. */
   #sizeAt(at: number): number {
     const restBytes = this.#limit - this.#position
     try {
@@ -186,14 +187,14 @@ class SegmentScrub {
     }
     const sizeBytes = sizeOf(this.#buffer, at)
     if (sizeBytes > restBytes)
-      throw this.#damage(`a batch of ${sizeBytes} bytes runs past the end, ${restBytes} are there`)
+      throw this.#damage(`a batch of ${sizeBytes} bytes runs past the end, only ${restBytes} remain`)
     return sizeBytes
   }
 
   /** Continues after a valid batch, whose epoch must match the epoch cache. */
   #advance(at: number, sizeBytes: number): void {
     const epoch = leaderEpochOf(this.#buffer, at)
-    // Epochs of deleted batches are forgotten, also if the log begins in the middle of a segment.
+    // The epoch cache has no entries below the log start, which may lie in the middle of a segment.
     const isKnown = this.#offset >= this.#core.logStartOffset
     if (isKnown && epoch !== this.#epoch()) throw this.#damage(`leader epoch is ${epoch}, not ${this.#epoch()}`)
     this.#offset = lastOffsetOf(this.#buffer, at) + 1
@@ -210,7 +211,7 @@ class SegmentScrub {
     const isRead = this.#position >= this.#limit
     if (isRead && this.#offset !== this.#end) throw this.#damage(`the segment ends before offset ${this.#end}`)
     const truncationCount = this.#truncationCount
-    // The next segment begins where this one ends; a segment that is still written continues there.
+    // After a sealed segment the scrub moves to the next one. In the active segment it continues at the same position.
     if (isRead && sealedAtMs !== null) {
       return { segmentBaseOffset: this.#offset, offset: this.#offset, position: 0, truncationCount, revision: 0 }
     }

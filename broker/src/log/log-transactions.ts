@@ -7,10 +7,10 @@
  *  producer 9                 first batch ................ ... open
  *  last stable offset: 100 until the marker at 140 is committed, then 120
  * ```
- * Follows the headers of the log's batches. Ended transactions are kept until their marker is committed and written, so
- * the state is exact after a truncation to any offset that a log may be truncated to.
- * Invariant: a producer has one open transaction at most. Invariant: open ones ascend by first offset, ended ones by
- * marker.
+ * The state is derived from batch headers. Ended transactions are kept until their marker is committed and written, so
+ * the state is exact after any possible truncation.
+ * Invariant: a producer has at most one open transaction.
+ * Invariant: open transactions are ordered by first offset, ended ones by marker offset.
  */
 import { type Offset, toOffset } from '@stratalog/proto'
 import {
@@ -33,13 +33,13 @@ export interface OpenTransaction {
 
 interface EndedTransaction extends OpenTransaction {
   readonly markerOffset: number
-  /** Null if it was committed, or is in the index of a segment for certain. */
+  /** Null if the transaction was committed, or is known to be in a segment's index already. */
   readonly aborted: AbortedTransaction | null
 }
 
 const NOT_ENDED = -1
 
-/** Created for the first batch of a transaction: most logs have none. */
+/** Created at the first transactional batch, because most logs have none. */
 export class LogTransactions {
   /** By producer id. */
   #open = new Map<number, OpenTransaction>()
@@ -55,12 +55,12 @@ export class LogTransactions {
     this.#ended.sort((left, right) => left.markerOffset - right.markerOffset)
   }
 
-  /** The oldest first. */
+  /** Oldest first. */
   get open(): Iterable<OpenTransaction> {
     return this.#open.values()
   }
 
-  /** Whether any is open, or may be open again after a truncation. */
+  /** Whether any transaction is open, or could be reopened by a truncation. */
   get hasUndecided(): boolean {
     return this.#open.size > 0 || this.#ended.length > 0
   }
@@ -69,7 +69,10 @@ export class LogTransactions {
     return this.#open.size
   }
 
-  /** The log now ends with the batch at `at`, which has the transactional bit. @returns what it aborts, if it is a marker that does. */
+  /**
+   * Records the transactional batch at `at`, the last in the log.
+   * @returns the aborted transaction for an abort marker.
+   */
   append(buffer: Buffer, at: number): AbortedTransaction | null {
     const marker = transactionMarkerIn(buffer, at)
     if (marker === null) {
@@ -99,19 +102,19 @@ export class LogTransactions {
     return toOffset(stable)
   }
 
-  /** Aborted ones whose marker may not be in a segment yet. */
+  /** Aborted transactions whose marker may not have been written to a segment yet. */
   recentlyAborted(): readonly AbortedTransaction[] {
     return this.#ended.flatMap(({ aborted }) => aborted ?? [])
   }
 
-  /** Markers below `endOffset` are committed, and written to their segment. */
+  /** Drops transactions whose marker is below `endOffset`, up to which the log is committed and written. */
   settle(endOffset: number): void {
     let count = 0
     while (count < this.#ended.length && this.#ended[count]!.markerOffset < endOffset) count++
     if (count > 0) this.#ended = this.#ended.slice(count)
   }
 
-  /** The log was truncated at `endOffset`: transactions that ended after it are open again. */
+  /** Applies a truncation at `endOffset`, which reopens the transactions whose marker it removed. */
   truncateTo(endOffset: number): void {
     const reopened = this.#ended.filter(({ markerOffset }) => markerOffset >= endOffset)
     const open = [...this.#open.values(), ...reopened]
@@ -138,7 +141,7 @@ export class LogTransactions {
       .map(({ producerId, producerEpoch, firstOffset, endedAt }) => [producerId, producerEpoch, firstOffset, endedAt])
   }
 
-  /** A batch of records begins a transaction unless its producer has one. */
+  /** Opens a transaction for a data batch, unless its producer already has one. */
   #maybeOpen(buffer: Buffer, at: number): void {
     const producerId = producerIdOf(buffer, at)
     if (producerId === null || this.#open.has(producerId)) return

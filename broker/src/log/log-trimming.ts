@@ -25,8 +25,8 @@ export class LogTrimming {
   }
 
   /**
-   * Carries out the deletion requests below `committedEnd`, which is committed and flushed here: stores them and
-   * deletes segments. Durable when it resolves.
+   * Executes the deletion requests below `committedEnd`, up to which the log is committed and flushed. Records them in
+   * the checkpoint and deletes their segments. Durable when it resolves.
    */
   carryOutDeletions(committedEnd: Offset): Promise<RetentionResult> {
     const core = this.#core
@@ -38,8 +38,8 @@ export class LogTrimming {
   }
 
   /**
-   * Deletes segments that are too old or too many, up to the high watermark; the active one only if all of it expired
-   * or was deleted on request. Also rolls an active segment older than `segmentMaxAgeMs`.
+   * Deletes segments below the high watermark that exceed the retention time or size. The active segment is deleted
+   * only if all of it expired or was deleted on request. Also rolls an active segment older than `segmentMaxAgeMs`.
    * @param leaderStart see {@link retentionStart}. @param keptFrom no record at or after this offset expires.
    */
   enforceRetention(
@@ -62,7 +62,7 @@ export class LogTrimming {
     })
   }
 
-  /** Whether the leader's log start could make retention delete more, so that it is worth a request. */
+  /** Whether the leader's log start could make retention delete more, and is therefore worth requesting. */
   dependsOnLeader(nowMs: number, highWatermark: Offset): boolean {
     const { segments, config } = this.#core
     const startIf = (leaderStart: number): number | null =>
@@ -70,7 +70,7 @@ export class LogTrimming {
     return startIf(highWatermark) !== startIf(0)
   }
 
-  /** A new segment needs space: on a full disk the active one stays until older ones are deleted. */
+  /** Rolls unless the disk is full. In that case the active segment stays until older ones are deleted. */
   async #rollIfRoom(): Promise<void> {
     if (this.#core.state.kind !== 'open') return
     try {

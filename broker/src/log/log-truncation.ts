@@ -1,8 +1,8 @@
 /**
- * Truncates a log at its end, or empties it and restarts it at another offset. log-trimming.ts deletes from its start.
+ * Truncates a log at its end, or empties it and resets it to another offset. log-trimming.ts deletes from its start.
  *
- * Both write the checkpoint before they change files: after a crash the log is unchanged, or the next start completes
- * the change. All functions run in a step of the writer loop.
+ * Both operations write the checkpoint before they change files, so after a crash either the log is unchanged or
+ * startup completes the change. All functions run in a step of the writer loop.
  */
 import { invariant, type Offset, toOffset } from '@stratalog/proto'
 import { baseOffsetOf, lastOffsetOf, sizeOf } from '@stratalog/proto/records'
@@ -84,7 +84,7 @@ async function readKept(
   return { baseOffset: toOffset(baseOffsetOf(bytes, 0)), position, bytes: bytes.subarray(0, at) }
 }
 
-/** Empties the log and restarts it at `startOffset`. @param previous epoch of the batch before it; null if unknown. */
+/** Empties the log and resets it to `startOffset`. @param previous epoch of the batch before it; null if unknown. */
 export async function resetLog(
   core: LogCore,
   checkpointer: Checkpointer,

@@ -46,7 +46,7 @@ test('a failed sync fails the log permanently: nothing is acknowledged, no sync 
   assert.deepEqual(states, ['failed', 'closed'])
 })
 
-test('after a failed sync the next start writes the batches again before it takes them for durable', async () => {
+test('after a failed sync, recovery rewrites the batches before it treats them as durable', async () => {
   const self = await bench()
   const { open } = self
   const log = await open()
@@ -123,7 +123,7 @@ test('a sync that fails during a write fails the log; the write is not acknowled
   assert.deepEqual(states, ['failed', 'closed'])
 })
 
-test('if the disk fills up during a sync, synced batches are acknowledged and the rest wait for room', async () => {
+test('if the disk fills up during a sync, synced batches are acknowledged and the rest wait for space', async () => {
   const { fileSystem, open, states, runTimers } = await bench()
   const log = await open({ inlineWriteBytesMax: 100 })
   const release = fileSystem.holdSyncs()
@@ -174,7 +174,7 @@ test('on a full disk appends fail, pending batches wait, and the log resumes whe
   assert.equal(await log.flush(), 6)
 })
 
-test('a flush that waits for room ends, also if compaction was the first to find it', async () => {
+test('a flush that waits for disk space completes, even if compaction was the first to find free space', async () => {
   const { fileSystem, open, states, runTimers } = await bench()
   const log = await open({ segmentBytesMax: 600 })
   const push = (): void => {

@@ -5,9 +5,9 @@
  * written on the main thread (microseconds into the page cache, cheaper than the thread pool), large ones on the pool
  * and during the sync of the previous group, so that the disk is always syncing.
  * Invariant: a flush resolves only after the fdatasync of all batches before it (`replicated`: after their write).
- * Invariant: after a failed write or sync nothing is acknowledged and no sync is repeated. Only a write that failed for
- * lack of disk space, file handles or memory is repeated, after its bytes were truncated. Steps run one at a time in
- * `core.steps`.
+ * Invariant: after a failed write or sync, nothing is acknowledged and no sync is retried. Only a write that failed for
+ * lack of disk space, file handles or memory is retried, after its bytes were truncated.
+ * Steps run one at a time in `core.steps`.
  */
 import { InvariantError, type Offset, toOffset } from '@stratalog/proto'
 import { lastOffsetOf } from '@stratalog/proto/records'
@@ -31,17 +31,18 @@ export class LogWriter {
   #waiters: FlushWaiter[] = []
   #pumping = false
   /**
-   * Keeps the active file open until it is synced: errors are reported only to descriptors that were open at the write.
+   * Keeps the active file open until it is synced, because errors are reported only to descriptors that were open
+   * during the write.
    */
   #activeLease: FileLease | null = null
-  /** A write to the active file is running. */
+  /** Whether a write to the active file is in flight. */
   #writing = false
-  /** A step waits for a sync: the next group may be written meanwhile. */
+  /** Whether a step is waiting for a sync, during which the next group may be written. */
   #syncing = false
   /** The write that runs during the sync; resolves to null if it succeeds. */
   #parallelWrite: Promise<{ readonly error: unknown } | null> | null = null
   #backgroundSync: Promise<void> | null = null
-  /** The bytes of a failed write were truncated, and may be back after a power loss unless the file is synced. */
+  /** Whether a failed write was truncated without a sync, so that its bytes could reappear after a power loss. */
   #hasUnsyncedTruncation = false
   /** Whether the active file was synced since the log was opened. */
   #isLengthDurable = false
@@ -72,7 +73,7 @@ export class LogWriter {
     void this.#pump()
   }
 
-  /** Tries a write although the disk was full: called by a timer and after segments were deleted. */
+  /** Retries a write after the disk was full. Called by a timer and after segments were deleted. */
   probe(): void {
     if (this.#pumping || this.#core.state.kind !== 'disk-full') return
     this.#pumping = true
@@ -98,8 +99,8 @@ export class LogWriter {
   /**
    * Runs in a step, before batches are removed: ends background syncs and releases the active file.
    *
-   * @param keepsFile false if the file is about to be deleted. Otherwise it is synced first, because a write-back error may be
-   * lost once the file is closed.
+   * @param keepsFile false if the file is about to be deleted. Otherwise it is synced first, because a write-back error
+   * may be lost once the file is closed.
    */
   async settle({ keepsFile }: { readonly keepsFile: boolean }): Promise<void> {
     this.#cancelTimer?.()
@@ -269,7 +270,7 @@ export class LogWriter {
 
   async #roll(): Promise<void> {
     const core = this.#core
-    // Recovery may have truncated the file without a sync: after a power loss the truncated bytes would be back.
+    // Recovery may have truncated the file without a sync, so the truncated bytes could reappear after a power loss.
     if (!this.#isLengthDurable) await this.#syncActive()
     const next = Segment.empty(core.directory, core.activeSegment.endOffset, core.openFiles)
     await core.openFiles.create(next.logPath)
@@ -296,8 +297,8 @@ export class LogWriter {
     await core.options.flusher
       .run(() => file.datasync())
       .catch((cause: unknown) => {
-        // A lack of disk space is final here too: after the error the kernel marks the pages as clean, and another sync
-        // would succeed without writing them.
+        // Even a lack of disk space is final here, because after the error the kernel marks the pages as clean, and
+        // another sync would succeed without writing them.
         throw this.#fail(cause)
       })
     this.#isLengthDurable = true
@@ -312,7 +313,7 @@ export class LogWriter {
     this.#activeLease = null
   }
 
-  /** Schedules a sync of what is written; at most one runs. */
+  /** Schedules a sync of the written data, unless one is already scheduled or running. */
   #syncInBackground(): void {
     if (this.#backgroundSync !== null || this.#cancelTimer !== null) return
     this.#cancelTimer = this.#core.options.clock.schedule(this.#core.config.backgroundSyncDelayMs, () => {

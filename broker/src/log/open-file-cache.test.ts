@@ -16,7 +16,7 @@ function handleOf(cache: OpenFileCache, name: string): Promise<object> {
   return cache.using(`/d/${name}`, async (file) => file, CREATE)
 }
 
-test('the file that was used longest ago is closed first', async () => {
+test('the least recently used file is closed first', async () => {
   const cache = await cacheOf(3)
   const [a, b, c] = [await handleOf(cache, 'a'), await handleOf(cache, 'b'), await handleOf(cache, 'c')]
   await handleOf(cache, 'b')
@@ -38,7 +38,7 @@ test('leased files stay open beyond the limit, until their last lease ends', asy
   assert.deepEqual(counts, [3, 2, 1, 1])
 })
 
-test('files that are forgotten, or could not be opened, leave the others in their order', async () => {
+test('forgetting a file, or failing to open one, preserves the LRU order of the others', async () => {
   const cache = await cacheOf(3)
   const [a, , c] = [await handleOf(cache, 'a'), await handleOf(cache, 'b'), await handleOf(cache, 'c')]
   cache.forget('/d/b')

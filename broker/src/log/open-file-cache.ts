@@ -1,18 +1,18 @@
 /**
  * A bounded set of open files, shared by all partitions.
  *
- * A file is leased for a read, or for a write and its sync, and then stays open until it is the least recently used one
- * of too many. Leased files are never closed, so running operations may exceed the limit. Writers hold their lease
- * until the sync, as its errors are reported only to descriptors that were open.
+ * A file is leased for a read, or for a write and its sync. It then stays open until it is evicted in LRU order. Leased
+ * files are never closed, so operations in progress may exceed the limit. Writers hold their lease until the sync,
+ * because write-back errors are reported only to descriptors that were open at the time.
  */
 import { dirname } from 'node:path'
 import { type FileHandle, type FileSystem, readIfExists } from '../storage/file-system.ts'
 
 export interface OpenFileCacheOptions {
   readonly fileSystem: FileSystem
-  /** Open files when none is in use. Default 512. */
+  /** Limit on open files, exceeded only by leased ones. Default 512. */
   readonly openFilesMax?: number
-  /** Bytes of cached index files. Default 32 MiB. */
+  /** Limit on the size of cached index files. Default 32 MiB. */
   readonly indexBytesMax?: number
 }
 
@@ -20,7 +20,7 @@ interface Entry {
   readonly path: string
   readonly opening: Promise<FileHandle>
   leases: number
-  /** Closes with its last lease. */
+  /** Whether the file is closed when its last lease is released. */
   forgotten: boolean
   /** Its neighbours in IdleFiles. */
   older: Entry | null
@@ -48,7 +48,7 @@ export class OpenFileCache {
     this.indexes = new IndexCache(options.fileSystem, options.indexBytesMax ?? 32 * 1024 * 1024)
   }
 
-  /** Without those that are closing. */
+  /** Excludes files that are being closed. */
   get openCount(): number {
     return this.#entries.size
   }
@@ -88,7 +88,10 @@ export class OpenFileCache {
     }
   }
 
-  /** For deleted files: closes the file once unused; the next {@link acquire} opens a new one. */
+  /**
+   * Invalidates the entry of a deleted file. The file is closed once unused, and the next {@link acquire} reopens the
+   * path.
+   */
   forget(path: string): void {
     const entry = this.#entries.get(path)
     if (entry === undefined) return
@@ -105,7 +108,7 @@ export class OpenFileCache {
     this.indexes.forgetFolder(directory)
   }
 
-  /** Frees file handles for others. */
+  /** Closes all files without a lease, to free file handles. */
   closeIdle(): void {
     this.#evict(0)
   }
@@ -176,16 +179,16 @@ class IdleFiles {
 }
 
 /**
- * Caches whole index files, within a limit of bytes, least recently used first out.
+ * An LRU cache of whole index files, limited by size.
  *
- * The indexes of a full 1 GiB segment have about 2 MiB; a look-up is a binary search over them.
+ * The indexes of a full 1 GiB segment take about 2 MiB; a lookup is a binary search over them.
  */
 class IndexCache {
   readonly #fileSystem: FileSystem
   readonly #bytesMax: number
   readonly #files = new Map<string, Buffer>()
   #sizeBytes = 0
-  /** Increased by {@link forget}: a load that began before may have read a replaced file. */
+  /** Incremented by {@link forget}, because a load that began earlier may have read a replaced file. */
   #forgetCount = 0
 
   constructor(fileSystem: FileSystem, bytesMax: number) {
@@ -207,7 +210,7 @@ class IndexCache {
     return bytes
   }
 
-  /** The next {@link load} reads the file again. */
+  /** Invalidates the cached file, so that the next {@link load} reads it again. */
   forget(path: string): void {
     this.#forgetCount++
     this.#drop(path)

@@ -336,7 +336,7 @@ test('misuse is an invariant violation', async () => {
   await truncated
 })
 
-test('a read that finds damage reports it to the listener, and other offsets are still served', async () => {
+test('a read that finds corruption reports it to the listener, and other offsets are still served', async () => {
   const subject = await bench()
   // With a checkpoint at its end the log is not read at the start.
   const log = await subject.open({ closeWithoutCheckpointBytes: 0 })
@@ -361,7 +361,7 @@ test('calls of a closed log fail with LOG_CLOSED', async () => {
   assert.equal(await code(log.read(toOffset(0), toOffset(1), 10)), 'LOG_CLOSED')
 })
 
-test('a log that could not be opened leaves no open file behind for a new folder of that name', async () => {
+test('a log that could not be opened leaves no open file behind for a new directory of that name', async () => {
   const { fileSystem, open } = await bench()
   const openFiles = new OpenFileCache({ fileSystem })
   const first = await open({}, { openFiles })

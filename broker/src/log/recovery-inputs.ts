@@ -1,6 +1,6 @@
 /**
- * Reads the small files of a partition's directory before its log: the checkpoint, or an equivalent for a directory
- * without one (copied from Kafka, for example).
+ * Reads the small files that recovery needs before it scans a log. For a directory without a checkpoint, such as one
+ * copied from Kafka, it synthesizes one.
  */
 import { join } from 'node:path'
 import {
@@ -29,7 +29,7 @@ import { StateSnapshotFiles } from './state-snapshot-files.ts'
 export interface RecoveryInputs {
   /** Null for an empty directory. */
   readonly checkpoint: LogCheckpoint | null
-  /** Known durable end: corruption below it is an error. */
+  /** Known durable end. Invalid bytes below it are corruption. */
   readonly flushedEndOffset: number
   /** The newest recovery point of the checkpoint's generation; null if there is none. */
   readonly recoveryPoint: RecoveryPoint | null
@@ -79,7 +79,8 @@ export async function readRecoveryInputs(directory: string, fileSystem: FileSyst
 
 /**
  * The checkpoint for a directory without one: all segments but the last count as sealed, the last is scanned.
- * @param epochs of the epoch file; null if it is unusable or the checkpoint was corrupt: then everything is scanned.
+ * @param epochs the entries of the epoch file. Null if that file is unusable or the checkpoint was corrupt, in which
+ * case all segments are scanned.
  */
 async function synthesize(
   directory: string,

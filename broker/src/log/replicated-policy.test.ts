@@ -45,7 +45,7 @@ async function settle(): Promise<void> {
   for (let turn = 0; turn < 200; turn++) await null
 }
 
-test('policy replicated answers after the write and syncs in the background', async () => {
+test('policy replicated acknowledges after the write and syncs in the background', async () => {
   const { fileSystem, open, runTimers } = await bench()
   const log = await open()
   const { syncs } = fileSystem.counters

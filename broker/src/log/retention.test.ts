@@ -20,7 +20,7 @@ test('age: the oldest segments expire up to the first that is young enough', () 
   assert.equal(start(451), 40)
 })
 
-test('what would be deleted is the sum of the segments that expire', () => {
+test('expiredBytes is the total size of the segments that expire', () => {
   const segments = [segment(10, 100), segment(20, 200), segment(30, 300, null)]
   const bytes = (retentionMs: number): number => expiredBytes(segments, { ...NONE, retentionMs }, 350, END)
   assert.deepEqual([bytes(400), bytes(200), bytes(100), bytes(10)], [0, 100, 200, 300])

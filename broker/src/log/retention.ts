@@ -19,13 +19,13 @@ export interface RetentionResult {
   readonly sizeBytes: number
 }
 
-/** Greatest plausible clock difference; Kafka too refuses records dated further ahead. */
+/** Largest plausible clock skew. Kafka also rejects timestamps further in the future. */
 const AHEAD_MS_MAX = 60 * 60 * 1000
 
 /**
- * The date of a record for retention and compaction: its timestamp or its arrival, whichever is later. Old timestamps
- * belong to copied records, or are not in ms. A timestamp far ahead is a mistake that would keep the segment too long:
- * then the arrival counts.
+ * The effective time of a record for retention and compaction: its timestamp or its arrival time, whichever is later.
+ * Old timestamps belong to copied records, or are not in ms. A timestamp far in the future is a mistake that would
+ * retain the segment too long, so the arrival time is used instead.
  */
 export function writtenMs(timestamp: number, arrivedMs: number): number {
   return timestamp > arrivedMs && timestamp - arrivedMs <= AHEAD_MS_MAX ? timestamp : arrivedMs
@@ -36,9 +36,10 @@ export function writtenMs(timestamp: number, arrivedMs: number): number {
  *
  * A segment expires with all older ones if its newest record is older than `retentionMs`, or if the log without it
  * still has `retentionBytes`.
- * @param leaderStart log start of the leader, 0 if unknown. A new replica receives all records late; those that the
- * leader has deleted expire by their timestamps, so that a move does not double the retention. Source: Kafka
- * UnifiedLog.deleteRetentionMsBreachedSegments, deleteRetentionSizeBreachedSegments.
+ * @param leaderStart the leader's log start; 0 if unknown. On a new replica all records have a recent arrival time.
+ * Those that the leader has deleted therefore expire by their timestamps, so that a reassignment does not double the
+ * retention.
+ * Source: Kafka UnifiedLog.deleteRetentionMsBreachedSegments, deleteRetentionSizeBreachedSegments.
  */
 export function retentionStart(
   segments: readonly RetentionSegment[],

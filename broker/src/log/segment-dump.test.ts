@@ -37,7 +37,7 @@ async function dump(path: string, fileSystem: FakeFileSystem, records = false): 
   return entries
 }
 
-test('a folder of a running broker is dumped batch by batch, with records on demand', async () => {
+test('a directory of a running broker is dumped batch by batch, with records on demand', async () => {
   const { fileSystem } = await filled()
   const { mutations } = fileSystem.counters
   const offsets: number[] = []
@@ -102,7 +102,7 @@ test('verify finds index entries without a batch, and gaps between segments', as
   await assert.rejects(verifySegment(DIRECTORY, { fileSystem: holed }), { code: 'ENOENT' })
 })
 
-test('verify finds that a log ends before what its recovery point says, as in a copy whose files are of different moments', async () => {
+test('verify detects a log that ends before its recovery point, as in an inconsistent copy', async () => {
   const { fileSystem, log } = await filled()
   await log.close()
   const copied = fileSystem.crash({ keep: 'all' })
@@ -115,7 +115,7 @@ test('verify finds that a log ends before what its recovery point says, as in a 
   assert.match(problems.map(({ reason }) => reason).join(), new RegExp(`synced up to offset ${last.endOffset}`))
 })
 
-test('a path without segments is refused with its name', async () => {
+test('a path without segments is rejected with its name', async () => {
   const fileSystem = new FakeFileSystem()
   await fileSystem.makeDirectory('/data/empty')
   await assert.rejects(dump('/data/empty', fileSystem), { code: 'NOT_A_SEGMENT' })

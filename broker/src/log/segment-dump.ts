@@ -42,9 +42,9 @@ export type SegmentDumpEntry = { readonly path: string } & (
       readonly position: number
       readonly header: BatchHeader
       readonly crcMatches: boolean
-      /** Why its base offset or leader epoch, which are outside the CRC, cannot be right; else null. */
+      /** Why the base offset or leader epoch, which the CRC does not cover, is invalid; else null. */
       readonly headerFault: string | null
-      /** Only on request, null if they cannot be decoded; valid until the next entry. */
+      /** Null unless records were requested and can be decoded. Valid until the next entry. */
       readonly records: Iterable<LogRecord> | null
       readonly recordsFault: string | null
     }
@@ -194,7 +194,7 @@ class LogDump {
         const entry = await this.#describe(value.buffer, at, value.position + at)
         const { position, header } = entry
         yield entry
-        // With a corrupt length, the next batch is not where this header says.
+        // If the length is corrupt, it does not point to the next batch.
         if (!entry.crcMatches && !(await isContinued(bytes, entry))) {
           return { position, reason: 'CRC-32C does not match' }
         }

@@ -55,7 +55,9 @@ class IndexFile<Entry> {
   protected readonly baseOffset: number
   readonly #format: EntryFormat<Entry>
   readonly #openFiles: OpenFileCache
-  /** Trusted entries of the file; null: all of them (a sealed segment), not counted yet. */
+  /**
+   * Number of trusted entries in the file. Null for a sealed segment whose entries, all trusted, are not counted yet.
+   */
   #persistedCount: number | null
   #tail = NO_ENTRIES
   #tailCount = 0
@@ -80,7 +82,7 @@ class IndexFile<Entry> {
     return this.#path
   }
 
-  /** Trusted bytes of the file; null for a sealed segment until {@link settle}. */
+  /** Size of the trusted part of the file; null for a sealed segment until {@link settle}. */
   get persistedBytes(): number | null {
     return this.#persistedCount === null ? null : this.#persistedCount * this.#format.sizeBytes
   }
@@ -99,7 +101,7 @@ class IndexFile<Entry> {
   }
 
   /**
-   * As {@link persist}, but after a truncation that leaves nothing in memory the file stays as it is: the last
+   * As {@link persist}, but leaves the file unchanged if a truncation left no entries in memory, because the last
    * checkpoint may depend on entries that have since been dropped.
    */
   async persistTail(): Promise<void> {
@@ -179,7 +181,7 @@ class IndexFile<Entry> {
     const wanted = this.persistedBytes
     let bytes = await this.#openFiles.indexes.load(this.path)
     if (wanted !== null && bytes.length < wanted) {
-      // Cached before the last persist.
+      // The cached copy predates the last persist.
       this.#openFiles.indexes.forget(this.path)
       bytes = await this.#openFiles.indexes.load(this.path)
     }
@@ -229,7 +231,9 @@ const ABORTED_FORMAT: EntryFormat<AbortedTransaction> = {
 
 const positionAt: Field = (bytes, at) => bytes.readInt32BE(at + 4)
 
-/** Finds the byte position of an offset: Kafka's `.index` file, with about one entry per `indexIntervalBytes` of log. */
+/**
+ * Finds the byte position of an offset: Kafka's `.index` file, with about one entry per `indexIntervalBytes` of log.
+ */
 export class OffsetIndex extends IndexFile<OffsetIndexEntry> {
   /** @param persistedCount trusted entries of the file; null trusts the whole file (a sealed segment). */
   constructor(directory: string, baseOffset: number, openFiles: OpenFileCache, persistedCount: number | null) {
@@ -311,9 +315,12 @@ export class TimeIndex extends IndexFile<TimeIndexEntry> {
   }
 }
 
-/** The transactions that markers of a segment abort: Kafka's `.txnindex` file, which exists only if there are any. */
+/**
+ * Indexes the transactions that a segment's markers abort: Kafka's `.txnindex` file, which exists only if there are
+ * any.
+ */
 export class AbortedIndex extends IndexFile<AbortedTransaction> {
-  /** Least first offset of all entries; infinite without one. */
+  /** Lowest first offset of all entries; infinite if there are none. */
   abortedFrom: number
 
   /** @param persistedCount as for {@link OffsetIndex}. */

@@ -1,8 +1,8 @@
 /**
- * One read of a segment file, from a start that its index has given.
+ * Performs one read of a segment file, starting at a position from its index.
  *
- * Bytes are verified before use: batches must follow one another without a gap from a verified anchor, carry the epoch that the epoch
- * cache has for them, and match their CRC.
+ * Bytes are verified before use. The first batch must match its index entry (the anchor). Batches must then be
+ * contiguous, have the epoch that the epoch cache expects, and match their CRC.
  */
 import { type Offset, toOffset } from '@stratalog/proto'
 import {
@@ -31,11 +31,11 @@ export interface ReadMemory {
 export interface ReadOptions {
   /** Memory for data read from files: the chunks are valid until it is reused. */
   readonly memory?: ReadMemory | null
-  /** Consulted before memory is allocated for batches. If it refuses, the read returns no batches. */
+  /** Consulted before memory is allocated for batches. If it denies the allocation, the read returns no batches. */
   readonly admission?: ReadAdmission | null
   /** Skips the CRC check, because the recipient of the batches verifies it. */
   readonly skipsCrc?: boolean
-  /** The read ends with the batch that reaches this size, unless its limit ends it before. At least 1. */
+  /** The read stops after the batch that reaches this size, unless `maxBytes` stops it earlier. At least 1. */
   readonly enoughBytes?: number
 }
 
@@ -52,7 +52,7 @@ export class SegmentRead {
   readonly #file: FileHandle
   readonly #segment: Segment
   readonly #query: Query
-  /** End of the whole batches; a write may be running after it. */
+  /** File position after the last whole batch. A write may be in progress beyond it. */
   readonly #limit: number
   #expectedBaseOffset: number | null = null
   /** File position at which the batches found end. */
@@ -134,7 +134,7 @@ export class SegmentRead {
         nextBytes = sizeBytes
         if (done || at + sizeBytes > buffer.length) break
         this.#checkContent(buffer, at, position, sizeBytes)
-        // Checked last: a corrupt last offset must not look like a batch that reaches too far.
+        // Checked after the content, so that a corrupt last offset is not mistaken for the end of the requested range.
         done = lastOffset >= endOffset
         if (done) break
         if (first === -1) first = at

@@ -1,9 +1,10 @@
 /**
  * Verifies segment files for `stratalog segment verify`.
  *
- * Log: sizes, magic, offsets without gaps, epochs as in the checkpoint, CRCs, nothing missing up to the next segment or the
- * synced end. Indexes: every entry names an existing batch. Directory: epochs as in the epoch file. Read only. An
- * incomplete last batch is no fault if it may be a torn write, or one in progress.
+ * In the log it checks sizes, magic bytes, contiguous offsets, CRCs, that epochs match the checkpoint, and that nothing
+ * is missing before the next segment or the synced end. Every index entry must refer to an existing batch, and the
+ * epoch file must match the batches. Read-only. An incomplete last batch is accepted if it may be a torn or ongoing
+ * write.
  */
 import { basename, dirname, join } from 'node:path'
 import { toLeaderEpoch, toOffset } from '@stratalog/proto'
@@ -27,7 +28,7 @@ import { SyncedState } from './synced-state.ts'
 
 export interface SegmentProblem {
   readonly path: string
-  /** Byte in the file. */
+  /** Byte position in the file. */
   readonly position: number
   readonly reason: string
 }
@@ -40,7 +41,7 @@ export interface SegmentVerdict {
   readonly sizeBytes: number
   readonly batchCount: number
   readonly recordCount: number
-  /** Bytes after the last valid batch. Without a problem, they are a torn write or one in progress. */
+  /** Bytes after the last valid batch. If no problem is reported, they are a torn or ongoing write. */
   readonly incompleteBytes: number
   readonly problems: readonly SegmentProblem[]
 }
@@ -59,7 +60,7 @@ export interface SegmentVerifyOptions {
 
 /**
  * Verifies one segment, named by its `.log` or an index, or all in a directory.
- * Errors: NOT_A_SEGMENT; those of the file system. Faults of the files are in the result.
+ * Errors: NOT_A_SEGMENT; those of the file system. Corruption is reported in the result.
  */
 export async function verifySegment(path: string, options: SegmentVerifyOptions = {}): Promise<VerifyReport> {
   const fileSystem = options.fileSystem ?? new NodeFileSystem()
@@ -136,7 +137,7 @@ interface SegmentCheckOptions {
   /** Null for the last segment. */
   readonly nextBaseOffset: number | null
   readonly synced: SyncedState
-  /** Epochs by their start offset, of the segments before; the check adds those of its own. */
+  /** The epochs of the earlier segments, keyed by start offset. The check adds those of this segment. */
   readonly epochStarts: Map<number, number>
 }
 
@@ -172,7 +173,7 @@ class SegmentCheck {
   }
 
   async run(): Promise<SegmentVerdict> {
-    // Indexes first: a running broker only appends to the log meanwhile.
+    // Indexes are loaded first, so that every entry refers to a batch that a running broker has already written.
     await this.#loadIndexes()
     const file = await this.#fileSystem.open(this.#path, { readonly: true })
     try {

@@ -1,8 +1,9 @@
 /**
  * One segment: an append-only `.log` file of record batches and its indexes.
  * Invariant: baseOffset <= endOffset, and the file holds exactly the batches [baseOffset, endOffset) in `sizeBytes`.
- * Invariant: indexes name only batches below `endOffset`, not necessarily all. Written by the writer loop only; readers
- * may read up to `sizeBytes`. Layout: docs/log-format.md "Segment files". Like Kafka's LogSegment.
+ * Invariant: index entries refer only to batches below `endOffset`; not every batch has one.
+ * Only the writer loop modifies it; readers may read up to `sizeBytes`. Layout: docs/log-format.md "Segment files".
+ * Corresponds to Kafka's LogSegment.
  */
 import { type Offset, toOffset } from '@stratalog/proto'
 import { abortedTransactionIn, isControl, lastOffsetOf, maxTimestampOf, sizeOf } from '@stratalog/proto/records'
@@ -29,7 +30,7 @@ export interface ReadStart {
   readonly baseOffset?: number
 }
 
-/** Counts are null for all entries of a file. */
+/** A null count means that all entries of the index file are trusted. */
 interface SegmentState
   extends Omit<ScanStart, 'offsetIndexCount' | 'timeIndexCount' | 'abortedIndexCount' | 'newestMs'> {
   readonly offsetIndexCount: number | null
@@ -45,15 +46,15 @@ export class Segment {
   readonly baseOffset: Offset
   /** Exclusive. */
   endOffset: Offset
-  /** Whole written batches; during a write the file may be longer. */
+  /** Size of the completely written batches. During a write the file may be longer. */
   sizeBytes: number
   /** ms; -1 if none. */
   maxTimestamp: number
-  /** lastOffset of the first batch with it. */
+  /** Last offset of the first batch that has {@link maxTimestamp}. */
   maxTimestampOffset: number
-  /** ms by the broker's clock; null while empty. */
+  /** Time of the first append, in ms by the broker's clock; null while the segment is empty. */
   firstAppendMs: number | null
-  /** Upper bound of the newest record's date, ms (see retention.ts); null without records. */
+  /** Upper bound on the newest record's effective time in ms (see retention.ts); null without records. */
   newestMs: number | null
   /** Null for the active segment. */
   sealedAtMs: number | null
@@ -61,15 +62,15 @@ export class Segment {
   cleaned: CleanedSegment | null
   /** Set while a compacted file replaces this one. */
   replacement: SegmentReplacement | null = null
-  /** Number of replacements since the start: positions are valid for one revision. */
+  /** Number of times compaction replaced the file since startup. Byte positions are valid for one revision only. */
   readonly revision: number
   readonly #directory: string
   #logPath: string | null = null
   readonly #openFiles: OpenFileCache
-  /** Empty indexes are null until needed: most partitions of a large cluster are idle. */
+  /** Empty indexes are created lazily, because most partitions of a large cluster are idle. */
   #offsetIndex: OffsetIndex | null
   #timeIndex: TimeIndex | null
-  /** Null while no marker of the segment aborts a transaction: then it has no file. */
+  /** Null while the segment has no abort marker, in which case there is no index file. */
   #abortedIndex: AbortedIndex | null = null
   #bytesSinceIndexEntry = 0
   /** Null if it is not known exactly, see {@link oldestMs}. */
@@ -102,12 +103,15 @@ export class Segment {
     this.#openFiles = openFiles
   }
 
-  /** The caller creates the `.log` file. @param revision of a file that replaces another. */
+  /** The caller creates the `.log` file. @param revision nonzero for a file that replaces another. */
   static empty(directory: string, baseOffset: Offset, openFiles: OpenFileCache, revision = 0): Segment {
     return new Segment(directory, openFiles, { ...scanFrom(baseOffset), newestMs: null }, revision)
   }
 
-  /** From a checkpoint; no file is opened. @param nowMs lower bound of the records' dates if nothing else is known. */
+  /**
+   * Restores a sealed segment from a checkpoint, without I/O.
+   * @param nowMs the time of its records if none is stored.
+   */
   static sealed(directory: string, sealed: SealedSegment, openFiles: OpenFileCache, nowMs: number): Segment {
     const { baseOffset, endOffset, sizeBytes, maxTimestamp, sealedAtMs, cleaned } = sealed
     const state: SegmentState = {
@@ -135,21 +139,26 @@ export class Segment {
     return new Segment(directory, openFiles, { ...scan, newestMs }, 0)
   }
 
-  /** Index files first, so that a `.log` is never left without them. */
+  /**
+   * The paths of a segment's files in deletion order: indexes first, so that a crash leaves no index without its log.
+   */
   static paths(directory: string, baseOffset: number): string[] {
     const kinds: readonly SegmentFileKind[] = ['txnindex', 'index', 'timeindex', 'log']
     return kinds.map((kind) => segmentFilePath(directory, baseOffset, kind))
   }
 
   /**
-   * When the first record arrived, ms; null without records. After a restart the active segment knows only its first batch, which may be an
-   * earlier control batch. A segment that an older release sealed counts from its newest record.
+   * Arrival time of the first record in ms; null without records. After a restart, the active segment knows only the
+   * time of its first batch, which may be an earlier control batch. A segment sealed by an older release uses its
+   * newest record.
    */
   get oldestMs(): number | null {
     return this.newestMs === null ? null : (this.#oldestMs ?? this.firstAppendMs ?? this.newestMs)
   }
 
-  /** For the compacted file of `original`: the remaining records keep their age. */
+  /**
+   * Copies the record times of `original` to its compacted replacement, so that the remaining records keep their age.
+   */
   inheritAge(original: Segment): void {
     this.#oldestMs = original.oldestMs
     this.newestMs = original.newestMs
@@ -206,13 +215,13 @@ export class Segment {
     if (aborted !== null) this.#openAbortedIndex().append(aborted)
     if (arrivedMs === null) return
     this.firstAppendMs ??= arrivedMs
-    // Control batches do not make records younger.
+    // Control batches do not affect the age of the segment's records.
     if (!hasRecords) return
     if (this.newestMs === null) this.#oldestMs = arrivedMs
     this.newestMs = Math.max(this.newestMs ?? 0, writtenMs(maxTimestamp, arrivedMs))
   }
 
-  /** @param offset in this segment. */
+  /** The position from which to search for `offset`, which must be in this segment. */
   async locate(offset: Offset): Promise<ReadStart> {
     const entry = await this.offsetIndex.floor(offset)
     if (entry === null || entry.position >= this.sizeBytes || entry.lastOffset >= this.endOffset) return SEGMENT_START
@@ -232,7 +241,7 @@ export class Segment {
     return end - position > INDEXED_BATCH_BYTES_MAX ? position + bytes : end
   }
 
-  /** Whether a sealed segment of notable size has an empty or missing index. */
+  /** Whether a sealed segment that is large enough to need an index has an empty or missing one. */
   async lacksIndex(): Promise<boolean> {
     if (this.sealedAtMs === null || this.sizeBytes < INDEXED_BYTES_MIN) return false
     return (await this.offsetIndex.settle()) === 0 && (await this.offsetIndex.last()) === null
@@ -243,7 +252,7 @@ export class Segment {
     return this.sealedAtMs !== null && this.#abortedIndex !== null && (await this.#abortedIndex.settle()) === 0
   }
 
-  /** @param fresh was computed from this segment's log. */
+  /** Replaces the indexes with those of `fresh`, which was built from this segment's log file. */
   async replaceIndexes(fresh: Segment): Promise<void> {
     await this.offsetIndex.replace(await fresh.offsetIndex.allBytes())
     await this.timeIndex.replace(await fresh.timeIndex.allBytes())
@@ -264,8 +273,8 @@ export class Segment {
   }
 
   /**
-   * After {@link rewindTo}, for a checkpoint: the next start reads only what lies after its scan start, and finds no
-   * earlier marker.
+   * Persists the index entries that remain after {@link rewindTo}. This must precede the checkpoint, because recovery
+   * reads only from the scan start and would miss earlier markers.
    */
   async persistKeptIndexes(): Promise<void> {
     await this.offsetIndex.persistTail()
@@ -317,8 +326,8 @@ export class Segment {
   }
 
   /**
-   * Goes back to the batch boundary `endOffset` at byte `position`, from {@link locate}. The caller truncates the file
-   * and adds the remaining batches behind the boundary again.
+   * Rewinds to the batch boundary `endOffset` at byte `position`, as returned by {@link locate}. The caller truncates
+   * the file and adds the remaining batches after the boundary again.
    */
   async rewindTo(endOffset: Offset, position: number): Promise<void> {
     await this.offsetIndex.settle()
@@ -360,13 +369,13 @@ export class Segment {
   }
 }
 
-/** Bytes from which a sealed segment should have index entries. */
+/** Minimum size at which a sealed segment is expected to have index entries. */
 const INDEXED_BYTES_MIN = 256 * 1024
 /** Index entries further apart than this do not indicate a batch's size, because some are missing. */
 const INDEXED_BATCH_BYTES_MAX = 16 * 1024 * 1024
 const SEGMENT_START: ReadStart = { position: 0, anchorLastOffset: null }
 
-/** A scan that trusts nothing of the segment. */
+/** A scan start at the beginning of a segment, so that all of it is verified. */
 export function scanFrom(baseOffset: number): ScanStart {
   return {
     segmentBaseOffset: baseOffset,

@@ -180,5 +180,5 @@ class Run {
 }
 
 for (const seed of fixedSeeds(SEED_COUNT)) {
-  test(`a log on a disk that runs out of room (seed ${seed})`, () => new Run(seed).all())
+  test(`a log on a disk that runs out of space (seed ${seed})`, () => new Run(seed).all())
 }

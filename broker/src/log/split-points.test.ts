@@ -106,7 +106,7 @@ test('property: pieces cover any range with any target size', async () => {
   }
 })
 
-test('an empty range has no pieces, and one beyond the log is refused', async () => {
+test('an empty range has no pieces, and one beyond the log is rejected', async () => {
   const { log } = await filledLog(20)
   assert.deepEqual(await log.splits(5, 5, 100), [])
   await assert.rejects(log.splits(0, log.logEndOffset + 1, 100), { code: 'LOG_OFFSET_OUT_OF_RANGE' })

@@ -2,9 +2,9 @@
  * Finds offsets at which a range of the log can be split for parallel readers: pieces of similar size, on batch
  * boundaries.
  *
- * The offset indexes have the positions, and the header of the batch there has its offset: a few bytes are read for
- * each piece, whatever its size. Where log and index contradict each other there is no split, so a piece may be larger
- * than requested; readers will report the corruption.
+ * The offset indexes provide byte positions, and the batch header at each position provides its offset, so only a few
+ * bytes are read per piece. No split is made where log and index contradict each other, so a piece may be larger than
+ * requested; readers will report the corruption.
  * ```
  *  bytes   |<-- target -->|<-- target -->|<-- target -->|<- rest ->|
  *  range   start ........ cut .......... cut .......... cut ...... end      cut: base offset of the batch at an index entry
@@ -31,12 +31,12 @@ export interface LogSplit {
 
 interface Cut {
   readonly offset: number
-  /** Log bytes from the first segment of the range on. */
+  /** Byte position relative to the start of the range's first segment. */
   readonly position: number
 }
 
 /**
- * In order, without gaps; none for an empty range.
+ * Returns contiguous splits in offset order; none for an empty range.
  * @param targetBytes approximate size of a piece; 0 = one piece. Raised to keep at most {@link SPLIT_COUNT_MAX} pieces.
  * Errors: those of the file system.
  */
@@ -80,12 +80,12 @@ async function endPosition(segments: readonly Segment[], end: Offset): Promise<n
   const last = segments.at(-1)!
   const before = segments.slice(0, -1).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
   if (end >= last.endOffset) return before + last.sizeBytes
-  // Bytes after the last index entry count in full: a log of a few large batches has no entries.
+  // All bytes up to the next index entry are counted, because a log of a few large batches has no entries.
   const next = await last.offsetIndex.fromPosition((await positionIn(last, end)) + 1)
   return before + Math.min(last.sizeBytes, next?.position ?? last.sizeBytes)
 }
 
-/** The first indexed batch boundary at or after a byte; null if there is none or the log contradicts the index. */
+/** The first indexed batch boundary at or after `position`; null if there is none or the log contradicts the index. */
 async function cutAt(core: LogCore, segment: Segment, position: number): Promise<Cut | null> {
   if (position <= 0) return { offset: segment.baseOffset, position: 0 }
   const entry = await segment.offsetIndex.fromPosition(position)

@@ -13,7 +13,7 @@ import { segmentFilePath } from './file-names.ts'
 import type { StateSnapshot } from './log-core.ts'
 
 const CRC_BYTES = 4
-/** More than one, as the newest may lie beyond the log's end after a power loss. */
+/** Several snapshots are kept, because the newest may lie beyond the log end after a power loss. */
 const KEEP_COUNT = 3
 
 export class StateSnapshotFiles {
@@ -60,7 +60,7 @@ export class StateSnapshotFiles {
     return null
   }
 
-  /** @returns whether any were deleted; the caller syncs the directory. */
+  /** Deletes the snapshots beyond `endOffset`. @returns whether there were any; the caller then syncs the directory. */
   async removeBeyond(endOffset: number): Promise<boolean> {
     const before = this.#offsets.length
     for (const offset of this.#offsets.filter((candidate) => candidate > endOffset)) {

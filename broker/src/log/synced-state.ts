@@ -1,4 +1,6 @@
-/** The state of a log according to its checkpoint and recovery point, for tools that read a partition's directory without opening it. */
+/**
+ * The state of a log according to its checkpoint and recovery point, for tools that read its files without opening it.
+ */
 import { join } from 'node:path'
 import {
   decodeLogCheckpoint,
@@ -23,7 +25,9 @@ export class SyncedState {
     this.#point = point
   }
 
-  /** Call it before reading the segments, to which a running broker may append. Missing or invalid files assert nothing. */
+  /**
+   * Call it before reading the segments, to which a running broker may append. Missing or invalid files are ignored.
+   */
   static async read(directory: string, fileSystem: FileSystem): Promise<SyncedState> {
     const read = async (name: string) => (await readIfExists(fileSystem, join(directory, name))) ?? NOTHING
     const checkpoint = decodeLogCheckpoint(await read(LOG_CHECKPOINT_FILE))
@@ -36,7 +40,9 @@ export class SyncedState {
     return Math.max(this.#checkpoint?.flushedEndOffset ?? 0, this.#point?.flushedEndOffset ?? 0)
   }
 
-  /** Why the batch at an offset cannot have a leader epoch, which is outside its CRC; null if it can. */
+  /**
+   * Checks a batch's leader epoch, which its CRC does not cover, against the checkpoint. Returns the mismatch or null.
+   */
   epochFault(baseOffset: number, epoch: number): string | null {
     const checkpoint = this.#checkpoint
     if (checkpoint === null || baseOffset >= checkpoint.scan.offset) return null
@@ -47,7 +53,7 @@ export class SyncedState {
   /**
    * Compares the epochs of the batches after the checkpoint with the digest in the recovery point.
    *
-   * @param found where each epoch begins in the valid batches of offsets [startOffset, endOffset), ascending.
+   * @param found the start of each epoch among the valid batches in [startOffset, endOffset), ascending.
    * @returns why they differ; null if they agree, or if the range does not cover the digest.
    */
   digestFault(found: readonly EpochEntry[], startOffset: number, endOffset: number): string | null {

@@ -5,19 +5,19 @@
  *  batches   [ evicted ... | written, cached ... | pending ... ]
  *                           ^ head                ^ written up to here
  * ```
- * Written batches of all partitions share one limit ({@link TailCacheBudget}); beyond it the oldest are evicted, of
- * whatever partition. Pending ones are never evicted: the caller's flow control bounds them.
+ * The written batches of all partitions share one limit ({@link TailCacheBudget}); beyond it the oldest are evicted,
+ * regardless of partition. Pending batches are never evicted; the caller's flow control bounds them.
  */
 import type { Offset } from '@stratalog/proto'
 import { baseOffsetOf, lastOffsetOf } from '@stratalog/proto/records'
 import { holdMemory, keepMemory, releaseMemory } from '../runtime/frame-memory.ts'
 import { lowerBound } from './lower-bound.ts'
 
-/** Free slots at the front of the array before it is compacted. */
+/** Number of free slots at the front of an array at which it is compacted. */
 const COMPACT_SLOT_COUNT = 1024
-/** Pending batches that one trim skips at most. */
+/** Limit on pending batches that one trim skips. */
 const PENDING_SEEN_MAX = 64
-/** Calls of {@link TailCache.evictUnread} that have no effect after {@link TailCache.spare}. */
+/** Number of {@link TailCache.evictUnread} calls that are skipped after {@link TailCache.spare}. */
 const SPARED_COUNT = 64
 
 /** Limits the batches that all partitions together keep in memory. */
@@ -27,7 +27,7 @@ export class TailCacheBudget {
   /** The owner of each cached batch, oldest first. */
   #owners: TailCache[] = []
   #head = 0
-  /** Approximate number of entries without a batch. */
+  /** Approximate number of `#owners` entries whose batch has already been dropped. */
   #surplusCount = 0
 
   /** @param bytesMax default 32 MiB; pending batches count but are never evicted. */
@@ -68,7 +68,7 @@ export class TailCacheBudget {
     }
   }
 
-  /** Removes entries without a batch. */
+  /** Removes the `#owners` entries whose batch has already been dropped. */
   #dropSurplus(): void {
     const left = new Map<TailCache, number>()
     const kept: TailCache[] = []
@@ -185,7 +185,7 @@ export class TailCache {
     const count = end - this.#head
     let sizeBytes = 0
     for (let index = this.#head; index < end; index++) sizeBytes += released(this.#batches[index]!)
-    // In place: a discarded array of the old generation would keep the batches alive until a full collection.
+    // Modified in place, because a discarded array in the old generation would retain its batches until a full GC.
     if (end === this.#batches.length) this.#batches.length = 0
     else this.#batches.splice(0, end)
     this.#head = 0
@@ -193,7 +193,7 @@ export class TailCache {
     if (count > 0) this.#budget.subtract(sizeBytes, count)
   }
 
-  /** Whole batches from the one with `from` on, below `endOffset`; null if `from` precedes the cached ones. */
+  /** Whole batches below `endOffset`, starting with the one that contains `from`; null if `from` precedes the cache. */
   read(from: Offset, endOffset: Offset, maxBytes: number, enoughBytes: number = maxBytes): Buffer[] | null {
     let index = this.#find(from)
     if (index === null) return null
@@ -222,7 +222,7 @@ export class TailCache {
 
 const EMPTY = Buffer.alloc(0)
 
-/** @returns the length that the batch had. */
+/** Releases the batch's memory. @returns its length before the release. */
 function released(batch: Buffer): number {
   const { length } = batch
   releaseMemory(batch)

@@ -17,12 +17,12 @@ export class TransactionReads {
     this.#repair = repair
   }
 
-  /** The oldest first. */
+  /** Oldest first. */
   get open(): Iterable<OpenTransaction> {
     return this.#core.transactions?.open ?? NONE
   }
 
-  /** Whether any is open, or may be open again after a truncation. */
+  /** Whether any transaction is open, or could be reopened by a truncation. */
   get hasUndecided(): boolean {
     return this.#core.transactions?.hasUndecided ?? false
   }
@@ -31,14 +31,14 @@ export class TransactionReads {
     return this.#core.transactions?.openCount ?? 0
   }
 
-  /** Exclusive end, at most `endOffset`, of what is decided for a reader for whom the log ends there. */
+  /** The offset below which all transactions are decided, for a reader whose log ends at `endOffset`. */
   lastStableOffset(endOffset: Offset): Offset {
     const { transactions, logStartOffset } = this.#core
     if (transactions === null) return endOffset
     return toOffset(Math.max(Math.min(logStartOffset, endOffset), transactions.lastStableOffset(endOffset)))
   }
 
-  /** Everything below `endOffset` is committed. */
+  /** Records that everything below `endOffset` is committed. */
   committed(endOffset: Offset): void {
     const core = this.#core
     core.committedEnd = endOffset
@@ -46,8 +46,8 @@ export class TransactionReads {
   }
 
   /**
-   * Aborted transactions with offsets in `[from, end)`, which lies below the last stable offset; by first offset. Errors: those of
-   * PartitionLog.read.
+   * The aborted transactions that overlap `[from, end)`, ordered by first offset. The range must lie below the last
+   * stable offset. Errors: those of PartitionLog.read.
    */
   async aborted(from: Offset, end: Offset): Promise<readonly AbortedTransaction[]> {
     const { segments, transactions } = this.#core

@@ -7,7 +7,7 @@ const NOW_MS = 1_000 * HOUR_MS
 
 const segment = (hoursAgo: number, sizeBytes: number) => ({ maxTimestamp: NOW_MS - hoursAgo * HOUR_MS, sizeBytes })
 
-test('the rate is that since the newest segment of more than an hour ago', () => {
+test('the rate is measured since the newest segment that is more than an hour old', () => {
   assert.equal(writtenBytesPerSecond([], NOW_MS), 0)
   assert.equal(writtenBytesPerSecond([segment(0, 7200)], NOW_MS), 2)
   assert.equal(
@@ -19,7 +19,7 @@ test('the rate is that since the newest segment of more than an hour ago', () =>
   assert.equal(writtenBytesPerSecond([segment(2, 1e9), segment(0, 7200), empty], NOW_MS), 1)
 })
 
-test('what is no longer written to has none, and neither have records from the future', () => {
+test('the rate is zero for an idle log and for timestamps in the future', () => {
   assert.equal(writtenBytesPerSecond([segment(9, 1e9), segment(3, 1e9)], NOW_MS), 0)
   assert.equal(writtenBytesPerSecond([segment(2, 1e9), segment(-50, 1e9)], NOW_MS), 0)
 })

@@ -1,8 +1,8 @@
 /**
  * Estimates a partition's recent write rate from the timestamps and sizes of its segments. Pure.
  *
- * All replicas compute about the same value, regardless of leadership and of their age, so balancing by this rate does
- * not change it.
+ * All replicas compute about the same value, regardless of their role and age, so moving a replica to balance this rate
+ * does not change the rate.
  */
 
 export interface DatedSegment {

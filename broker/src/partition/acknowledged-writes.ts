@@ -13,7 +13,9 @@ import { awaitProposal } from './proposal-wait.ts'
 /** Longest delay that a slow disk can add to a request. After it, the request sees the current committed end. */
 const WAIT_MS_MAX = 5000
 
-/** Resolves when `acknowledgedEnd` is committed; null if there is nothing to wait for. Errors: those of ServingErrors. */
+/**
+ * Resolves when `acknowledgedEnd` is committed; null if there is nothing to wait for. Errors: those of ServingErrors.
+ */
 export function awaitAcknowledged(
   parts: ReplicaParts,
   changes: Listeners,

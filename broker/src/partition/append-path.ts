@@ -50,7 +50,7 @@ export class AppendPath implements Tickable {
   /** End of the last batch with `acks=leader`. */
   #leaderAcksEnd = 0
 
-  /** @param changes the replica's change notifications. */
+  /** @param changes notifies of changes to the replica's state. */
   constructor(parts: ReplicaParts, changes: Listeners, config: PartitionConfig) {
     this.#parts = parts
     this.#election = new ElectionWait(parts, changes, ({ batch, checked, options, done }) => {
@@ -156,7 +156,7 @@ export class AppendPath implements Tickable {
     this.#writeWaiters.failAll({ kind: 'error', error })
   }
 
-  /** Fails every waiter, although its batch may still be committed. */
+  /** Fails every waiter but leaves it queued, because its batch may still be committed. */
   answerAll(error: StratalogError): void {
     this.#commitWaiters.answerAll({ kind: 'error', error })
     this.#writeWaiters.answerAll({ kind: 'error', error })
@@ -172,13 +172,13 @@ export class AppendPath implements Tickable {
   #full(recordCountMax: number): StratalogError {
     return this.#error(
       'QUEUE_FULL',
-      `the partition holds ${recordCountMax} records, as many as queue.max.records allows`,
+      `the partition holds ${recordCountMax} records, which is the limit set by queue.max.records`,
     )
   }
 
   #tooManyOpen(): StratalogError {
     const { openCount } = this.#parts.log.transactions
-    const text = `the partition has ${openCount} open transactions, as many as limits.partition.producers.max allows`
+    const text = `the partition has ${openCount} open transactions, which is the limit set by limits.partition.producers.max`
     return this.#error('OVERLOADED', text)
   }
 
@@ -188,8 +188,8 @@ export class AppendPath implements Tickable {
   })
 
   /**
-   * Appends the batch unless it is a duplicate, and schedules its response. @returns the error if it is rejected, else
-   * null.
+   * Appends the batch unless it is a duplicate, and schedules its response.
+   * @returns the error if the batch is rejected, else null.
    */
   #append(batch: Buffer, header: CheckedBatch, options: ProduceOptions, done: ProduceCallback): StratalogError | null {
     const { producers } = this.#parts
@@ -313,7 +313,7 @@ export class AppendPath implements Tickable {
   }
 }
 
-/** Whether this replica and most of the others have disk space for client records. */
+/** Whether this replica and a majority of the voters have disk space for client records. */
 export function hasRoom({ group, context }: ReplicaParts): boolean {
   const { room } = context
   return room.isAmple || canAcceptRecords(room, group.nodeId, group.members.voters)

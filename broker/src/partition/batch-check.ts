@@ -153,7 +153,7 @@ async function finish(check: RecordCheck): Promise<void> {
  */
 function conclude({ batch, header, limits, target }: Candidate, check: RecordCheck): StratalogError | null {
   if (check.fault !== null) return new InvalidRecordsError(check.faults, header.recordCount, limits, target)
-  // Some encoders omit it, but lookups by timestamp and retention need it. Kafka corrects it too.
+  // Some encoders omit the maximum timestamp, but timestamp lookups and retention need it. Kafka corrects it too.
   if (header.maxTimestamp !== check.maxTimestamp) stampMaxTimestamp(batch, 0, check.maxTimestamp)
   return null
 }

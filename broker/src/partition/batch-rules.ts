@@ -8,7 +8,7 @@ import type { ProduceOptions } from './produce-outcome.ts'
 /** The codec of stored batches. */
 export interface CompressionRule {
   readonly codec: CompressionName
-  /** Undefined = the codec's default. */
+  /** Undefined selects the codec's default. */
   readonly level: number | undefined
   /** Whether a batch that cannot be recompressed is stored as it is, instead of being rejected. */
   readonly isOptional: boolean
@@ -23,7 +23,7 @@ export interface BatchRules {
   readonly timestampAfterMaxMs: number
   /** Applies to each record of a compressed batch. */
   readonly decompressedRecordBytesMax: number
-  /** Null: batches keep the producer's codec. */
+  /** Null if batches keep the producer's codec. */
   readonly compression: CompressionRule | null
   readonly features: FeatureGate
   readonly clock: Pick<Clock, 'nowMs'>
@@ -48,8 +48,8 @@ export function batchRulesOf(config: PartitionConfig, features: FeatureGate, clo
 }
 
 /**
- * The rules for one batch. They are relaxed for records that the broker writes: these were already accepted, and no
- * client could correct and resend them.
+ * The rules for one batch. They are relaxed for records that the broker writes, because these were already accepted
+ * and no client could correct and resend them.
  */
 export function rulesFor(rules: BatchRules, { origin = 'client', extraBytes = 0 }: ProduceOptions): BatchRules {
   if (origin === 'client') return rules

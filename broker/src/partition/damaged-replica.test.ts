@@ -86,7 +86,7 @@ for (const [what, harm] of FOUND_AT_OPEN) {
   })
 }
 
-test('a restored backup of the folder is found when it is opened', async () => {
+test('a restored backup of the directory is found when it is opened', async () => {
   const set = await filledSet()
   const host = set.host(3)
   await set.stop(3)
@@ -131,7 +131,7 @@ test('a replica without its stored votes is rebuilt, as it may have voted', asyn
   await rebuild(set, 3)
 })
 
-test('a leader that finds damage in a read stops leading and voting', async () => {
+test('a leader that finds corruption in a read stops leading and voting', async () => {
   const set = await filledSet()
   const host = set.host(1)
   assert.equal(set.leaderId, 1)
@@ -147,7 +147,7 @@ test('a leader that finds damage in a read stops leading and voting', async () =
   await rebuild(set, 1)
 })
 
-test('a quiescent group replaces a damaged leader, also if the first notice is lost', async () => {
+test('a quiescent group replaces a corrupt leader, also if the first notice is lost', async () => {
   const set = await filledSet()
   const host = set.host(1)
   assert.equal(set.leaderId, 1)

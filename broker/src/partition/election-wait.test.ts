@@ -25,7 +25,7 @@ async function orphaned(...others: readonly number[]) {
   return { set, answers, send }
 }
 
-test('batches that begin an election are written after it, in their order', async () => {
+test('batches that trigger an election are written after it, in order', async () => {
   const { set, answers, send } = await orphaned()
   assert.equal(set.at(2).inspection.isDormant, true)
   for (let i = 0; i < 3; i++) send(WAITING)
@@ -46,7 +46,7 @@ function watchAppends(set: ReplicaSet): string[] {
   return appends
 }
 
-test('they go to the followers with the first entry of the new leader', async () => {
+test('waiting batches are replicated together with the first entry of the new leader', async () => {
   const { set, answers, send } = await orphaned()
   const appends = watchAppends(set)
   send(WAITING, { ...PRODUCER, baseSequence: 1 })
@@ -56,7 +56,7 @@ test('they go to the followers with the first entry of the new leader', async ()
   await set.close()
 })
 
-test('a repeat, a gap, and what is answered before its commit wait until the leader serves, and so do those behind them', async () => {
+test('duplicates, sequence gaps, batches without acks=all and all later batches wait until the leader serves', async () => {
   const cases = [
     { options: WAITING, batch: PRODUCER, expected: [0, 2] },
     { options: WAITING, batch: { ...PRODUCER, baseSequence: 5 }, expected: ['OUT_OF_ORDER_SEQUENCE_NUMBER', 2] },
@@ -73,7 +73,7 @@ test('a repeat, a gap, and what is answered before its commit wait until the lea
   }
 })
 
-test('a batch that goes with the first entry is refused when the leader finds no majority for it', async () => {
+test('a batch sent with the first entry is rejected if the leader cannot reach a majority', async () => {
   const { set, answers, send } = await orphaned()
   set.onDeliver = ({ type }) => type.includes('vote')
   send(WAITING)
@@ -84,7 +84,7 @@ test('a batch that goes with the first entry is refused when the leader finds no
   await set.close()
 })
 
-test('without a majority they are refused when the wait is over', async () => {
+test('without a majority, waiting batches are rejected when the wait times out', async () => {
   const { set, answers, send } = await orphaned(3)
   send(WAITING)
   await set.run(ELECTION_WAIT_MS / 2)
@@ -94,7 +94,7 @@ test('without a majority they are refused when the wait is over', async () => {
   await set.close()
 })
 
-test('a batch that may not wait, or has less time than the wait takes, is refused at once', async () => {
+test('a batch that may not wait, or whose timeout is shorter than the wait, is rejected immediately', async () => {
   const { set, answers, send } = await orphaned()
   send({ ...WAITING, awaitsElection: false })
   send({ ...WAITING, timeoutMs: ELECTION_WAIT_MS })

@@ -3,12 +3,13 @@
  *
  * A broker with very many partitions elects the leader of an idle one only on demand (dormant-groups.ts). Rejecting the
  * batch that triggers the election would cost a leader lookup and a retry, for each of thousands of partitions.
- * Invariant: batches leave in arrival order. Bound: waiting batches still count against the limits of their connection.
+ * Invariant: batches leave in arrival order. The queue is bounded because waiting batches still count against the
+ * limits of their connection.
  */
 import type { Listeners } from '../runtime/listeners.ts'
 import type { ReplicaParts } from './partition-types.ts'
 
-/** Allows for elections being queued; see election-limiter.ts. */
+/** Longest wait. It includes time for the election to be queued; see election-limiter.ts. */
 export const ELECTION_WAIT_MS = 1000
 
 export class ElectionWait<Batch> {
@@ -44,7 +45,7 @@ export class ElectionWait<Batch> {
     const end = (): void => {
       stopListening()
       cancel()
-      // The replica may be in the middle of applying a commit.
+      // Deferred, because the replica may be in the middle of applying a commit.
       queueMicrotask(() => this.#release())
     }
     const cancel = context.ticks.clock.schedule(ELECTION_WAIT_MS, end)

@@ -20,7 +20,7 @@ async function filledSet(): Promise<ReplicaSet> {
   return set
 }
 
-test('a flipped bit below the stored flushed end is reported as damage after a power loss', async () => {
+test('a flipped bit below the stored flushed end is reported as corruption after a power loss', async () => {
   const set = await filledSet()
   const host = set.host(3)
   await set.run(1500)
@@ -57,7 +57,7 @@ test('the flushed end is stored about once a second while a partition is written
   await set.close()
 })
 
-test('a power loss at any step of a truncation below the stored flushed end is not taken for damage', async () => {
+test('a power loss at any step of a truncation below the stored flushed end is not mistaken for corruption', async () => {
   for (let step = 1, isOver = false; !isOver; step++) {
     const set = await filledSet()
     const old = set.leaderId!

@@ -24,7 +24,7 @@ async function commitNow(set: ReplicaSet, batch: Buffer): Promise<void> {
   assert.ok(set.at(1).records.range().end > end)
 }
 
-test('a follower that the leader has named learns each commit without a heartbeat, also after quiescence', async (t) => {
+test('a follower that serves clients learns of each commit without a heartbeat, also after quiescence', async (t) => {
   const set = await start(t)
   const ends = () => [2, 3].map((brokerId) => set.at(brokerId).asFollower()!.range().end)
   await commitNow(set, clientBatch('b'))
@@ -70,7 +70,7 @@ test('a follower compares epochs, and never reports an offset as out of range', 
   await assert.rejects(follower.readData(3, 100), { code: BACK_TO_LEADER })
 })
 
-test('a follower whose disk hangs sends clients back, and the leader stops naming it', async (t) => {
+test('a follower whose disk hangs redirects clients, and the leader stops selecting it', async (t) => {
   const set = await start(t)
   assert.deepEqual(
     [set.at(1).readableFollowers(1), set.at(1).readableFollowers(2), set.at(2).readableFollowers(1)],
@@ -87,7 +87,7 @@ test('a follower whose disk hangs sends clients back, and the leader stops namin
   assert.deepEqual([follower.fault(), set.at(1).readableFollowers(0)], [null, [2, 3]])
 })
 
-test('a quiescent follower that is cut off sends clients back', async (t) => {
+test('a quiescent follower that is disconnected redirects clients to the leader', async (t) => {
   const set = await start(t)
   await set.run(5_000)
   set.isolate(3)
@@ -95,7 +95,7 @@ test('a quiescent follower that is cut off sends clients back', async (t) => {
   assert.deepEqual([set.at(3).asFollower()!.fault(1000)?.code, set.at(1).readableFollowers(0)], [BACK_TO_LEADER, [2]])
 })
 
-test('a follower sends its clients back after an election, and when it is no longer a voter', async (t) => {
+test('a follower redirects its clients after an election, and when it is no longer a voter', async (t) => {
   const set = await start(t)
   const follower = set.at(3).asFollower()!
   set.at(1).transferLeadership(2)

@@ -43,7 +43,7 @@ function codeOf(outcome: ProduceOutcome): string {
   return outcome.kind === 'error' ? outcome.error.code : outcome.kind
 }
 
-test('a follower with a full disk gets no records but still votes, and catches up once it has room', async () => {
+test('a follower with a full disk gets no records but still votes, and catches up once it has space', async () => {
   const { set, disks } = await started()
   const { logEndOffset } = set.at(3).bounds()
   disks.exhausted.add(3)
@@ -74,7 +74,7 @@ test('a follower with a full disk gets no records but still votes, and catches u
   await set.close()
 })
 
-test('records are refused if the disk of the leader or of most voters is nearly full; deletions are not', async () => {
+test('records are rejected if the disk of the leader or of most voters is nearly full; deletions are not', async () => {
   for (const full of [[1], [2, 3], [1, 2, 3]]) {
     const { set, disks } = await started()
     for (const brokerId of full) disks.full.add(brokerId)

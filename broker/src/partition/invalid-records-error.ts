@@ -17,10 +17,11 @@ const LISTED_MAX = 100
 /**
  * INVALID_TIMESTAMP if any record has an invalid timestamp, else INVALID_RECORD.
  *
- * Metadata: `recordIndex` and `reason` of the first invalid record, `recordIndexes` (comma-separated), `invalidRecordCount`.
+ * Metadata: `recordIndex` and `reason` of the first invalid record, `recordIndexes` (comma-separated),
+ * `invalidRecordCount`.
  */
 export class InvalidRecordsError extends StratalogError {
-  /** Five bytes per record: a request may have thousands of such errors. */
+  /** Typed arrays use five bytes per record, which matters because a request may have thousands of such errors. */
   readonly #indexes: Uint32Array
   readonly #reasonIds: Uint8Array
   readonly #messages: readonly string[]

@@ -88,7 +88,7 @@ test('property: a reader gets every batch with records once, nothing else, and a
   )
 })
 
-test('of a batch whose first records were deleted and whose others were compacted away, nothing is left', async () => {
+test('a batch is skipped if its first records were deleted and the rest were compacted away', async () => {
   const log = await logOf([], 1e6)
   const whole = dataBatch({ baseOffset: 0, recordCount: 3 })
   log.append([filterBatch(whole, 0, ({ offset }) => offset === 0)!, dataBatch({ baseOffset: 3 })])
@@ -110,7 +110,7 @@ async function handOver(set: ReplicaSet): Promise<Partition> {
   return set.at(set.leaderId!)
 }
 
-test('what leaders write is at neither end, and a reader may stand anywhere in it', async () => {
+test('control batches are excluded at both ends of the range, and a reader may be positioned inside them', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
   await set.elected()
   for (let i = 0; i < 3; i++) await set.produce(clientBatch(`a${i}`))
@@ -136,7 +136,7 @@ test('what leaders write is at neither end, and a reader may stand anywhere in i
   await set.close()
 })
 
-test('a log that begins with what a leader wrote begins after it; an emptied one stays where its readers are', async () => {
+test('the range starts after leading control batches, and an emptied log keeps the position of its readers', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
   await set.elected()
   for (let i = 0; i < 3; i++) await set.produce(clientBatch(`a${i}`, { timestamp: set.clock.nowMs() }))
@@ -189,7 +189,7 @@ test('after compaction the end still follows a record', async () => {
   await set.close()
 })
 
-test('a leader that was replaced without noticing calls no offset wrong', async () => {
+test('a deposed leader that has not noticed never reports an offset as out of range', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
   await set.elected()
   await set.produce(clientBatch('a'))

@@ -31,9 +31,9 @@ import { PartitionRead, piecesOf, withoutDeleted } from './read-path.ts'
 export interface RecordRange {
   /** The offset of the first record; the end if there is none. */
   readonly start: number
-  /** Exclusive: after the last committed record. */
+  /** Exclusive end of the committed records. */
   readonly end: number
-  /** Exclusive: after the last record that is not part of an undecided transaction. */
+  /** Exclusive end of the records before the first undecided transaction. */
   readonly stableEnd: number
   readonly leaderEpoch: number
 }
@@ -113,17 +113,17 @@ export class KafkaReadPath {
     }
     const fault = this.#refusal === null ? errors.current() : this.#refusal()
     if (fault?.code === 'LEADER_NOT_AVAILABLE' && leaderId === context.brokerId) {
-      return this.#notAvailable('this broker leads the partition, and does not know yet what is committed')
+      return this.#notAvailable('this broker leads the partition but has not established its high watermark yet')
     }
     if (fault !== null || knownEpoch === -1 || knownEpoch === leaderEpoch) return fault
     const leader = { leaderId, leaderEpoch, host: null, port: null }
-    const text = `leader epoch ${knownEpoch} is over; this is ${leaderEpoch}`
+    const text = `leader epoch ${knownEpoch} is stale; the current epoch is ${leaderEpoch}`
     return new StratalogError('FENCED_LEADER_EPOCH', text, { topic, partition, leader })
   }
 
   /**
    * The error for a read from `offset`, or null. OFFSET_OUT_OF_RANGE makes clients reset their position, so it is
-   * returned only when certain: a deposed leader that has not noticed lacks its successor's records.
+   * returned only when certain. A deposed leader may not know that it lacks records written by its successor.
    */
   async positionFault(offset: number): Promise<StratalogError | null> {
     const { log, group } = this.#parts
@@ -134,7 +134,7 @@ export class KafkaReadPath {
     return offset <= group.highWatermark
       ? null
       : this.#notAvailable(
-          `offset ${offset} is not known to be committed; what is known ends at ${group.highWatermark}`,
+          `offset ${offset} is not known to be committed; the high watermark is ${group.highWatermark}`,
         )
   }
 
@@ -190,7 +190,7 @@ export class KafkaReadPath {
     return { epoch: known.epoch, endOffset: first === undefined ? nextOffset : baseOffsetOf(first, 0) }
   }
 
-  /** Leader epoch of the batch at `offset`, which is below the high watermark; else the current one. */
+  /** Leader epoch of the batch at `offset`, or the current epoch if `offset` is not below the high watermark. */
   epochAt(offset: number): number {
     const { log, group } = this.#parts
     return offset < group.highWatermark ? log.epochs.epochAt(offset) : group.leaderEpoch

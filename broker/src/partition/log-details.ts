@@ -61,7 +61,7 @@ export function describeReplica({ topicId, generation }: PartitionSpec, parts: R
 export class ReplicaInspection {
   readonly #parts: ReplicaParts
   #leaderEpoch = 0
-  /** When this replica learnt of its leader, ms since 1970. */
+  /** When this replica learned of the current leader epoch, in ms since 1970. */
   leaderSinceMs = 0
   /** When the replica was opened with an empty log, ms since 1970; null if it had batches. */
   readonly foundEmptyMs: number | null
@@ -113,7 +113,7 @@ export class ReplicaInspection {
 }
 
 const SEGMENTS_MAX = 200
-/** Limited because each may need a disk read. */
+/** Limit on reported leaders, because each may need a disk read. */
 const LEADERS_MAX = 50
 
 /** Errors: those of PartitionLog.read. */

@@ -45,7 +45,7 @@ test('a partition of one replica grows to three, and shrinks again', async () =>
   await set.close()
 })
 
-test('all replicas are replaced at once, the leader included, with no pause of an election timeout', async () => {
+test('all replicas are replaced in one change, the leader included, with no pause of an election timeout', async () => {
   const set = await filledSet([1, 2, 3])
   for (const brokerId of [4, 5, 6]) await set.add(brokerId)
   const isOut = (): boolean => !set.at(4).members().voters.includes(1) && set.at(4).members().voters.includes(4)
@@ -102,7 +102,7 @@ test('learners do not vote, and learn what is committed', async () => {
   await set.close()
 })
 
-test('a learner that does not answer does not become a voter, and no voter is removed meanwhile', async () => {
+test('an unresponsive learner does not become a voter, and no voter is removed meanwhile', async () => {
   const set = await filledSet([1, 2, 3])
   await set.add(4)
   set.isolate(4)
@@ -121,7 +121,7 @@ test('a learner that does not answer does not become a voter, and no voter is re
   await set.close()
 })
 
-test('voters are not removed while too few of the others answer', async () => {
+test('voters are not removed while too few of the others respond', async () => {
   const set = await filledSet([1, 2, 3])
   set.crash(3, { keep: 'none' })
   await set.run(3_000)
@@ -199,7 +199,7 @@ test('a new replica catches up within the byte limit', async () => {
   await set.close()
 })
 
-test('a leader that has just started does not take a lagging replica for caught up', async () => {
+test('a leader that has just started does not consider a lagging replica caught up', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1], tailBytes: 0, catchUpBytesPerSecond: 200_000 })
   await set.elected()
   for (let i = 0; i < 20; i++) await set.produce(clientBatch(`b${i}`, { valueBytes: 150_000 }))
@@ -237,7 +237,7 @@ test('silent replicas stay live while the group waits for a new one', async () =
   await set.close()
 })
 
-test('a silent replica stays live while another one is lost and found again and again', async () => {
+test('a silent replica stays live while another one repeatedly disconnects and reconnects', async () => {
   const set = await filledSet([1, 2, 3])
   await set.run(3_000)
   const { groups } = set.host(1).environment!
@@ -257,7 +257,7 @@ test('a silent replica stays live while another one is lost and found again and 
   await set.close()
 })
 
-test('a leader whose own log was cut takes replicas that are level for caught up, also when all are silent', async () => {
+test('a leader whose log was truncated considers matching replicas caught up, even when all are silent', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
   await set.elected([1])
   await set.produce(clientBatch('first'))

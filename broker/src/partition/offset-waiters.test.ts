@@ -22,7 +22,7 @@ const timedOut = (): { kind: 'error'; error: StratalogError } => ({
   error: new StratalogError('REQUEST_TIMED_OUT'),
 })
 
-test('waiters are answered in order, even if later ones wait for a lower offset', () => {
+test('waiters complete in order, even if later ones wait for a lower offset', () => {
   const waiters = newWaiters()
   const answered: number[] = []
   for (const end of [10, 5, 20]) waiters.add(end, 0, 100, ok(end), () => answered.push(end))
@@ -33,7 +33,7 @@ test('waiters are answered in order, even if later ones wait for a lower offset'
   assert.equal(waiters.count, 1)
 })
 
-test('an answer beyond the flushed end does not claim to be fsynced', () => {
+test('a response beyond the flushed end does not claim to be fsynced', () => {
   const waiters = newWaiters()
   const durabilities: string[] = []
   for (const end of [1, 2]) {
@@ -43,7 +43,7 @@ test('an answer beyond the flushed end does not claim to be fsynced', () => {
   assert.deepEqual(durabilities, ['fsynced', 'replicated'])
 })
 
-test('the time of answers is counted, of those in time and of timeouts, but not of refusals', () => {
+test('latency is recorded for acknowledgements and timeouts, but not for rejections', () => {
   const times = new Histogram([1, 10, 100])
   const waiters = newWaiters(times)
   nowMs = 0
@@ -73,7 +73,7 @@ const steps: fc.Arbitrary<Step[]> = fc.array(
   { maxLength: 200 },
 )
 
-test('property: each waiter is answered once, in order unless timed out, not before its offset nor after its deadline', () => {
+test('property: each waiter completes once, in order unless timed out, not before its offset nor after its deadline', () => {
   fc.assert(
     fc.property(steps, (script) => {
       const waiters = newWaiters()

@@ -26,7 +26,7 @@ interface Waiter {
 }
 
 const INITIAL_CAPACITY = 16
-/** About 24 days. Timeouts of this length or more never expire. */
+/** About 24 days. Timeouts of at least this length never expire. */
 export const NO_TIMEOUT: number = 2 ** 31 - 1
 
 export class OffsetWaiters {

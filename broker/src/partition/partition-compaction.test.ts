@@ -249,7 +249,7 @@ test('a learner is reported as lost if the next leader has merged a marker that 
   await set.close()
 })
 
-test('compacted topics refuse records without a key', async () => {
+test('compacted topics reject records without a key', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1], config: { cleanupPolicy: 'compact,delete' } })
   const partition = await set.elected()
   const keyless = (codec: 'none' | 'zstd' = 'none'): Buffer =>
@@ -317,7 +317,7 @@ test('maxTimestamp does not find records that compaction has removed', async () 
   await set.close()
 })
 
-test('compaction keeps what committed transactions have written last, and stops before undecided ones', async () => {
+test('compaction keeps the last records of committed transactions, and stops before undecided ones', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1], config: CONFIG })
   let epoch = 0
   const write = async (key: string, value: string): Promise<void> => {

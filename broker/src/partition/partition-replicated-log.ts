@@ -60,7 +60,7 @@ export class PartitionReplicatedLog implements ReplicatedLog {
         else reject(outcome.error)
       })
     })
-    // The partition has stamped offset and epoch into the batch.
+    // If the batch was accepted, produce() has written its offset and epoch into it.
     const { leaderEpoch, lastOffset } = readBatchHeader(batch, 0)
     return { place: leaderEpoch < 0 ? null : { endOffset: lastOffset + 1, leaderEpoch }, committed }
   }

@@ -135,8 +135,8 @@ export interface PartitionBounds {
 export function checkBounds(bounds: PartitionBounds): void {
   const { logStartOffset, highWatermark, readableEnd, visibleEnd, logEndOffset } = bounds
   invariant(logStartOffset <= visibleEnd, 'visible end below log start')
-  invariant(visibleEnd <= readableEnd, 'visible end beyond what may be read')
-  invariant(readableEnd <= highWatermark, 'what may be read ends beyond the high watermark')
+  invariant(visibleEnd <= readableEnd, 'visible end beyond the readable end')
+  invariant(readableEnd <= highWatermark, 'readable end beyond the high watermark')
   invariant(highWatermark <= logEndOffset, 'high watermark beyond the log end')
 }
 
@@ -162,7 +162,7 @@ export interface PartitionDescription {
   readonly producerCount: number
   /** Writing has stopped because the disk is full. */
   readonly diskFull: boolean
-  /** Whether this replica and most of the others have disk space for client records. */
+  /** Whether this replica and a majority of the voters have disk space for client records. */
   readonly hasRoom: boolean
 }
 

@@ -171,7 +171,7 @@ test('a duplicate of a batch that is not committed yet waits for it', async () =
   await core.stop()
 })
 
-test('acks leader answers from the page cache, acks all after the sync, acks none at once', async () => {
+test('acks=leader responds after the write, acks=all after the sync, acks=none immediately', async () => {
   const world = newWorld()
   const core = await startWritten(world)
   const release = world.fileSystem.holdSyncs()
@@ -191,7 +191,7 @@ test('acks leader answers from the page cache, acks all after the sync, acks non
   await core.stop()
 })
 
-test('flush.policy replicated acknowledges without the sync and says so', async () => {
+test('flush.policy=replicated acknowledges before the sync and reports that durability', async () => {
   const world = newWorld()
   const core = await startWritten(world, { 'flush.policy': 'replicated' })
   const release = world.fileSystem.holdSyncs()
@@ -256,7 +256,7 @@ test('after a failed fsync the partition serves nothing, and the others are not 
   assert.deepEqual(await valuesOf(restarted.partition('orders')), ['safe-0'])
 })
 
-test('on a full disk writes are refused and reads served; writes resume once there is room', async () => {
+test('on a full disk writes are rejected and reads served; writes resume once there is space', async () => {
   const world = newWorld()
   const core = await startWithTopic(world)
   okOf(await core.produce('orders', clientBatch('before')))
@@ -276,7 +276,7 @@ test('on a full disk writes are refused and reads served; writes resume once the
   await core.stop()
 })
 
-test('a stop on a full disk ends, and all producers are answered', async () => {
+test('a stop on a full disk completes, and every producer gets a response', async () => {
   const world = newWorld()
   const core = await startWithTopic(world)
   world.fileSystem.diskFullAfterBytes(10)
@@ -285,7 +285,7 @@ test('a stop on a full disk ends, and all producers are answered', async () => {
   assert.notEqual(codeOf(await pending), 'ok')
 })
 
-test('bad batches are refused with the right error and not written', async () => {
+test('bad batches are rejected with the right error and not written', async () => {
   const core = await startWithTopic(newWorld(), { 'max.message.bytes': '1024' })
   const refused = async (batch: Buffer) => codeOf(await core.produce('orders', batch))
   const flipped = clientBatch('a')
@@ -337,7 +337,7 @@ test('too many uncommitted bytes lead to OVERLOADED until the disk catches up', 
   await core.stop()
 })
 
-test('producers are answered in the order of the calls, errors included', async () => {
+test('producers get responses in call order, errors included', async () => {
   const world = newWorld()
   const core = await startWithTopic(world)
   const order: string[] = []
@@ -398,7 +398,7 @@ test('an idle partition runs no timers, and a batch resumes them', async () => {
   await core.stop()
 })
 
-test('a stop acknowledges running writes and refuses later ones', async () => {
+test('a stop acknowledges running writes and rejects later ones', async () => {
   const world = newWorld()
   const core = await startWithTopic(world)
   const partition = core.partition('orders')
@@ -416,7 +416,7 @@ test('a stop acknowledges running writes and refuses later ones', async () => {
   assert.equal(okOf(await pending).durability, 'fsynced')
 })
 
-test('after a read found damage the partition serves nothing, and the others are not affected', async () => {
+test('after a read found corruption the partition serves nothing, and the others are not affected', async () => {
   const world = newWorld()
   let core = await startWithTopic(world)
   await core.createTopic('other')

@@ -64,7 +64,7 @@ test('when all hosts lose power, the partition resumes with the longest log that
   await set.close()
 })
 
-test('one that has no leader for half a minute resumes without the host that may have more', async () => {
+test('a partition without a leader for half a minute resumes without the host that may have a longer log', async () => {
   const { set } = await setWithLaggard()
   set.crash(2, { keep: 'none' })
   set.crash(1, null)
@@ -77,7 +77,7 @@ test('one that has no leader for half a minute resumes without the host that may
   await set.close()
 })
 
-test('a killed process has lost nothing, and its vote counts at once', async () => {
+test('a killed process has lost nothing, and its vote counts immediately', async () => {
   const { set } = await setWithLaggard()
   set.crash(2, null)
   set.crash(1, null)
@@ -88,7 +88,7 @@ test('a killed process has lost nothing, and its vote counts at once', async () 
   await set.close()
 })
 
-test('an only copy opens with what is left', async () => {
+test('a sole replica opens with the records that remain', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1], config })
   await set.elected()
   await set.produce(clientBatch('on disk'))
@@ -103,7 +103,7 @@ test('an only copy opens with what is left', async () => {
   await set.close()
 })
 
-test('a change to the policy takes effect once a power loss would be noticed, and a clean stop forgets it', async () => {
+test('a change to the policy takes effect once the boot id is stored, and a clean stop clears it', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
   await set.elected()
   await set.produce(clientBatch('a'))

@@ -39,7 +39,7 @@ export interface ProduceSuccess {
   readonly kind: 'ok'
   readonly baseOffset: number
   readonly leaderEpoch: number
-  /** ms if the topic uses the broker's time, else -1. */
+  /** The append time in ms if the topic uses LogAppendTime, else -1. */
   readonly logAppendTimeMs: number
   /** First offset that can be read (inclusive). */
   readonly logStartOffset: number

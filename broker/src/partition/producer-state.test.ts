@@ -37,7 +37,7 @@ test('an unknown producer may start at any sequence, a known one must continue i
   assert.equal(verdict(state, batchOf(17, 2)), 'OUT_OF_ORDER_SEQUENCE_NUMBER')
 })
 
-test('repeats of the last five batches get their offset, older ones only DUPLICATE_SEQUENCE_NUMBER', () => {
+test('duplicates of the last five batches get their offset, older ones only DUPLICATE_SEQUENCE_NUMBER', () => {
   const state = new ProducerState(10)
   for (let sequence = 0; sequence < 8; sequence++) append(state, batchOf(sequence))
   for (let sequence = 3; sequence < 8; sequence++)
@@ -66,7 +66,7 @@ test('sequences wrap from 2^31-1 to 0', () => {
   assert.equal(verdict(state, batchOf(2 ** 31 - 2, 4)), 'DUPLICATE_SEQUENCE_NUMBER')
 })
 
-test('the longest silent producers are forgotten, by count and by time', () => {
+test('the least recently active producers are evicted, by count and by time', () => {
   const state = new ProducerState(2)
   append(state, batchOf(0, 1, 0, 1), 10)
   append(state, batchOf(0, 1, 0, 2), 20)

@@ -24,7 +24,7 @@ export interface ProducerBatch {
   readonly producerId: number
   readonly producerEpoch: number
   readonly baseSequence: number
-  /** >= 1. */
+  /** At least 1. */
   readonly recordCount: number
   /** Default false. */
   readonly isTransactional?: boolean
@@ -39,7 +39,7 @@ export interface WrittenBatch {
   /** Inclusive. */
   readonly lastOffset: number
   readonly leaderEpoch: number
-  /** ms if the topic uses the broker's time, else -1. */
+  /** The append time in ms if the topic uses LogAppendTime, else -1. */
   readonly logAppendTimeMs: number
   /** First offset of the transaction that is open after this batch; null if there is none. */
   readonly openFrom: number | null
@@ -51,7 +51,7 @@ export interface WrittenBatch {
 export interface ProducerEntry {
   readonly producerId: number
   producerEpoch: number
-  /** ms by the broker's clock. */
+  /** Time of the producer's last batch, in ms by the broker's clock. */
   lastSeenMs: number
   readonly batches: WrittenBatch[]
 }
@@ -66,7 +66,7 @@ export interface BatchPlace {
 
 export type SequenceCheck =
   | { readonly kind: 'new' }
-  /** May not be committed yet. */
+  /** The original batch may not be committed yet. */
   | { readonly kind: 'duplicate'; readonly batch: WrittenBatch }
   /** The producer's previous transaction is still open here, because its marker has not arrived yet. */
   | { readonly kind: 'undecided' }
@@ -139,7 +139,7 @@ export class ProducerState {
     if (batch.producerEpoch < entry.producerEpoch) {
       return refused(
         'INVALID_PRODUCER_EPOCH',
-        `producer ${batch.producerId} has epoch ${entry.producerEpoch} by now, the batch has ${batch.producerEpoch}`,
+        `producer ${batch.producerId} is at epoch ${entry.producerEpoch}, but the batch has epoch ${batch.producerEpoch}`,
       )
     }
     const last = entry.batches.at(-1)!
@@ -158,7 +158,7 @@ export class ProducerState {
     return checkWritten(entry, batch, last)
   }
 
-  /** @param batch a validated batch, or one read from the log. It is now the last in the log. */
+  /** Records that the log now ends with `batch`, which was validated or read from the log. */
   append(batch: ProducerBatch, place: BatchPlace, nowMs: number): void {
     const openFrom =
       batch.isTransactional === true ? (this.standOf(batch.producerId)?.openFrom ?? place.baseOffset) : null
@@ -213,7 +213,7 @@ export class ProducerState {
     this.#endOffset = endOffset
   }
 
-  /** The log is durable up to `endOffset` (exclusive) and will not be truncated below it. */
+  /** Records that the log is durable up to `endOffset` (exclusive) and will not be truncated below it. */
   noteDurable(endOffset: number): void {
     this.#durableEnd = Math.max(this.#durableEnd, endOffset)
   }
@@ -264,7 +264,7 @@ export class ProducerState {
 
   /** Adds an entry from a snapshot. Must be called in the order of {@link entries}. */
   restore(entry: ProducerEntry): void {
-    invariant(entry.batches.length >= 1, 'a producer without batches is not remembered')
+    invariant(entry.batches.length >= 1, 'a restored producer has no batches')
     this.#insert(entry)
   }
 
@@ -305,7 +305,7 @@ export class ProducerState {
     }
     const last = entry.batches.at(-1)!
     const isConsecutive = written.firstSequence === addSequence(last.lastSequence, 1)
-    // The producer had been evicted, so compaction merged the batches in between with others.
+    // A sequence gap means that the producer was evicted and compaction then merged its intermediate batches away.
     if (last.producerEpoch === producerEpoch && !isConsecutive) entry.batches.length = 0
     entry.producerEpoch = producerEpoch
     entry.batches.push(written)

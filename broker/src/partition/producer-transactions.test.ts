@@ -61,7 +61,7 @@ test('property: a snapshot, whole or of a shorter log, and a truncation know whi
   )
 })
 
-test('without transactions a snapshot is one that the first release reads', () => {
+test('a snapshot without transactions is readable by the first release', () => {
   const state = new ProducerState(10)
   const batch = { producerId: 1, producerEpoch: 0, baseSequence: 0, recordCount: 1 }
   state.append(batch, { baseOffset: 0, lastOffset: 0, leaderEpoch: 1, logAppendTimeMs: -1 }, 0)
@@ -70,7 +70,7 @@ test('without transactions a snapshot is one that the first release reads', () =
   assert.equal(encodeProducerSnapshot(state, 2)[0], 2)
 })
 
-test('a producer with an open transaction is never forgotten', () => {
+test('a producer with an open transaction is never evicted', () => {
   const state = new ProducerState(2)
   const write = (producerId: number, isTransactional: boolean): void => {
     const { endOffset } = state

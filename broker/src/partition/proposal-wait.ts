@@ -4,7 +4,7 @@ import type { Listeners } from '../runtime/listeners.ts'
 import type { ReplicaParts } from './partition-types.ts'
 
 export interface ProposalWait {
-  /** Term of the proposal: a later leader may have replaced it. */
+  /** Term of the proposal. The wait fails if the term changes, because a later leader may have replaced the entry. */
   readonly leaderEpoch: number
   readonly isDone: () => boolean
   readonly timeoutMs: number

@@ -30,7 +30,9 @@ export class ReadPath {
     this.#parts = parts
   }
 
-  /** Exclusive end of the records that this replica knows to be committed and has on disk; never below the log start. */
+  /**
+   * Exclusive end of the records that this replica knows to be committed and has on disk; never below the log start.
+   */
   get committedEnd(): Offset {
     const { log, group } = this.#parts
     // After a reset to a new offset, the log start is briefly ahead of the known high watermark.
@@ -42,7 +44,7 @@ export class ReadPath {
     return this.#parts.log.transactions.lastStableOffset(this.committedEnd)
   }
 
-  /** Start and ends for readers that may read up to `committedEnd` (exclusive). O(1). */
+  /** The offset bounds for readers that may read up to `committedEnd` (exclusive). O(1). */
   bounds(committedEnd: Offset = this.#parts.group.highWatermark, isolation: Isolation = 'committed'): PartitionBounds {
     const { log, group } = this.#parts
     const { readableFrom: logStartOffset, logEndOffset } = log
@@ -117,7 +119,7 @@ export class ReadPath {
     })
   }
 
-  /** `[start, end)` in pieces of about `targetBytes`, see PartitionLog.splits. */
+  /** Splits `[start, end)` into ranges of about `targetBytes`; see PartitionLog.splits. */
   splits(start: number, end: number, targetBytes: number): Promise<readonly LogSplit[]> {
     return this.#search(() => {
       const { logStartOffset, visibleEnd, highWatermark } = this.bounds()
@@ -226,7 +228,7 @@ export async function readData(
   }
 }
 
-/** Removes records below `readableFrom`: only the first batch can have any. */
+/** Removes records below `readableFrom`. Only the first batch can contain any. */
 export function withoutDeleted(read: PartitionRead, readableFrom: Offset): PartitionRead {
   const first = read.chunks[0]!
   if (baseOffsetOf(first, 0) >= readableFrom) return read
@@ -249,7 +251,7 @@ function remainderOf(chunk: Buffer, readableFrom: Offset): Buffer | null {
   }
 }
 
-/** The batches that `isShown` accepts, in as few pieces as possible. */
+/** The batches that `isShown` accepts, in as few contiguous slices as possible. */
 export function piecesOf(chunks: readonly Buffer[], isShown: (chunk: Buffer, at: number) => boolean): Buffer[] {
   const pieces: Buffer[] = []
   for (const chunk of chunks) {

@@ -13,14 +13,14 @@ import type { PartitionName } from './partition-errors.ts'
 const GROWTH_BYTES_MAX = 256 * 1024 * 1024
 
 /**
- * A compressed batch may expand to 256 MiB, so only one is processed at a time. The two lanes together leave one thread
- * of the pool free for disk I/O.
+ * Concurrency limits by input. A compressed batch may expand to 256 MiB, so only one is processed at a time. Together
+ * the two limits leave one thread of the pool free for disk I/O.
  */
 const LANES = { compressed: new Semaphore(1), uncompressed: new Semaphore(2) }
 
 let growthBytes = 0
 
-/** Replaces the producer's batch. */
+/** A batch in the topic's codec, which replaces the producer's batch. */
 export class RecompressedBatch {
   readonly batch: Buffer
   readonly header: BatchHeader

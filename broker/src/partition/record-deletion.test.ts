@@ -75,7 +75,7 @@ test('no replica serves records below the offset, also if it is inside a batch',
   await set.close()
 })
 
-test('what deletions leave in the log takes no room from records, where their number is limited', async () => {
+test('deletion requests in the log do not count against the record limit', async () => {
   const set = await startSet(1, { config: { recordCountMax: RECORDS_PER_BATCH } })
   const refused = await produce(set, 'too many')
   assert.equal(refused.kind === 'error' && refused.error.code, 'QUEUE_FULL')
@@ -84,7 +84,7 @@ test('what deletions leave in the log takes no room from records, where their nu
   await set.close()
 })
 
-test('a deletion beyond the visible end is refused, and one below the log start changes nothing', async () => {
+test('a deletion beyond the visible end is rejected, and one below the log start changes nothing', async () => {
   const set = await startSet(2)
   await assert.rejects(deleteAt(set, 11), (error) => {
     assert.ok(isStratalogError(error, 'OFFSET_OUT_OF_RANGE'))
@@ -248,7 +248,7 @@ test('an acknowledged deletion survives a power loss at any step', async () => {
   }
 })
 
-test('a new replica gets the log from the batch on, and serves it from the offset on', async () => {
+test('a new replica copies the log from the start of the batch, and serves it from the deletion offset', async () => {
   const set = await startSet(0, { config: { segmentBytesMax: 1_000 } })
   for (let i = 0; i < 10; i++) await produce(set, `b${i}`, 40)
   await set.stop(3)

@@ -104,7 +104,7 @@ export class RecordDeletion {
   onCommitted(): void {
     const { log } = this.#parts
     if (this.#uncommitted.length > 0) this.#takeEffect()
-    // Only deletions that are durable here are carried out.
+    // Segments are removed only for requests that are durable on this replica.
     if (!this.#isCarryingOut && log.hasDeletionsDue(this.#reads.committedEnd)) void this.#carryOut()
   }
 
@@ -125,7 +125,7 @@ export class RecordDeletion {
     try {
       while (log.hasDeletionsDue(this.#reads.committedEnd)) {
         const { logStartOffset, segmentCount, sizeBytes } = await log.carryOutDeletions(this.#reads.committedEnd)
-        // Skip empty deletions, because work queues delete their finished jobs every few seconds.
+        // Log only if segments were removed, because work queues delete their finished jobs every few seconds.
         if (segmentCount > 0) {
           const removed = { logStartOffset, segmentCount, sizeBytes }
           logger.info({ topic, partition, ...removed }, 'segments of deleted records were removed')
@@ -163,7 +163,7 @@ export class RecordDeletion {
   #timeoutError(): StratalogError {
     const { topic, partition } = this.#parts
     const text = `the deletion was not committed within ${TIMEOUT_MS} ms`
-    const hint = 'Repeat the request: that is safe. `partition status` shows the replicas.'
+    const hint = 'The request is safe to retry. `partition status` shows the replicas.'
     return new StratalogError('REQUEST_TIMED_OUT', text, { topic, partition, hint })
   }
 

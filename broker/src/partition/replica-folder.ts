@@ -1,5 +1,5 @@
 /**
- * The directories of replicas.
+ * Creates, validates and removes the directories of replicas.
  *
  * ```
  *  <topic>-<partition>               the replica in use
@@ -62,7 +62,7 @@ export async function claimFolder(
   }
   const names = await namesIn(fileSystem, directory)
   if (names.some((name) => parseSegmentFileName(name) !== null)) {
-    const text = `${directory} holds segments, but no ${PARTITION_METADATA_FILE} says whose`
+    const text = `${directory} contains segments but no ${PARTITION_METADATA_FILE} that identifies their topic`
     const hint = 'Restore the file from a backup, or move the directory away.'
     throw new StratalogError('STORAGE_ERROR', text, { ...where, hint })
   }

@@ -36,7 +36,10 @@ export async function enforceRetention(
   return log.readableFrom !== before
 }
 
-/** See PartitionLog.scrub, which reports corruption itself. Never rejects for disk errors: they are logged, and the check ends. */
+/**
+ * See PartitionLog.scrub, which reports corruption itself. Disk errors are logged and end the scrub without a
+ * rejection.
+ */
 export async function scrubReplica(
   { topic, partition, log, context }: ReplicaParts,
   from: ScrubCursor | null,
@@ -70,8 +73,8 @@ export function logState(logger: EventLog, name: PartitionName, state: LogState)
 }
 
 /**
- * Deletes whole segments below `offset`. @returns whether the log start was below `offset`. Errors: see {@link
- * publicError}.
+ * Deletes whole segments below `offset`. @returns whether the log start was below `offset`.
+ * Errors: see {@link publicError}.
  */
 export async function trimLog({ topic, partition, log }: ReplicaParts, offset: number): Promise<boolean> {
   if (offset <= log.logStartOffset) return false

@@ -5,7 +5,7 @@ import { ReplicaSet } from '../testing/replica-set.ts'
 import { labelsIn } from '../testing/set-workload.ts'
 import type { ProduceOutcome } from './produce-outcome.ts'
 
-test('a new group elects its preferred leader at once, and all logs are the same bytes', async () => {
+test('a new group elects its preferred leader immediately, and all logs are the same bytes', async () => {
   const set = await ReplicaSet.start({ brokerIds: [2, 1, 3] })
   await set.run(500)
   assert.equal(set.leaderId, 2)
@@ -258,7 +258,7 @@ test('an idle group becomes quiescent, and elects a new leader when the old one 
   await set.close()
 })
 
-test('a deposed leader that does not know it yet answers with a retriable error', async () => {
+test('a deposed leader that has not noticed yet responds with a retriable error', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
   await set.elected()
   const batch = (sequence: number) => clientBatch(`s${sequence}`, { producerId: 7, baseSequence: sequence })

@@ -36,7 +36,7 @@ async function readAll(partition: Partition): Promise<(readonly [number, number,
   return found
 }
 
-test('batches come to their old offsets on all replicas, and producers continue after them', async () => {
+test('batches are restored at their original offsets on all replicas, and producers continue after them', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
   await set.elected()
   const producerId = 5
@@ -69,7 +69,7 @@ test('batches come to their old offsets on all replicas, and producers continue 
   await set.close()
 })
 
-test('a log that ends elsewhere is left alone, and the error says where it ends', async () => {
+test('a log with a different end offset is not modified, and the error reports that offset', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
   await set.elected()
   await set.produce(clientBatch('there', { recordCount: 4 }))
@@ -82,7 +82,7 @@ test('a log that ends elsewhere is left alone, and the error says where it ends'
   await set.close()
 })
 
-test('batches that are damaged, outside of the range or out of order are refused as a whole', async () => {
+test('batches that are corrupt, outside of the range or out of order are rejected as a whole', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1] })
   await set.elected()
   const damaged = storedAt(1, 'a')

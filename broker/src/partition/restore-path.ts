@@ -123,7 +123,7 @@ export function* piecesOf(range: StoredRange, target: PartitionName): Generator<
       throw new StratalogError('INVALID_REQUEST', text, { ...target, metadata: { field: 'record_batches' } })
     }
     if (header.control) {
-      const text = `the batch at ${baseOffset} is one of the log itself, which cannot be restored`
+      const text = `the batch at ${baseOffset} is a control batch, which cannot be restored`
       throw new StratalogError('INVALID_RECORD', text, target)
     }
     if (header.producerId !== null) removeProducer(batch, 0)

@@ -6,7 +6,7 @@ import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
 import { MemoryStore } from '../testing/disk/memory-store.ts'
 import { ManualClock } from '../testing/manual-clock.ts'
 
-test('batches of clients are counted by partition and in total, repeats, refusals and internal topics are not', async () => {
+test('client batches are counted per partition and in total, excluding duplicates, rejections and internal topics', async () => {
   const core = await BrokerCore.start({
     fileSystem: new FakeFileSystem(),
     store: new MemoryStore(),

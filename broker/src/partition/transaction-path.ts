@@ -100,7 +100,7 @@ export class TransactionPath {
 
   #timeoutError(): StratalogError {
     const { topic, partition } = this.#parts
-    const text = `the end of a transaction was not committed within ${TIMEOUT_MS} ms`
+    const text = `the transaction marker was not committed within ${TIMEOUT_MS} ms`
     return new StratalogError('REQUEST_TIMED_OUT', text, { topic, partition })
   }
 }

@@ -62,7 +62,7 @@ test('records of a transaction are seen when it is committed, and never when it 
   await set.close()
 })
 
-test('an end may come again or late: it ends its own transaction and no other, and what comes behind it is refused', async () => {
+test('a duplicate or late marker ends only its own transaction, and later writes to it are rejected', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1] })
   await write(set, 'a', 7)
   await end(set, 7, true)
@@ -78,7 +78,7 @@ test('an end may come again or late: it ends its own transaction and no other, a
   await set.close()
 })
 
-test('an end fences a producer whose batch has not arrived yet', async () => {
+test('a marker fences a producer whose batch has not arrived yet', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1] })
   await end(set, 7, false)
   assert.equal(await write(set, 'late', 7), 'INVALID_PRODUCER_EPOCH')
@@ -97,7 +97,7 @@ test('a producer has one transaction at a time in a partition, and writes nothin
   await set.close()
 })
 
-test('a partition limits its open transactions, but not the records of those that it has', async () => {
+test('a partition limits the number of open transactions, but not the records in them', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1] })
   for (let producerId = 0; producerId < 1000; producerId++) await write(set, 'a', producerId)
   assert.equal(await write(set, 'a', 1000), 'OVERLOADED')
@@ -107,7 +107,7 @@ test('a partition limits its open transactions, but not the records of those tha
   await set.close()
 })
 
-test('a transaction needs an epoch that its marker can follow', async () => {
+test('a transaction is rejected if its epoch is too high for a marker to follow', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1] })
   assert.equal(await write(set, 'a', 7, 32_767), 'INVALID_PRODUCER_EPOCH')
   assert.equal(await write(set, 'a', 7, 32_766), 'ok')

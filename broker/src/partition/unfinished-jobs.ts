@@ -2,7 +2,10 @@
 import type { Offset } from '@stratalog/proto'
 import type { PartitionLog } from '../log/partition-log.ts'
 
-/** Resolves with the offset, at most `wantedEnd`, below which all jobs of the partition are finished; 0 if that is unknown. Never rejects. */
+/**
+ * Resolves with the offset, at most `wantedEnd`, below which all jobs of the partition are finished; 0 if that is
+ * unknown. Never rejects.
+ */
 export type FinishedEnd = (wantedEnd: number) => Promise<number>
 
 /** The end of the log prefix, at most `wantedEnd`, that has no unfinished job. */
@@ -11,7 +14,7 @@ export async function removableEnd(
   wantedEnd: Offset,
   finishedEnd: FinishedEnd,
 ): Promise<number> {
-  // Groups do not advance over trailing control batches, and need not advance over deleted records.
+  // Consumer groups do not advance over trailing control batches, and need not advance over deleted records.
   const jobsEnd = log.visibleEnd(wantedEnd)
   if (jobsEnd <= log.readableFrom) return wantedEnd
   const finished = await finishedEnd(jobsEnd)

@@ -33,7 +33,7 @@ test('batches that the broker writes are exempt from limits that only a client c
   await set.close()
 })
 
-test('an only replica reports its end once it covers what was acknowledged with acks=leader', async () => {
+test('a sole replica reports its end only once it covers the batches acknowledged with acks=leader', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1] })
   const partition = await set.elected()
   assert.equal(partition.awaitAcknowledged(), null)

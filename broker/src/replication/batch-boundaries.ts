@@ -1,13 +1,13 @@
 /**
- * Ends of batches in a log, so that Raft can round positions to batch boundaries without reading.
+ * Caches the end offsets of a log's batches, so that Raft can round positions to batch boundaries without a read.
  *
- * A ring of the last {@link BOUNDARY_COUNT_MAX} ends, plus a few older batches that were looked up. For other positions
- * callers use coarser boundaries: the starts of leader epochs.
+ * It holds a ring of the last {@link BOUNDARY_COUNT_MAX} ends, plus a few older batches that were looked up. For other
+ * positions, callers fall back to the starts of leader epochs.
  */
 import { lowerBound } from '../log/lower-bound.ts'
 
 export const BOUNDARY_COUNT_MAX = 1024
-/** Older batches that were looked up. */
+/** Limit on older batches that are cached after a lookup. */
 const LEARNED_COUNT_MAX = 64
 
 interface LearnedBatch {
@@ -22,14 +22,14 @@ export class BatchBoundaries {
   #next = 0
   #learned: LearnedBatch[] = []
 
-  /** A batch was appended. @param endOffset exclusive. */
+  /** Records an appended batch. @param endOffset exclusive. */
   push(endOffset: number): void {
     if (this.#ends.length < BOUNDARY_COUNT_MAX) this.#ends.push(endOffset)
     else this.#ends[this.#next] = endOffset
     this.#next = (this.#next + 1) % BOUNDARY_COUNT_MAX
   }
 
-  /** A batch [base, end) was found in the log. */
+  /** Records a batch [base, end) that was looked up in the log. */
   learn(base: number, end: number): void {
     if (this.#learned.length === LEARNED_COUNT_MAX) this.#learned.shift()
     this.#learned.push({ base, end })
@@ -41,7 +41,7 @@ export class BatchBoundaries {
     return (oldest !== null && oldest <= offset) || this.#learnedAt(offset) !== null
   }
 
-  /** Null if all remembered boundaries are greater. */
+  /** The greatest cached boundary at or below `offset`; null if there is none. */
   atOrBelow(offset: number): number | null {
     const next = lowerBound(0, this.#ends.length, (index) => this.#at(index) <= offset)
     const learned = this.#learnedAt(offset)

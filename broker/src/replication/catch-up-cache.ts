@@ -1,10 +1,10 @@
 /**
- * Entries that were read from files for lagging followers. Each page has the entries of one message and is dropped once
- * it was taken.
+ * Caches entries that were read from files for lagging followers. Each page holds the entries of one message and is
+ * dropped once Raft has taken them.
  */
 import { type Entry, limitEntries, type Position } from 'raft-ts'
 
-/** Limit of a group, and so of the followers that can lag at different positions. */
+/** Limit on pages per Raft group, and therefore on followers that can catch up from different positions. */
 const PAGE_COUNT_MAX = 4
 /** Ticks until an unused page expires. */
 const PAGE_AGE_TICKS_MAX = 20
@@ -17,14 +17,14 @@ interface Page {
 export class CatchUpCache {
   #pages: Page[] = []
 
-  /** Replaces the oldest page if full. */
+  /** Adds a page, evicting the oldest one if the cache is full. */
   add(entries: readonly Entry<Buffer>[]): void {
     if (entries.length === 0) return
     if (this.#pages.length === PAGE_COUNT_MAX) this.#pages.shift()
     this.#pages.push({ entries, ageTicks: 0 })
   }
 
-  /** Entries from the boundary `from` on; null if no page has them. */
+  /** Returns entries starting at the boundary `from`; null if no page has them. */
   take(from: Position, to: Position, maxBytes: number): readonly Entry<Buffer>[] | null {
     for (const page of this.#pages) {
       const first = page.entries.findIndex((entry) => entry.base === from)
@@ -53,7 +53,7 @@ export class CatchUpCache {
   }
 }
 
-/** Entries up to `to`, within `maxBytes` by Raft's count but at least one. */
+/** The entries up to `to` that fit in `maxBytes` as Raft counts them, but at least one. */
 export function takeWithin(
   entries: readonly Entry<Buffer>[],
   to: Position,

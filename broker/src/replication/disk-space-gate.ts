@@ -1,5 +1,5 @@
 /**
- * Keeps client records away from brokers that are low on disk space.
+ * Stops replicating client records to brokers that are low on disk space.
  *
  * A broker that is low on space rejects records from clients, and also from leaders once its reserve is nearly used.
  * Control batches are always replicated: a new leader needs one to serve reads, and a deletion request frees space.
@@ -38,7 +38,7 @@ function hasRoomFor(message: Message<Buffer>, room: ReplicaDiskSpace): boolean {
   return room.isAmple || room.takesReplicatedRecords(brokerOfNode(message.to)) || !carriesRecords(message)
 }
 
-/** Whether `self` and most of the voters accept client records. */
+/** Whether `self` and a majority of the voters accept client records. */
 export function canAcceptRecords(room: ReplicaDiskSpace, self: NodeId, voters: readonly NodeId[]): boolean {
   const withRoom = voters.filter((node) => room.takesRecords(brokerOfNode(node)))
   return room.takesRecords(brokerOfNode(self)) && 2 * withRoom.length > voters.length
@@ -73,7 +73,7 @@ export class DiskSpaceGate {
   readonly #room: ReplicaDiskSpace
   readonly #transport: PeerTransport
   readonly #log: Pick<PartitionLog, 'state'>
-  /** Followers that get no entries for lack of disk space. */
+  /** Followers to which replication is paused for lack of disk space. */
   #heldOff: readonly NodeId[] = NONE
 
   constructor(
@@ -102,7 +102,7 @@ export class DiskSpaceGate {
   /** Whether a received message is accepted; if so, its bytes are counted. */
   takes(message: Message<Buffer>): boolean {
     if (!hasRoomFor(message, this.#room)) return false
-    // The disk filled up before the next measurement: do not queue more entries in memory.
+    // The disk filled up between two measurements, so further entries would only queue in memory.
     if (this.#log.state.kind === 'disk-full' && carriesRecords(message)) return false
     this.#room.spend(bytesIn(message))
     return true

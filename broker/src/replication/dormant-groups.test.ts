@@ -4,7 +4,7 @@ import { TickLoop } from '../runtime/tick-loop.ts'
 import { ManualClock, turn } from '../testing/manual-clock.ts'
 import { type DormantGroup, DormantGroups } from './dormant-groups.ts'
 
-test('dormant groups stand for election in turns, those with the preferred replica first', async () => {
+test('dormant groups are woken gradually, those with the preferred replica first', async () => {
   const clock = new ManualClock()
   const dormant = new DormantGroups(new TickLoop(clock, 100), () => 100, 99)
   const woken: number[] = []
@@ -25,12 +25,12 @@ test('dormant groups stand for election in turns, those with the preferred repli
   assert.equal(clock.alarmCount, 0, 'nothing is left to do')
 })
 
-test('a broker with few groups leaves none for later', () => {
+test('a broker with few groups defers no elections', () => {
   const dormant = new DormantGroups(new TickLoop(new ManualClock(), 100), () => 100, 100)
   assert.equal(dormant.add({ isPreferred: true, wakeUp: () => undefined }), false)
 })
 
-test('groups that clients wake take the turns of the others', async () => {
+test('each group that a client wakes replaces one background wake-up', async () => {
   const clock = new ManualClock()
   const dormant = new DormantGroups(new TickLoop(clock, 100), () => 100, 0)
   const woken: number[] = []

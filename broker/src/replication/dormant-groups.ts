@@ -1,22 +1,23 @@
 /**
- * Leaderless Raft groups that defer their election until a client needs them or their turn comes.
+ * Defers the elections of leaderless Raft groups until a client needs them or they are woken in the background.
  *
- * When a whole cluster starts, no partition has a leader; when a broker fails, a share of them lose theirs. Thousands
- * of concurrent elections would saturate the CPU for many seconds, and active partitions would queue behind ones that
- * have been idle for days. A broker with very many groups therefore leaves idle ones dormant. A client request starts
- * the election of its partition, a message from a leader or candidate also wakes a group, and the rest wake at a low
- * rate, beginning with those whose preferred replica is on this broker. Turns are suspended while clients wake many
- * groups, because a group woken in turn would compete with the replica that the clients contact.
+ * When a whole cluster starts, no partition has a leader; when a broker fails, many lose theirs. Thousands of
+ * concurrent elections would saturate the CPU for many seconds, and active partitions would queue behind ones that have
+ * been idle for days. A broker with very many groups therefore leaves idle ones dormant. A client request starts the
+ * election of its partition, and a message from a leader or candidate also wakes a group. The rest are woken in the
+ * background at a low rate, beginning with those whose preferred replica is on this broker. Background wake-ups pause
+ * while clients wake many groups, because a replica woken in the background would compete with the one that the clients
+ * contact.
  */
 import type { Tickable, TickLoop } from '../runtime/tick-loop.ts'
 
-/** Up to this many groups on a broker hold their elections concurrently, which takes a second or two. */
+/** A broker with at most this many groups holds all elections concurrently, which takes a second or two. */
 const AWAKE_COUNT_MAX = 1000
-/** Groups whose turn comes at each tick. */
+/** Groups woken in the background per tick. */
 const TURNS_PER_TICK = 10
 /**
- * Turns begin after ten ticks, during which clients discover which broker to contact, and pause for at most as long
- * after a burst of client requests.
+ * Limit on skipped wake-ups. Background wake-ups begin after ten ticks, during which clients discover which broker to
+ * contact, and pause for at most as long after a burst of client requests.
  */
 const TAKEN_TURNS_MAX = 10 * TURNS_PER_TICK
 
@@ -33,7 +34,7 @@ export class DormantGroups implements Tickable {
   readonly #awakeCountMax: number
   readonly #preferred = new Set<DormantGroup>()
   readonly #others = new Set<DormantGroup>()
-  /** Upcoming turns to skip, one for each group that a client has woken. */
+  /** Upcoming background wake-ups to skip, one for each group that a client has woken. */
   #takenTurnCount = 0
 
   /** @param groupCount returns the number of groups on the broker, including those not yet open. */
@@ -43,12 +44,12 @@ export class DormantGroups implements Tickable {
     this.#awakeCountMax = awakeCountMax
   }
 
-  /** False on a broker with few groups. */
+  /** Whether this broker has enough groups to defer elections. */
   get isUsed(): boolean {
     return this.#groupCount() > this.#awakeCountMax
   }
 
-  /** @returns whether it is dormant now. */
+  /** Makes the group dormant if elections are deferred. @returns whether it did. */
   add(group: DormantGroup): boolean {
     if (!this.isUsed) return false
     if (this.#preferred.size + this.#others.size === 0) this.#takenTurnCount = TAKEN_TURNS_MAX
@@ -62,12 +63,12 @@ export class DormantGroups implements Tickable {
     return this.#preferred.has(group) || this.#others.has(group)
   }
 
-  /** @returns whether it was dormant. */
+  /** @returns whether the group was dormant. */
   remove(group: DormantGroup): boolean {
     return this.#preferred.delete(group) || this.#others.delete(group)
   }
 
-  /** A client needs the group: if it is dormant, it wakes. */
+  /** Wakes the group if it is dormant, because a client needs it. */
   wanted(group: DormantGroup): void {
     if (!this.remove(group)) return
     this.#takenTurnCount = Math.min(this.#takenTurnCount + 1, TAKEN_TURNS_MAX)

@@ -14,11 +14,11 @@ export interface Candidate {
   standAfterWait(): boolean
 }
 
-/** Enough to keep the disks busy with votes, few enough to decide within a tick or two. */
+/** Enough elections to keep the disks busy with votes, and few enough to finish within a tick or two. */
 const ELECTION_COUNT_MAX = 128
 
 export class ElectionLimiter {
-  /** Groups that hold an election. */
+  /** Groups with an election in progress. */
   readonly #candidates = new Set<Candidate>()
   /** Groups waiting for a slot, in order. */
   readonly #waiting = new Set<Candidate>()
@@ -30,8 +30,8 @@ export class ElectionLimiter {
   }
 
   /**
-   * Whether the group may start an election. It then counts until {@link leave}. At the limit a group that asks again,
-   * as its election failed, goes to the end of the queue.
+   * Whether the group may start an election. If so, it holds a slot until {@link leave}. When all slots are taken, a
+   * group that calls again after a failed election loses its slot and goes to the end of the queue.
    */
   enter(group: Candidate): boolean {
     if (this.#stall.stalledBy !== null) return false
@@ -46,7 +46,7 @@ export class ElectionLimiter {
     return false
   }
 
-  /** The election is decided or abandoned. */
+  /** Frees the group's slot once its election is decided or abandoned. */
   leave(group: Candidate): void {
     this.#waiting.delete(group)
     if (this.#candidates.delete(group)) this.#fill()

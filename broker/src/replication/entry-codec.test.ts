@@ -72,10 +72,10 @@ test('entriesDefect names what is wrong with a received entry', () => {
   for (const [wrong, text] of [
     [{ data: null }, /no batch/],
     [{ data: data.subarray(0, data.length - 1) }, /whole batch/],
-    [{ base: 2 }, /other offsets/],
-    [{ end: 6 }, /other offsets/],
+    [{ base: 2 }, /offsets .* do not match/],
+    [{ end: 6 }, /offsets .* do not match/],
     [{ term: 4 }, /another leader epoch/],
-    [{ kind: 'leader' }, /another kind/],
+    [{ kind: 'leader' }, /kind .* does not match/],
   ] as const) {
     assert.match(entriesDefect([{ ...entry, ...wrong }]) ?? '', text)
   }

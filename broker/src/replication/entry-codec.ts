@@ -1,9 +1,9 @@
 /**
  * Converts between Raft entries and the batches of the log.
  *
- * Data entries are producers' batches, markers of transactions and RECORDS_DELETED control batches, which Raft treats alike; a leader's first
- * entry is a LEADER_CHANGE control batch, a membership change a KRAFT_VOTERS control batch. Control batches take one
- * offset each. A batch has the same bytes in the log, on the wire and on every replica.
+ * Data entries are producers' batches, transaction markers and RECORDS_DELETED control batches; Raft treats them alike.
+ * A leader's first entry is a LEADER_CHANGE control batch, and a membership change is a KRAFT_VOTERS control batch.
+ * Each control batch takes one offset. A batch has the same bytes in the log, on the wire and on every replica.
  */
 import { invariant, isStratalogError, toLeaderEpoch, toOffset } from '@stratalog/proto'
 import {
@@ -50,17 +50,19 @@ interface BatchMaker {
   readonly members: ConfState
 }
 
-/** The batches of a node's entries. Raft's own entries on the leader come without one: it is created here. */
+/** Provides the batch of each entry. Entries that Raft creates on the leader have none, so it is encoded here. */
 export class EntryBatches {
   readonly #node: BatchMaker
-  /** Entries are shared by reference until they are read back from the log. Null before the first one. */
+  /**
+   * Keyed by identity, because entries are shared by reference until they are read back from the log. Created lazily.
+   */
   #made: WeakMap<Entry<Buffer>, Buffer> | null = null
 
   constructor(node: BatchMaker) {
     this.#node = node
   }
 
-  /** Stamped with offset and term. */
+  /** Returns the entry's batch, stamped with offset and term. */
   of(entry: Entry<Buffer>): Buffer {
     const batch = entry.data ?? this.#made?.get(entry) ?? this.#make(entry)
     invariant(baseOffsetOf(batch, 0) === entry.base, 'a batch is stamped with the offset of its entry')
@@ -68,7 +70,7 @@ export class EntryBatches {
     return batch
   }
 
-  /** The message with all entries' batches. */
+  /** Returns the message with a batch attached to every entry. */
   complete(message: Message<Buffer>): Message<Buffer> {
     if (message.type !== 'append' || message.entries.every(({ data }) => data !== null)) return message
     const entries = message.entries.map((entry) => (entry.data === null ? { ...entry, data: this.of(entry) } : entry))
@@ -115,7 +117,7 @@ function votersBatch(before: ConfState, change: ConfChange | null): Buffer {
 }
 
 /**
- * @param bytes whole batches; data of the entries are views of it. Checks only what is needed to separate the entries.
+ * Splits whole batches into entries whose data are views of `bytes`. Validates only the fields needed to do so.
  * Errors: CORRUPT_MESSAGE.
  */
 export function entriesIn(bytes: Buffer): Entry<Buffer>[] {
@@ -139,7 +141,7 @@ export function beginAt(from: Position, entries: Entry<Buffer>[]): Entry<Buffer>
   return [...entriesIn(restOf(first.data, from)), ...entries.slice(1)]
 }
 
-/** Whether `position` lies within a batch that only covers offsets without records. */
+/** Whether `position` lies inside an empty data batch without a producer id, which may be split there. */
 export function isSplittable(batch: Buffer, position: Position): boolean {
   if (position <= baseOffsetOf(batch, 0) || position > lastOffsetOf(batch, 0)) return false
   return recordCountOf(batch, 0) === 0 && !isControl(batch, 0) && producerIdOf(batch, 0) === null
@@ -228,10 +230,10 @@ function entryDefect({ base, end, term, kind, data }: Entry<Buffer>): string | n
   try {
     if (sizeOf(data, 0) !== data.length) return `the entry at ${base} is not one whole batch`
     if (baseOffsetOf(data, 0) !== base || lastOffsetOf(data, 0) + 1 !== end)
-      return `the batch at ${base} has other offsets`
+      return `the offsets of the batch at ${base} do not match its entry`
     if (leaderEpochOf(data, 0) !== term) return `the batch at ${base} has another leader epoch`
     const isOfKind = isControl(data, 0) ? kindAt(data, 0).kind === kind : kind === 'data'
-    return isOfKind ? null : `the batch at ${base} is of another kind`
+    return isOfKind ? null : `the kind of the batch at ${base} does not match its entry`
   } catch (error) {
     if (error instanceof CorruptMessageError) return `the batch at ${base}: ${error.reason}`
     throw error

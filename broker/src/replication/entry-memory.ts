@@ -14,7 +14,7 @@ export function releasePersisted(entries: readonly Entry<Buffer>[], persistedPos
   }
 }
 
-/** Retains the batches of a message that leaves its node. */
+/** Retains the batches of an outgoing message. */
 export function holdSent(message: Message<Buffer>): void {
   forBatches(message, holdMemory)
 }

@@ -30,7 +30,7 @@ async function marked(count: number) {
   return { clock, disk, store, marks, groups }
 }
 
-test('many groups share a synced batch, very many come in turn, and idle ones cause neither writes nor timers', async () => {
+test('groups share a synced batch, rotate if there are very many, and cause no writes or timers when idle', async () => {
   const { clock, disk, store, marks, groups } = await marked(1000)
   await clock.advance(60_000, turn)
   assert.equal(disk.syncCount, 0)

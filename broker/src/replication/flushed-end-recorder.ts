@@ -1,10 +1,10 @@
 /**
  * Stores each log's flushed end about once per second, in rotation if very many logs are busy.
  *
- * After a power loss recovery treats an invalid batch at the end of a log as a torn write and truncates it; below the
- * stored end it reports corruption. So one flipped bit can cost a replica at most the last second of writes, or with
- * 1,000 busy logs the last five. Idle groups cause neither writes nor timers. All groups share one synced batch of the
- * store; while the store is stalled, none is queued.
+ * After a power loss, recovery truncates an invalid batch at the end of a log as a torn write, but reports corruption
+ * below the stored end. One flipped bit can therefore cost a replica at most the last second of writes, or the last
+ * five with 1,000 busy logs. Idle groups cause neither writes nor timers. All groups share one synced write to the
+ * store, and nothing is queued while the store is stalled.
  */
 import type { Clock } from '../runtime/clock.ts'
 import { NEVER_STALLED, type WriteStall } from '../storage/recovering-store.ts'
@@ -15,9 +15,9 @@ export interface RecordedGroup {
   storeFlushedEnd(): void
 }
 
-/** Greatest lag, ms. */
+/** Interval between two rounds of writes, in ms. */
 export const FLUSHED_MARK_INTERVAL_MS = 1000
-/** Logs whose end is stored per round: each row costs as much CPU time as a small batch. */
+/** Limit on logs per round, because each row costs as much CPU time as a small batch. */
 const STORED_COUNT_MAX = 200
 
 export class FlushedEndRecorder {

@@ -1,11 +1,11 @@
 /**
  * Measures how long a follower takes to reach the commit positions that its leader reports.
  *
- * It tracks one target at a time: the first reported commit that was beyond the follower's own. A follower under constant load
- * reaches each target within milliseconds, although it is almost never level with its leader.
+ * It tracks one target at a time: the first reported commit that was beyond the follower's own. A follower under
+ * constant load reaches each target within milliseconds, although it is almost always slightly behind its leader.
  */
 
-/** Longer than a leader counts a follower as caught up, so that it does not redirect clients to one that rejects them. */
+/** Longer than a leader considers a follower caught up, so that clients are not redirected to one that rejects them. */
 export const FOLLOWER_LAG_MS_MAX = 3000
 
 export class FollowerLag {

@@ -1,4 +1,4 @@
-/** The members of one Raft group: which are live and caught up, and the changes towards the members it should have. */
+/** Tracks which members of one Raft group are live and caught up, and drives changes towards the target membership. */
 import type { Offset } from '@stratalog/proto'
 import { type ConfChange, changeMembership, isVoter, type NodeId, type Position, type RawNode } from 'raft-ts'
 import { planMembership } from './membership-plan.ts'
@@ -11,9 +11,9 @@ export interface ReplicaState {
   readonly role: 'voter' | 'learner'
   /** Exclusive end of the durable part of its log that matches the leader's. */
   readonly matchOffset: Offset
-  /** It sent a message within the last one to two seconds. */
+  /** Whether it sent a message within the last one to two seconds. */
   readonly isLive: boolean
-  /** Live, and at most a second or two behind. */
+  /** Whether it is live and at most a second or two behind. */
   readonly isCaughtUp: boolean
 }
 
@@ -29,20 +29,20 @@ export class GroupMembers {
     this.#liveness = liveness
   }
 
-  /** All members without this node. */
+  /** All members except this node. */
   others(): NodeId[] {
     const { voters, votersOutgoing, learners } = this.#node.confState
     return [...new Set([...voters, ...votersOutgoing, ...learners])].filter((node) => node !== this.#node.id)
   }
 
-  /** Other members on a broker: two while a replica is being replaced. */
+  /** The other members on the given broker. There are two while a replica is being replaced. */
   on(brokerId: number): NodeId[] {
     return this.others().filter((node) => brokerOfNode(node) === brokerId)
   }
 
   /** Empty on followers. */
   states(): ReplicaState[] {
-    // Its own log may have been truncated since.
+    // This node's log may have been truncated since the threshold was recorded.
     const caughtUpFrom = Math.min(this.#liveness.caughtUpFrom, this.#node.endPosition)
     return this.#node.progress.map(({ id, learner, match }) => {
       const isLive = id === this.#node.id || this.#liveness.isLive(id)
@@ -63,7 +63,7 @@ export class GroupMembers {
     const plan = planMembership(this.#node.confState, { self: this.#node.id, voters, learners, isCaughtUp })
     if (plan.kind === 'done') return 'done'
     if (plan.kind === 'transfer') this.#node.transferLeadership(plan.to)
-    // Refused if the last change is not applied yet, or if too few voters would remain: the next call tries again.
+    // Rejected if the last change is not applied yet, or if too few voters would remain. The next call retries.
     if (plan.kind === 'change') this.#node.proposeConfChange(plan.change)
     return 'under-way'
   }
@@ -88,7 +88,7 @@ export class GroupMembers {
     return isMajority(voters) && isMajority(votersOutgoing)
   }
 
-  /** If the change removes this leader, asks a remaining voter to take over, which saves an election timeout. */
+  /** If the change removes this leader, transfers leadership to a remaining voter, which saves an election timeout. */
   maybeTransferBefore(change: ConfChange): void {
     const next = changeMembership(this.#node.confState, change)
     if (!this.#node.isLeader || next.kind !== 'changed' || isVoter(next.confState, this.#node.id)) return
@@ -103,9 +103,9 @@ const NONE: readonly NodeId[] = []
 /**
  * Tracks which members are live, and the position from which a log counts as caught up.
  *
- * Time is divided into periods of one election timeout. A node is live if it sent a message in this period or the one
- * before. A log has caught up if it has what the leader's had at the start of the period before: it can then take over
- * within a leadership transfer. Two lists instead of a time per node, so that a message costs one look-up.
+ * Time is divided into periods of one election timeout. A node is live if it sent a message in the current or the
+ * previous period. A log is caught up if it contains the leader's log as of the start of the previous period, which is
+ * close enough for a leadership transfer. Two lists replace a timestamp per node, so that a message costs one lookup.
  */
 export class ReplicaLiveness {
   readonly #periodTicks: number
@@ -116,9 +116,7 @@ export class ReplicaLiveness {
   #periodStart: Position
   #periodStartBefore: Position
 
-  /**
-   * @param periodTicks length of a period. @param end of the node's own log.
-   */
+  /** @param periodTicks the length of a period. @param end the end of this node's log. */
   constructor(periodTicks: number, end: Position) {
     this.#periodTicks = periodTicks
     this.#periodStart = end
@@ -143,7 +141,7 @@ export class ReplicaLiveness {
     return this.#heard.includes(node) || this.#heardBefore.includes(node)
   }
 
-  /** @param end of the node's own log. */
+  /** @param end the end of this node's log. */
   tick(end: Position): void {
     if (++this.#ticks % this.#periodTicks !== 0) return
     this.#periodStartBefore = this.#periodStart

@@ -4,7 +4,8 @@
  * ```
  *  log below committedEnd ─> checked and decoded ─> state.apply ─> waiters
  * ```
- * Invariant: batches are applied in the order of the log, each once; after a crash from the first that is not stored.
+ * Invariant: each batch is applied once, in log order. After a crash, applying resumes at the first batch whose effect
+ * was not stored.
  * If the log is temporarily unreadable, the read is retried when the log reports a change, or shortly after a disk
  * error.
  */
@@ -13,7 +14,7 @@ import { decodeBatchSync, iterateBatches, type RecordReader, verifyBatchCrc } fr
 import type { Clock } from '../runtime/clock.ts'
 import type { LogRead, ReplicatedLog } from './replicated-log.ts'
 
-/** A batch of data with a valid checksum. */
+/** A data batch with a valid checksum. */
 export interface DecodedBatch {
   readonly baseOffset: number
   /** Exclusive. */
@@ -23,13 +24,13 @@ export interface DecodedBatch {
 }
 
 export interface ReplicatedState {
-  /** End of what is applied and stored (exclusive). */
+  /** Exclusive end of the batches that are applied and stored. */
   readonly appliedEnd: number
   /** Whether batches that were read together are also applied together. */
   readonly gathersBatches: boolean
-  /** Applies one or more batches. Their effect and the end of the last one are stored in one write, whole or not at all. */
+  /** Applies one or more batches. Their effect and the end offset of the last one are stored in one atomic write. */
   apply(batches: readonly DecodedBatch[]): Promise<void>
-  /** Up to `offset` there were only control batches. Need not be stored. */
+  /** Advances to `offset` past a range that has only control batches. The new position need not be stored. */
   skipTo(offset: number): void
   /**
    * Discards the state, because the log now begins at `logStartOffset`. If absent, a log start beyond appliedEnd is an
@@ -41,22 +42,22 @@ export interface ReplicatedState {
 export interface ApplyPace {
   readonly clock: Pick<Clock, 'schedule'>
   /**
-   * Batches are collected for this many ms and applied together, unless a caller is waiting for them; 0 = as they are
-   * committed.
+   * Batches are collected for this many ms and applied together, unless a caller is waiting for them. With 0 they are
+   * applied as soon as they are committed.
    */
   readonly everyMs: number
 }
 
 export interface LogFollowerListener {
-  /** Called when more is applied, the log has changed, or the follower has stopped. */
+  /** Called when batches were applied, the log has changed, or the follower has stopped. */
   onAdvance(): void
   /** Called once when a disk error makes the log unreadable; the read is retried until it succeeds. */
   onUnreadable?(error: StratalogError): void
-  /** Applying a batch failed, which ended the follower. Called once. */
+  /** Called once if a batch cannot be applied, which stops the follower. */
   onFailed(error: unknown): void
 }
 
-/** Bytes of one read of the log, unless a single batch is larger. */
+/** Limit on the size of one read, unless a single batch is larger. */
 const READ_BYTES_MAX = 1024 * 1024
 
 /** Retry delay after a disk error. */
@@ -83,13 +84,13 @@ export class LogFollower {
   readonly #listener: LogFollowerListener
   readonly #waiters = new Set<OffsetWaiter>()
   #stopListening: () => void = () => undefined
-  /** Settles when the next batch may be applied: after the one before it, or a task of {@link pauseFor}. */
+  /** Settles when the running catch-up or {@link pauseFor} task ends, so that the next batch may be applied. */
   #running: Promise<void> | null = null
   #hasChanged = false
   #stoppedBy: StratalogError | null = null
   readonly #pace: ApplyPace | null
   #isUnreadable = false
-  /** Set while a catch-up is due later. */
+  /** Set while a catch-up is scheduled. */
   #cancelTimer: (() => void) | null = null
 
   /** @param pace default: batches are applied as they are committed, and a disk error stops the follower. */
@@ -178,7 +179,7 @@ export class LogFollower {
     }
   }
 
-  /** Begins to apply what is committed. */
+  /** Starts applying the committed batches. */
   #beginCatchUp(): void {
     this.#cancelTimer?.()
     this.#cancelTimer = null
@@ -202,7 +203,7 @@ export class LogFollower {
     return this.#state.appliedEnd < this.#log.committedEnd || this.#mustRestart
   }
 
-  /** Whether the log was trimmed beyond what is applied, and the state can restart there. */
+  /** Whether the log was trimmed beyond the applied end, and the state can restart at the log start. */
   get #mustRestart(): boolean {
     return this.#state.restartAt !== undefined && this.#state.appliedEnd < this.#log.logStartOffset
   }
@@ -248,7 +249,7 @@ export class LogFollower {
       this.#isUnreadable = false
       return read
     } catch (error) {
-      // Trimmed since it was checked: the state restarts.
+      // The log was trimmed after the check, so the next catch-up restarts the state.
       if (isStratalogError(error, 'OFFSET_OUT_OF_RANGE') && this.#mustRestart) this.#hasChanged = true
       else if (isStratalogError(error, 'STORAGE_ERROR') && this.#pace !== null) this.#readAgain(error, this.#pace)
       else if (!isStratalogError(error) || !TRANSIENT_ERRORS.has(error.code)) throw error

@@ -169,7 +169,7 @@ test('a failed write of term or vote is reported as a failure', async () => {
   await log.close()
 })
 
-test('a vote waits while the disk is full, a close does not, and later updates are refused', async () => {
+test('a vote waits while the disk is full, a close does not, and later updates are rejected', async () => {
   const { disk, clock, store, state, log, persister, persisted, failures } = await newPersister(true)
   let isFull = true
   disk.fails = () => isFull

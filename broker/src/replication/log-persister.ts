@@ -3,13 +3,14 @@
  *
  * Group commit: requests that arrive during a flush share the next one. Once enough bytes are queued they are appended
  * to the log without waiting for the running flush, so that the log always has a full group to write next. Requests are
- * reported in order, each when all of it is durable. A full disk delays requests; any other failure is final. Requests
- * that truncate the log or change the members have a flush of their own.
+ * reported in order, each once it is fully durable. A full disk delays requests; any other failure is final. Requests
+ * that truncate the log or change the membership are flushed alone.
  *
- * The commit position is not synced by itself: it is stored with the next term or vote, and at close. After a restart
- * the node learns it from the leader. Invariant: a commit position is stored only after the log below it is durable, or
- * a crash could make entries look committed that were to be truncated. Term and vote may be ahead of the log.
- * Invariant: a membership change is stored before its entry is in the log, and the commit position of its request
+ * The commit position has no sync of its own. It is stored with the next term or vote, and at close; after a restart
+ * the node learns it from the leader.
+ * Invariant: a commit position is stored only after the log below it is durable. Otherwise, after a crash, entries that
+ * should have been truncated could look committed. Term and vote may be ahead of the log.
+ * Invariant: a membership change is stored before its entry is in the log, and its request's commit position is stored
  * before the request is reported, so that a restarted node misses at most one committed change.
  */
 import { invariant } from '@stratalog/proto'
@@ -28,11 +29,11 @@ export interface LogPersisterOptions {
 
 /** The node whose requests are persisted. */
 export interface PersistedNode {
-  /** End of what is committed and durable here. */
+  /** End of the entries that are committed and that this node has persisted. */
   durableCommit(): Position
-  /** The log was truncated, or restarts at `resetTo`. The request's entries are not appended yet. */
+  /** Called after the log was truncated, or reset to `resetTo`, and before the request's entries are appended. */
   onTruncationDone(resetTo: Position | null): void
-  /** The request is durable. Called in the order of {@link LogPersister.submit}. */
+  /** Called when the request is durable, in the order of {@link LogPersister.submit}. */
   onPersisted(request: PersistRequest<Buffer>): void
   /** Called once, after which nothing is reported. */
   onStorageFailed(error: unknown): void
@@ -40,13 +41,13 @@ export interface PersistedNode {
 
 /** Approximate size of the entries that share a flush and are acknowledged together. */
 const FLUSH_BYTES = 256 * 1024
-/** Limit of appended bytes that are not flushed: a few write groups, so that the disk never idles. */
+/** Limit on appended but unflushed bytes. It allows a few write groups, so that the disk never idles. */
 const UNFLUSHED_BYTES_MAX = 16 * 1024 * 1024
 
 interface Queued {
   readonly request: PersistRequest<Buffer>
   readonly sizeBytes: number
-  /** Whether it needs a flush of its own. */
+  /** Whether the request must be flushed alone. */
   readonly exclusive: boolean
 }
 
@@ -59,7 +60,7 @@ export class LogPersister {
   #queuedBytes = 0
   #flushCount = 0
   #unflushedBytes = 0
-  /** An exclusive request is changing the log: nothing may be appended meanwhile. */
+  /** Set while an exclusive request changes the log, during which nothing may be appended. */
   #exclusive = false
   /** Resolves when all started flushes have ended; never rejects. */
   #tail: Promise<void> = Promise.resolve()
@@ -85,12 +86,12 @@ export class LogPersister {
     this.resume()
   }
 
-  /** Continues, for example after a full disk. */
+  /** Starts the queued requests that can run, for example after disk space was freed. */
   resume(): void {
     while (this.#mayBegin()) this.#begin()
   }
 
-  /** The disk is full: {@link close} must not wait for running flushes. */
+  /** Called when the disk is full, so that {@link close} stops waiting for running flushes. */
   pause(): void {
     this.#onDiskFull?.()
   }
@@ -114,7 +115,7 @@ export class LogPersister {
     if (writeStall.stalledBy === null) await Promise.race([this.#storeCommit(), storeStalled])
     stopListening()
     this.#closed = true
-    // A put that still waits must not overwrite the row of a replica that is opened later.
+    // Reject later updates, which could overwrite the row of a replica that is opened afterwards.
     state.close()
   }
 
@@ -127,15 +128,15 @@ export class LogPersister {
     const mustForget = memoryBoot && isSynced && state.memoryBootAtClose === null
     if (latest.commit === hardState.commit && flushedEnd === log.flushedEndOffset && !mustForget) return
     const change = { hardState: latest, flushedEnd: log.flushedEndOffset, ...(mustForget && { memoryBoot: null }) }
-    // That only saves work at the next start: a failing store must not keep the log open.
+    // Errors are ignored, because this write only saves work at the next startup and must not keep the log open.
     await state.update(change).catch(() => undefined)
   }
 
   /**
-   * Durable when it resolves.
+   * Stores the log's flushed end. Durable when it resolves.
    *
-   * Skipped while the log is truncated or restarts: its stored end was lowered before. Call it only while the store
-   * takes writes, as waiting calls are not bounded.
+   * Skipped during a truncation or reset, which has lowered the stored end beforehand. Call it only while the store
+   * accepts writes, because the number of waiting calls is not bounded.
    */
   async storeFlushedEnd(): Promise<void> {
     const [state, log] = [this.#state, this.#log]
@@ -159,7 +160,7 @@ export class LogPersister {
     const { requests, sizeBytes, exclusive } = this.#takeQueued()
     this.#flushCount++
     this.#unflushedBytes += sizeBytes
-    // Caught here, and handled after the flushes before it.
+    // A failure is captured here and handled once the earlier flushes have ended.
     const persisting = exclusive ? this.#persistExclusive(requests[0]!) : this.#persist(requests)
     const outcome = persisting.then(
       () => null,
@@ -180,7 +181,7 @@ export class LogPersister {
     })
   }
 
-  /** The requests of the next flush. */
+  /** Dequeues the requests for the next flush. */
   #takeQueued(): { requests: PersistRequest<Buffer>[]; sizeBytes: number; exclusive: boolean } {
     let count = 0
     let sizeBytes = 0
@@ -213,7 +214,7 @@ export class LogPersister {
     }
   }
 
-  /** Truncates the log, restarts it at the leader's start, or changes the members, while no other flush runs. */
+  /** Truncates the log, resets it to the leader's log start, or changes the membership, while no other flush runs. */
   async #persistExclusive(request: PersistRequest<Buffer>): Promise<void> {
     const [log, batches, state] = [this.#log, this.#batches, this.#state]
     const { truncateTo, snapshot, entries, hardState } = request
@@ -238,7 +239,7 @@ export class LogPersister {
     if (commit > stored.commit) await state.update({ hardState: { ...stored, commit } })
   }
 
-  /** Syncs the log: membership changes must never exist only in memory. */
+  /** Syncs the log, because membership changes must never exist only in memory. */
   async #sync(): Promise<void> {
     const log = this.#log
     if (log.flushedEndOffset === log.logEndOffset) return
@@ -251,14 +252,14 @@ export class LogPersister {
     const { position, term, confState, confPosition, data } = snapshot
     invariant(data === null, 'a snapshot of a partition has no data')
     const conf = { confState, confPosition, pending: [] }
-    // After a crash in between, the next start empties the log: the new members never apply to the old one.
+    // After a crash between these steps, startup empties the log, so the new membership never applies to the old log.
     await state.update({ conf, resetTo: { position, term }, flushedEnd: 0 })
     await resetLogTo(log, position, term)
     this.#node.onTruncationDone(position)
     await state.update({ resetTo: null, flushedEnd: position })
   }
 
-  /** Stores the newest term and vote of the requests, unless the row has them. */
+  /** Stores the newest term and vote of the requests, unless they are already stored. */
   #storeHardState(requests: readonly PersistRequest<Buffer>[]): Promise<void> | null {
     const [state, log] = [this.#state, this.#log]
     const changed = this.#hardStateOf(requests)

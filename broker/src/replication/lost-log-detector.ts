@@ -2,17 +2,17 @@
  * Detects replicas that lost acknowledged data, for example because an old backup of the data directory was restored.
  *
  * The leader knows how far each follower's log matched. If the log got shorter, the follower learns of commits beyond
- * its end, and rejects appends at positions that it had accepted. Late messages look the same for a moment, so such a
- * contradiction counts only if it lasts and nothing is accepted beyond it.
+ * its end, and rejects appends at positions that it had accepted. Delayed messages briefly cause the same symptoms, so
+ * such a contradiction counts only if it persists and the follower accepts nothing beyond it.
  */
 import type { Message, NodeId, Position, RawNode, StepResult } from 'raft-ts'
 import type { Clock } from '../runtime/clock.ts'
 
-/** ms that a contradiction must last. */
+/** How long a contradiction must persist, in ms. */
 const LASTING_MS = 3_000
 /** How often it must occur in that time. */
 const SEEN_COUNT_MIN = 3
-/** Longest time between two occurrences, ms: after it the contradiction counts as over. */
+/** Longest gap between two occurrences, in ms. After a longer one, tracking starts again. */
 const GAP_MS_MAX = 2_000
 
 export interface LostLog {
@@ -24,7 +24,7 @@ interface Contradiction {
   readonly sinceMs: number
   readonly seenMs: number
   readonly count: number
-  /** The greatest position up to which the replica claimed to agree. */
+  /** The highest position up to which the replica reported that its log matches. */
   readonly agreedEnd: Position
 }
 
@@ -47,7 +47,7 @@ export class LostLogDetector {
   #checkOwnLog(message: Message<Buffer>, result: StepResult, node: RawNode<Buffer>): LostLog | null {
     const impossible = result.kind === 'refused' && result.reason === 'impossible' && !node.isLeader
     if (impossible) return this.#contradicted(message.type, 0) ? { node: node.id, detail: result.detail } : null
-    // An append without entries is accepted even by a log that differs.
+    // An append without entries proves nothing, because even a divergent log accepts it.
     if (message.type === 'heartbeat' || (message.type === 'append' && message.entries.length > 0)) {
       this.#contradictions?.delete(message.type)
     }
@@ -63,12 +63,12 @@ export class LostLogDetector {
       return null
     }
     if (message.type !== 'append-rejected' || term !== node.term || message.unconfigured) return null
-    // The follower reports the loss itself and will receive the missing entries.
+    // A recovering follower reports its loss itself and will receive the missing entries.
     if (message.recovery !== undefined) return null
     const match = matchOf(node, from)
     if (message.hint >= match || message.prev > node.endPosition) return null
     if (!this.#contradicted(from, message.hint)) return null
-    const detail = `node ${from} had a log up to ${match}, but agrees with the leader only up to ${message.hint}`
+    const detail = `node ${from} had a log up to ${match}, but matches the leader only up to ${message.hint}`
     return { node: from, detail }
   }
 

@@ -28,7 +28,7 @@ test('voters change in one step, once all new ones have caught up', () => {
   assert.equal(stepsOf(plan(joined, [1, 4, 5], { caughtUp: [4, 5] })), 'add-voter 4, add-voter 5, remove 2, remove 3')
 })
 
-test('unwanted learners are removed at once, and voters can become learners', () => {
+test('unwanted learners are removed immediately, and voters can become learners', () => {
   assert.equal(stepsOf(plan(confStateOf([1, 2, 3], [4]), [1, 2, 3])), 'remove 4')
   assert.equal(stepsOf(plan(confStateOf([1, 2, 3], [4]), [1, 2, 3], { learners: [4] })), 'done')
   assert.equal(stepsOf(plan(confStateOf([1, 2, 3]), [1, 2], { learners: [3] })), 'add-learner 3')

@@ -1,5 +1,5 @@
 /**
- * Plans the steps from a group's members to those it should have. Pure.
+ * Plans the steps from a Raft group's current membership to its target membership. Pure.
  *
  * New voters join as learners. Once they have caught up, one joint change makes them voters and removes the old ones,
  * so that the group never has fewer voters than before.
@@ -8,16 +8,16 @@ import { type ConfChange, type ConfChangeStep, type ConfState, isJoint, isMember
 
 export type MembershipPlan =
   | { readonly kind: 'done' }
-  /** A change is running, or a learner lags. */
+  /** A change is in progress, or a learner has not caught up. */
   | { readonly kind: 'wait' }
   | { readonly kind: 'change'; readonly change: ConfChange }
-  /** The leader itself is leaving: a voter that stays has to lead first. */
+  /** The leader is being removed, so it must first transfer leadership to a remaining voter. */
   | { readonly kind: 'transfer'; readonly to: NodeId }
 
 export interface MembershipGoal {
   readonly self: NodeId
   readonly voters: readonly NodeId[]
-  /** Replicas that only follow. */
+  /** Non-voting replicas. */
   readonly learners: readonly NodeId[]
   readonly isCaughtUp: (id: NodeId) => boolean
 }

@@ -12,7 +12,7 @@ import { NEVER_STALLED, type WriteStall } from '../storage/recovering-store.ts'
 const PREFIX = 'raft/'
 const ROW_VERSION = 2
 
-/** A membership change in the log that is not in force yet. */
+/** A membership change that is in the log but not applied yet. */
 export interface PendingChange {
   /** Exclusive end of its entry. */
   readonly end: Position
@@ -22,7 +22,7 @@ export interface PendingChange {
 
 /** Members of a group, as far as this replica knows. */
 export interface RaftMembership {
-  /** In force; without voters while unknown. */
+  /** The applied configuration. It has no voters while the membership is unknown. */
   readonly confState: ConfState
   /** End of the last entry included in `confState`. */
   readonly confPosition: Position
@@ -36,13 +36,13 @@ export interface GroupStateRow {
   /** Null before the first term. */
   readonly hardState: HardState | null
   readonly conf: RaftMembership
-  /** The log was flushed up to here: if it ends below, it has lost data. */
+  /** The log was flushed up to this position. A log that ends below it has lost data. */
   readonly flushedEnd: Position
-  /** Set while the log is emptied and restarted at a position. */
+  /** Set while the log is being emptied and reset to a position. */
   readonly resetTo: { readonly position: Position; readonly term: Term } | null
   /**
-   * The boot of the host (see FileSystem) in which this replica acknowledges entries from memory; null or absent if all
-   * that it has acknowledged is on disk. After another boot it may lack some.
+   * The host's boot id (see FileSystem) while this replica acknowledges entries before syncing them; null or absent if
+   * all acknowledged entries are on disk. If the boot id has changed, the replica may have lost some.
    */
   readonly memoryBoot?: string | null
   /** The log was never written and may have no directory. */
@@ -50,8 +50,8 @@ export interface GroupStateRow {
 }
 
 /**
- * Key of a group in its row and messages. It has the topic's id, so that a recreated topic never finds old votes, and
- * no generation, so that all replicas are in one group.
+ * The key of a group in the store and in messages. It includes the topic id, so that a re-created topic never finds old
+ * votes. It omits the generation, so that all replicas belong to one group.
  */
 export function raftGroupKey(topicId: string, partition: number): string {
   return `${PREFIX}${topicId}-${partition}`
@@ -73,7 +73,7 @@ export class RaftGroupStateStore {
 
   /**
    * Reads all rows in one pass. Errors: those of the store.
-   * @param writeStall whether writes of the store wait for the disk.
+   * @param writeStall reports whether the store's writes are stalled.
    */
   static async open(store: KeyValueStore, writeStall: WriteStall = NEVER_STALLED): Promise<RaftGroupStateStore> {
     const rows = new Map<string, GroupStateRow>()
@@ -81,7 +81,7 @@ export class RaftGroupStateStore {
     return new RaftGroupStateStore(store, writeStall, rows)
   }
 
-  /** As of the last put; null for a group that has never run here. */
+  /** The row as of the last put; null for a group that has never run on this broker. */
   get(key: string): GroupStateRow | null {
     const pending = this.#pending.get(key)
     return pending === undefined ? (this.#rows.get(key) ?? null) : pending
@@ -96,7 +96,7 @@ export class RaftGroupStateStore {
     return [...keys].filter((key) => this.get(key) !== null)
   }
 
-  /** @param row null removes it. Durability: fsynced when it resolves. Errors: those of the store. */
+  /** @param row null deletes the row. Durability: fsynced when it resolves. Errors: those of the store. */
   put(key: string, row: GroupStateRow | null): Promise<void> {
     this.#pending.set(key, row)
     this.#nextWrite ??= this.#writing.then(() => this.#write())

@@ -1,10 +1,12 @@
 /**
  * The stored state of one Raft group, cached in memory, and reconciled with the log when it is opened.
- * Invariant: a membership change is durable in `pending` before its entry is in the log, so a node never has a change
- * that it does not know. Invariant: neither the commit position nor `flushedEnd` exceeds the durable end of the log;
- * `flushedEnd` is lowered before the log is truncated. Invariant: `memoryBoot` is durable before an entry is
- * acknowledged from memory, and keeps an earlier boot until the node has recovered everything that it may have
- * acknowledged.
+ *
+ * Invariant: a membership change is durable in `pending` before its entry is in the log, so a restarted node knows of
+ * every change in its log.
+ * Invariant: neither the commit position nor `flushedEnd` exceeds the durable end of the log; `flushedEnd` is lowered
+ * before the log is truncated.
+ * Invariant: `memoryBoot` is durable before an unsynced entry is acknowledged. It keeps an earlier boot id until the
+ * node has recovered everything that it may have acknowledged.
  */
 import { StratalogError, toOffset } from '@stratalog/proto'
 import { type ConfState, changeMembership, confStateOf, type Entry, type InitialState, type NodeId } from 'raft-ts'
@@ -24,7 +26,7 @@ export interface OpenGroupState {
   readonly initialVoters: readonly NodeId[] | null
   /** Boot id of the host, see FileSystem; default: unknown. */
   readonly boot?: string | undefined
-  /** Entries are acknowledged from memory. Default false. */
+  /** Whether entries are acknowledged before they are synced. Default false. */
   readonly mayForget?: boolean
   /** Whether the log has no directory yet. Default false. */
   readonly isUnwritten?: boolean
@@ -36,7 +38,7 @@ const UNCONFIGURED: ConfState = confStateOf([])
 
 export class RaftGroupState {
   readonly generation: number
-  /** The replica has never run before. */
+  /** Whether the replica has never run before. */
   readonly isNew: boolean
   readonly #store: RaftGroupStateStore
   readonly #key: string
@@ -56,10 +58,10 @@ export class RaftGroupState {
   }
 
   /**
-   * Reads the row, completes an interrupted truncation or restart of the log, and checks that log and row match.
+   * Reads the row, completes an interrupted truncation or reset of the log, and checks that log and row match.
    *
-   * Durable when it resolves: only then the node may vote. Errors: PARTITION_DAMAGED when the log or the row lacks
-   * durable data; LogError; StoreError.
+   * The state is durable when this resolves, and the node must not vote earlier. Errors: PARTITION_DAMAGED when the log
+   * or the row lacks durable data; LogError; StoreError.
    */
   static async open(options: OpenGroupState): Promise<RaftGroupState> {
     const { store, key, log, generation } = options
@@ -85,7 +87,7 @@ export class RaftGroupState {
     return this.#key
   }
 
-  /** Whether updates wait for the disk. */
+  /** Reports whether updates are stalled by a disk problem. */
   get writeStall(): WriteStall {
     return this.#store.writeStall
   }
@@ -94,12 +96,12 @@ export class RaftGroupState {
     return this.#row
   }
 
-  /** The node may lack entries that it has acknowledged: its host lost power when they were in memory only. */
+  /** Whether the node may lack entries that it acknowledged, because its host lost power before they were synced. */
   get isRecovering(): boolean {
     return this.#isRecovering
   }
 
-  /** Whether entries may be acknowledged from memory. */
+  /** Whether entries may be acknowledged before they are synced. */
   get mayForget(): boolean {
     return Boolean(this.#row.memoryBoot)
   }
@@ -115,8 +117,8 @@ export class RaftGroupState {
   }
 
   /**
-   * Records that the node has recovered everything it had acknowledged, or no longer needs to. Errors: as {@link
-   * update}.
+   * Records that the node has recovered everything it had acknowledged, or no longer needs to.
+   * Errors: as {@link update}.
    */
   async recovered(): Promise<void> {
     this.#isRecovering = false
@@ -128,7 +130,7 @@ export class RaftGroupState {
     return this.#isRecovering ? (this.#row.memoryBoot ?? null) : null
   }
 
-  /** Ignores later updates: the row may belong to another replica from now on. */
+  /** Rejects later updates, because the row may belong to another replica from now on. */
   close(): void {
     this.#isClosed = true
   }
@@ -158,8 +160,8 @@ export class RaftGroupState {
   }
 
   /**
-   * The log may have a later term than was stored, as it is synced first, and retention may have passed the commit
-   * position.
+   * Raft's state at startup. The stored values are adjusted, because the log may have been synced with a later term
+   * than the stored one, and retention may have moved the log start past the commit position.
    */
   initialState(log: PartitionLog): InitialState<Buffer> {
     const { hardState, conf } = this.#row
@@ -179,7 +181,7 @@ export class RaftGroupState {
   }
 }
 
-/** An unknown boot id never equals another. */
+/** The host's boot id, or `unknown`, which {@link isOfEarlierBoot} treats as a different boot. */
 function bootOf({ boot }: OpenGroupState): string {
   return boot || 'unknown'
 }
@@ -188,13 +190,13 @@ function isOfEarlierBoot({ memoryBoot }: Pick<GroupStateRow, 'memoryBoot'>, boot
   return Boolean(memoryBoot) && (memoryBoot !== boot || boot === 'unknown')
 }
 
-/** The row's new `memoryBoot`, if any: most replicas never acknowledge from memory. */
+/** The row's new `memoryBoot`, if it needs one. Most replicas never acknowledge unsynced entries. */
 function memoryBootAfter(before: GroupStateRow, options: OpenGroupState): Pick<GroupStateRow, 'memoryBoot'> {
   if (before.memoryBoot || !options.mayForget) return {}
   return { memoryBoot: bootOf(options) }
 }
 
-/** Empties the log and restarts it at a position, after an entry of `term`. */
+/** Empties the log and resets it to `position`, which follows an entry of `term`. */
 export async function resetLogTo(log: PartitionLog, position: number, term: number): Promise<void> {
   const startOffset = endOffsetAt(position)
   const previous = { epoch: leaderEpochOfTerm(term), startOffset: toOffset(Math.max(0, startOffset - 1)) }
@@ -206,19 +208,19 @@ function initialConf({ initialVoters }: OpenGroupState): RaftMembership {
 }
 
 /**
- * A log with records but without stored votes may belong to a node that has voted: it must not vote again. A sole voter
- * may continue.
+ * Rejects a non-empty log without stored Raft state, because its node may already have voted and must not vote twice.
+ * A sole voter may continue.
  */
 function checkNewLog({ log, initialVoters, nodeId, key }: OpenGroupState): void {
   if (log.logEndOffset === 0 && log.logStartOffset === 0) return
   if (initialVoters?.length === 1 && initialVoters[0] === nodeId) return
-  const text = `${log.directory} holds a log up to offset ${log.logEndOffset}, but its votes (${key}) are missing`
+  const text = `${log.directory} holds a log up to offset ${log.logEndOffset}, but its Raft state (${key}) is missing`
   throw new StratalogError('PARTITION_DAMAGED', text)
 }
 
 function checkNothingLost(log: PartitionLog, { flushedEnd }: GroupStateRow): void {
   if (log.logEndOffset >= flushedEnd) return
-  const text = `${log.directory} ends at offset ${log.logEndOffset}; it was durable up to ${flushedEnd}: is it an old copy?`
+  const text = `${log.directory} ends at offset ${log.logEndOffset}; it was durable up to ${flushedEnd}, so it may be an old copy`
   throw new StratalogError('PARTITION_DAMAGED', text)
 }
 

@@ -36,7 +36,7 @@ test('thousands of groups learn of a lost broker in slices, those in use first',
   assert.equal(new Set(heard).size, GROUP_COUNT)
 })
 
-test('idle groups leave the processor to others between their slices, while those in use learn of the loss at once', async () => {
+test('idle groups are notified with pauses between slices, and active groups immediately', async () => {
   const clock = new ManualClock()
   const { table, heard } = tableOf(clock, 600)
   table.peerLost(2)
@@ -44,7 +44,7 @@ test('idle groups leave the processor to others between their slices, while thos
   assert.ok(heard.length >= 600 && heard.length < GROUP_COUNT, `${heard.length} have heard`)
 })
 
-test('a broker that is back is not reported as lost to those that have not heard of it', async () => {
+test('a reconnected broker is not reported as lost to groups that were not notified yet', async () => {
   const clock = new ManualClock()
   const { table, heard } = tableOf(clock)
   table.peerLost(2)
@@ -55,7 +55,7 @@ test('a broker that is back is not reported as lost to those that have not heard
   assert.equal(heard.filter((each) => each.includes('found')).length, GROUP_COUNT)
 })
 
-test('a group that is needed before its turn learns of the loss at once, and only once', async () => {
+test('a group that is needed before its turn learns of the loss immediately, and only once', async () => {
   const clock = new ManualClock()
   const { table, heard } = tableOf(clock)
   table.peerLost(2)

@@ -1,8 +1,8 @@
 /**
  * Looks up a broker's Raft groups by key, to route messages from other brokers.
  *
- * Groups are notified of a lost broker in slices, active groups first: notifying thousands in one turn would block this
- * broker long enough for others to consider it lost too. A group that is needed before its turn is notified on demand.
+ * Groups are notified of a lost broker in slices, active groups first, because notifying thousands at once would block
+ * this broker long enough for others to consider it lost too. A group that is needed earlier is notified on demand.
  */
 import type { Message, StepResult } from 'raft-ts'
 import { type Clock, pauseOn } from '../runtime/clock.ts'
@@ -11,22 +11,22 @@ export interface AddressedGroup {
   readonly key: string
   /** Null if unknown. */
   readonly leaderId: number | null
-  /** 0 = no leader ever. */
+  /** 0 if the group has never had a leader. */
   readonly leaderEpoch: number
   /** Whether the group has been idle for a while. */
   readonly isQuiescent: boolean
-  /** It has no leader, and elects one when it is needed. */
+  /** Whether the group has no leader and elects one on demand. */
   readonly isDormant: boolean
-  /** Null if the message waits for a read of the log, or was dropped. */
+  /** Returns null if the message is deferred until a log read, or dropped. */
   step(message: Message<Buffer>): StepResult | null
   sendFailed(message: Message<Buffer>): void
-  /** The connection to the broker was lost. */
+  /** Called when the connection to a broker is lost. */
   peerLost(brokerId: number): void
-  /** The broker is connected. */
+  /** Called when a broker is connected. */
   peerUp(brokerId: number): void
 }
 
-/** A broker was lost, or is connected. */
+/** The loss or connection of a broker, with the groups that have not been notified of it yet. */
 interface News {
   readonly untold: Set<AddressedGroup>
   readonly tell: (group: AddressedGroup) => void
@@ -63,7 +63,7 @@ export class RaftGroupTable {
     return this.#groups.get(key)
   }
 
-  /** Raft repeats messages that are dropped here. */
+  /** Routes a message to its group. Raft resends messages that are dropped here. */
   step(message: Message<Buffer>): StepResult | null {
     const group = this.#groups.get(String(message.group))
     if (group === undefined) {
@@ -73,7 +73,7 @@ export class RaftGroupTable {
     return group.step(message)
   }
 
-  /** Delivers pending broker events to a group ahead of its turn. */
+  /** Delivers pending broker events to one group immediately. */
   inform(group: AddressedGroup): void {
     if (this.#news.size === 0) return
     for (const { untold, tell } of this.#news.values()) if (untold.delete(group)) tell(group)
@@ -93,7 +93,7 @@ export class RaftGroupTable {
     void this.#tellAll(brokerId, (group) => group.peerLost(brokerId), IDLE_LOSS_PAUSE_MS)
   }
 
-  /** Wakes groups that became quiescent without their replica there. */
+  /** Wakes groups that became quiescent while their replica on that broker was unreachable. */
   peerUp(brokerId: number): void {
     this.#up.add(brokerId)
     void this.#tellAll(brokerId, (group) => group.peerUp(brokerId), 0)

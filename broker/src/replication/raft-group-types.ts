@@ -20,9 +20,9 @@ export interface RaftGroupListener {
   onAppended(entry: Entry<Buffer>): void
   /** The log is about to be truncated at `endOffset` (exclusive); called before the next append. */
   onTruncated(endOffset: Offset): void
-  /** The log is about to be emptied and restarted at `startOffset`, the leader's log start. */
+  /** The log is about to be emptied and reset to `startOffset`, the leader's log start. */
   onReset(startOffset: Offset): void
-  /** The oldest pending truncation or restart is done. */
+  /** The oldest pending truncation or reset is done. */
   onTruncationDone(): void
   /**
    * This node has won its election but does not serve yet. Proposals made now are written and sent with its first
@@ -34,7 +34,7 @@ export interface RaftGroupListener {
   onMembers(): void
   /** A replica has evidently lost acknowledged data. May be called repeatedly. */
   onReplicaLost(node: NodeId, detail: string): void
-  /** Storage failed and the group has ended. Called once. */
+  /** Storage failed and the group has stopped. Called once. */
   onFailed(error: unknown): void
 }
 
@@ -50,7 +50,7 @@ export interface RaftGroupContext {
   readonly meters: RaftMeters
   /** Free disk space of the brokers; AMPLE_DISK_SPACE for partitions that must be writable to free space. */
   readonly room: ReplicaDiskSpace
-  /** Limits reads from files for lagging followers. */
+  /** Throttles file reads for lagging followers. */
   readonly catchUp: TokenBucket
   /** Returns numbers in [0, 1). */
   readonly random: () => number
@@ -61,11 +61,11 @@ export interface RaftGroupOptions {
   readonly nodeId: NodeId
   readonly log: PartitionLog
   readonly state: RaftGroupState
-  /** Limit of proposed and uncommitted bytes; see `overloaded`. */
+  /** Limit on uncommitted bytes, beyond which proposals are rejected as `overloaded`. */
   readonly uncommittedBytesMax: number
   /**
-   * Whether followers learn of a commit immediately, or with the next message, within 300 ms. `at-once` costs two more
-   * messages per follower and batch.
+   * When followers learn of a commit: immediately (`at-once`), or with the next message, within 300 ms (`carried`).
+   * `at-once` costs two more messages per follower and batch.
    */
   readonly commitNews: 'at-once' | 'carried'
   /** Whether this replica is the preferred leader. */

@@ -1,14 +1,14 @@
 /**
- * Converts between Raft's numbers and the log's; no other file does.
+ * Converts between Raft's positions, terms and node ids and the log's offsets, epochs and replicas. No other file does.
  *
  * A Raft position is the exclusive end of a prefix of the log: position p is the log that ends at offset p, the commit
  * position is the high watermark, and an entry [base, end) is the batch of the offsets base..end-1. A term is a leader
  * epoch. Only the type changes, never the value.
  *
  * A Raft node is one replica of a partition: its broker and its generation. A replica that has lost data (a wiped,
- * damaged or restored disk) may have cast votes and acknowledged entries that it no longer knows, so it never returns
- * as the same node: the next replica has the next generation, joins as a learner and replaces the old one. node =
- * generation * 65,536 + broker id
+ * corrupt or restored disk) may have cast votes and acknowledged entries that it no longer knows, so it never returns
+ * as the same node. Its replacement has the next generation and joins as a learner.
+ * node id = generation * 65,536 + broker id
  */
 import {
   type BrokerId,
@@ -22,7 +22,7 @@ import {
 import type { NodeId, Position, Term } from 'raft-ts'
 
 export const BROKER_ID_MAX = 0xffff
-/** Keeps node ids within int32, as Kafka's control records have them. */
+/** Keeps node ids within int32, their type in Kafka's control records. */
 export const GENERATION_MAX = 0x7fff
 
 const GENERATION_STEP = BROKER_ID_MAX + 1

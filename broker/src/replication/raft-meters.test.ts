@@ -4,7 +4,7 @@ import { RaftMeters } from './raft-meters.ts'
 
 const [orders, payments] = [{}, {}]
 
-test('one proposal at a time is timed until it is committed, whatever the others do', () => {
+test('one proposal at a time is timed until it is committed, regardless of other groups', () => {
   let nowMs = 0
   const meters = new RaftMeters({ monotonicMs: () => nowMs })
   meters.proposed(orders, 10)

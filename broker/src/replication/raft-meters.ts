@@ -1,7 +1,7 @@
 /**
  * Counts the elections of a broker's Raft groups, and times their commits.
  *
- * One proposal at a time is timed, over all groups: the next one after the last was committed. So groups cost no memory.
+ * Commits are sampled. Only one proposal across all groups is timed at a time, so no per-group memory is needed.
  */
 import type { SoftState } from 'raft-ts'
 import type { Clock } from '../runtime/clock.ts'
@@ -15,7 +15,7 @@ export class RaftMeters {
   standCount = 0
   /** Elections that it won. */
   winCount = 0
-  /** From a leader's proposal until a majority has it on disk. */
+  /** Latency from a leader's proposal until a majority has persisted it. */
   readonly commits: Histogram = new Histogram()
   readonly #clock: Pick<Clock, 'monotonicMs'>
   /** The group whose proposal is being timed. */
@@ -45,7 +45,7 @@ export class RaftMeters {
     this.#group = null
   }
 
-  /** Stops timing a group that no longer leads or has stopped: the outcome of its proposals is unknown. */
+  /** Stops timing a group that lost leadership or has stopped, because the outcome of its proposal is unknown. */
   abandoned(group: object): void {
     if (this.#group === group) this.#group = null
   }

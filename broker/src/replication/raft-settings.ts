@@ -2,16 +2,16 @@
 import type { RaftOptions } from 'raft-ts'
 import type { RaftGroupContext, RaftGroupOptions } from './raft-group-types.ts'
 
-/** Ticks without a message of the leader before an election: one second at the default tick of 100 ms. */
+/** Ticks without a message from the leader before an election: one second at the default tick of 100 ms. */
 export const ELECTION_TICKS = 10
 /**
- * Followers notice a failed leader sooner, by its closed connection. With 1,000 busy partitions heartbeats at every
- * tick were 40 times as many messages as appends.
+ * Heartbeats can be infrequent, because followers detect a failed leader by its closed connection. With 1,000 busy
+ * partitions, a heartbeat at every tick caused 40 times as many messages as appends.
  */
 const HEARTBEAT_TICKS = 3
 /**
- * With the above, followers hear from the leader at least every 0.7 s. Without it, 1,000 busy partitions sent more
- * heartbeats than all other messages.
+ * A leader skips heartbeats to followers that it contacted within this many ticks, so they still get a message at least
+ * every 0.7 s. Without this, 1,000 busy partitions sent more heartbeats than all other messages combined.
  */
 const CONTACT_TICKS = 4
 /**
@@ -19,9 +19,9 @@ const CONTACT_TICKS = 4
  * the same as one heartbeat.
  */
 const QUIESCE_AFTER_TICKS = 1
-/** Bytes of one append: large enough for disk and socket, small enough to repeat. */
+/** Size limit of one append message: large enough to use disk and socket efficiently, small enough to resend. */
 const MESSAGE_BYTES_MAX = 1024 * 1024
-/** Bytes in flight to one follower: ten milliseconds of a fast network and disk. */
+/** Limit on bytes in flight to one follower, about 10 ms of throughput on a fast network and disk. */
 const INFLIGHT_BYTES_MAX = 16 * 1024 * 1024
 const INFLIGHT_COUNT_MAX = 256
 

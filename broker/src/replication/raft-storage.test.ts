@@ -116,7 +116,7 @@ const FILLED = [
   [4, 6, 2, 'data'],
 ]
 
-test('entries in memory are returned at once, with their batches', async () => {
+test('entries in memory are returned immediately, with their batches', async () => {
   const log = await filledLog()
   const { storage } = await storageOver(log)
   const entries = storage.entries(0, 6, 1e6)
@@ -247,7 +247,7 @@ test('entries that were truncated while being loaded are not returned', async ()
   await log.close()
 })
 
-test('a deletion or reset while entries are being loaded is no failure', async () => {
+test('a deletion or reset while entries are being loaded is not a failure', async () => {
   for (const takeAway of [
     (log: PartitionLog) => log.deleteTo(toOffset(3)),
     (log: PartitionLog) => log.resetTo(toOffset(50), { epoch: toLeaderEpoch(2), startOffset: toOffset(49) }),

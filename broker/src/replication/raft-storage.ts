@@ -1,15 +1,16 @@
 /**
- * Raft's storage port over {@link PartitionLog}.
+ * Implements Raft's storage interface on top of {@link PartitionLog}.
  *
- * The port is synchronous: it returns entries that are in memory. Others, which only lagging followers need, are
- * `pending`: they are read from files within the catch-up limit, and `onLoaded` makes the core ask again.
+ * The interface is synchronous, so it returns only entries that are in memory. Others, which only lagging followers
+ * need, are reported as `pending` and read from files within the catch-up limit; `onLoaded` then makes the Raft core
+ * retry.
  *
  * The boundaries of old batches are not in memory. Those that a message needs are looked up before the core handles it
- * ({@link RaftStorage.learn}); for any other old position the result is the start of its leader epoch.
+ * ({@link RaftStorage.learn}); any other old position is rounded down to the start of its leader epoch.
  *
- * Compaction merges empty batches (log/compaction/compaction-merge.ts), and another replica's log may end within one: it has
- * copied those before from another leader. Logs that match up to there have a boundary there, so the merged batch is
- * split:
+ * Compaction merges empty batches (log/compaction/compaction-merge.ts). Another replica's log may end inside a merged
+ * batch if it copied the original batches from an earlier leader. The logs match up to that offset, so the merged batch
+ * is split there:
  * ```
  *  this log        [90 ............................. 199 empty][200 ...
  *  the replica     [90][91][92 .. 99]
@@ -42,21 +43,21 @@ import { endOffsetAt, positionAt, termOfLeaderEpoch } from './raft-ids.ts'
 export interface RaftStorageOptions {
   readonly log: PartitionLog
   readonly state: RaftGroupState
-  /** Limits reads from files. */
+  /** Throttles file reads. */
   readonly catchUp: TokenBucket
   readonly clock: Clock
   readonly node: LoadingNode
 }
 
-/** The node that reads its log. */
+/** The Raft group that is notified of the outcome of file reads. */
 export interface LoadingNode {
-  /** Pending entries are in memory. */
+  /** Called when entries that were reported as `pending` are in memory. */
   onLoaded(): void
-  /** Reading the log failed. */
+  /** Called when reading the log has failed. */
   onStorageFailed(error: unknown): void
 }
 
-/** Limit of pending reads: about one for each lagging follower. */
+/** Limit on pending reads, of which there is about one per lagging follower. */
 const WANTED_COUNT_MAX = 8
 
 interface Wanted {
@@ -75,9 +76,9 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
   readonly #pages = new CatchUpCache()
   readonly #wanted: Wanted[] = []
   #loading = false
-  /** The log's replacement count when the pages were read: later pages may lack records that compaction removed. */
+  /** The log's replacement count when the pages were read. Pages from before a compaction are dropped. */
   #pagesAsOf = 0
-  /** Smallest truncation while a page was being loaded: entries beyond it are dropped. */
+  /** Lowest offset to which the log was truncated while a page was loading. Entries beyond it are dropped. */
   #truncatedWhileLoading = Number.POSITIVE_INFINITY
   /** For older batches, and those present at startup, only the epoch boundaries are known. */
   readonly boundaries = 'some'
@@ -104,15 +105,15 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
       this.#want({ from, to, maxBytes })
       return 'pending'
     }
-    // The follower will acknowledge this end.
+    // Cache this boundary, because the follower will acknowledge it.
     const end = loaded.at(-1)!.end
     this.#boundaries.learn(end, end + 1)
     return loaded
   }
 
   /**
-   * At the log start the epoch of the batch below is known, unless the log restarted there. Then the epoch of the first
-   * batch is used: no matching log can have a later one there.
+   * The term of the entry that ends at `position`. At the log start this term is known, unless the log was reset there.
+   * In that case the first batch's epoch is used, because no matching log can have a later one at that position.
    */
   termAt(position: Position): Term | 'compacted' | 'unavailable' {
     if (position < this.startPosition()) return 'compacted'
@@ -222,7 +223,7 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
       this.#dropReplaced()
       this.#pages.add(beginAt(from, entriesIn(bytes)).filter(({ end }) => end <= this.#truncatedWhileLoading))
     } catch (error) {
-      // Retention or a truncation came in between: the core asks again.
+      // Retention or a truncation removed the entries during the read. The Raft core retries.
       if (!(error instanceof LogOffsetOutOfRangeError || error instanceof LogClosedError)) throw error
     }
     this.#wanted.shift()
@@ -233,7 +234,7 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
 /** A position that Raft rounds down to a boundary. */
 export interface LookUp {
   readonly position: Position
-  /** A follower has a boundary there, and is sent what follows: a merged batch is split. */
+  /** Whether a follower's log ends here. It is sent the entries that follow, so a merged batch must be split. */
   readonly isEnd: boolean
 }
 
@@ -245,8 +246,8 @@ const at = (position: Position): LookUp => ({ position, isEnd: false })
 /**
  * Positions that the node will round to a batch boundary when it handles the message; usually none.
  *
- * With a coarser boundary it could refuse an append that replaces the end of the log, or the reply of a lagging
- * follower, as falling within an entry.
+ * With a coarser boundary, the node could reject an append that replaces the end of the log, or the response of a
+ * lagging follower, because the position would seem to fall inside an entry.
  */
 export function positionsToLookUp(
   message: Message<Buffer>,
@@ -260,7 +261,7 @@ export function positionsToLookUp(
     case 'append-accepted':
       return message.end >= node.endPosition ? NONE : [endAt(message.end)]
     case 'append-rejected':
-      // Where the logs may match, or the last boundary before the rejected position.
+      // The position at which the logs may match, and the last boundary before the rejected position.
       return [endAt(message.hint), at(Math.max(0, Math.min(message.prev, node.endPosition) - 1))]
     case 'snapshot':
       return [at(message.snapshot.position)]
@@ -274,7 +275,7 @@ export function positionsToLookUp(
   }
 }
 
-/** Where the follower will look for a match, and the start of the first entry that it lacks. */
+/** The position at which the follower checks for a match, and the start of the first entry that it lacks. */
 function ofAppend({ prev, entries }: AppendMessage<Buffer>, storage: RaftStorage): readonly LookUp[] {
   const end = storage.endPosition()
   const differing = entries.find((entry) => entry.end > end || storage.termAt(entry.end) !== entry.term)

@@ -1,5 +1,5 @@
 /**
- * The port to the log behind the metadata and consumer groups; partition-replicated-log.ts implements it.
+ * The interface of the log that stores metadata and consumer groups; partition-replicated-log.ts implements it.
  *
  * Offsets are exclusive ends unless stated otherwise.
  */
@@ -7,33 +7,36 @@ import type { StratalogError } from '@stratalog/proto'
 
 /** A replica of a replicated log. */
 export interface ReplicatedLog {
-  /** Whether this replica leads and has committed an entry of its own term, so that it knows all that is committed. */
+  /** Whether this replica is the leader and has committed an entry of its own term, so it knows the commit position. */
   readonly isLeader: boolean
   /** Broker id; null if unknown. */
   readonly leaderId: number | null
-  /** The term; 0 = no leader ever. */
+  /** The Raft term; 0 if there has never been a leader. */
   readonly leaderEpoch: number
   /** First offset that can be read. */
   readonly logStartOffset: number
-  /** End of what is committed and flushed here, and so may be read. Never decreases. */
+  /** End of the readable records, which are committed and flushed on this replica. Never decreases. */
   readonly committedEnd: number
   readonly logEndOffset: number
-  /** The error that ended this replica, until it is reopened; else null. */
+  /** The error that stopped this replica, until it is reopened; else null. */
   readonly failure: StratalogError | null
 
-  /** Proposes one batch, which the caller must not change any more. Never throws. */
+  /** Proposes one batch, which the caller must not modify afterwards. Never throws. */
   append(batch: Buffer): PendingAppend
 
   /**
-   * Committed data batches from the one that holds `from` on, at most `maxBytes` but at least one if there is any below
-   * {@link committedEnd}. Errors: OFFSET_OUT_OF_RANGE below the log start, and those of the disk.
+   * Reads committed data batches, starting with the one that contains `from`: at most `maxBytes`, but at least one
+   * batch if there is any below {@link committedEnd}. Errors: OFFSET_OUT_OF_RANGE below the log start; disk errors.
    */
   read(from: number, maxBytes: number): Promise<LogRead>
 
   /** Deletes records below `offset`, a committed batch boundary. Errors: those of the disk. */
   trimTo(offset: number): Promise<void>
 
-  /** Calls `confirmed` once a majority has confirmed that this replica leads, as of a moment after the call; never if it does not. */
+  /**
+   * Calls `confirmed` once a majority has confirmed that this replica was the leader at some time after the call. It is
+   * never called if the replica is not the leader.
+   */
   confirmLeadership(confirmed: () => void): void
 
   /** Calls `listener`, synchronously, when a property may have changed. @returns a function that removes it. */
@@ -42,15 +45,18 @@ export interface ReplicatedLog {
 
 /** Whole data batches, without the control batches between them. */
 export interface LogRead {
-  /** One or more batches each, not to be changed; empty at the end of the log. */
+  /** Each chunk holds one or more batches and must not be modified. Empty at the end of the log. */
   readonly chunks: readonly Buffer[]
-  /** Where to continue reading. */
+  /** The offset for the next read. */
   readonly nextOffset: number
 }
 
 export interface PendingAppend {
-  /** Null if the batch was refused. */
+  /** The position of the batch in the log; null if it was rejected. */
   readonly place: { readonly endOffset: number; readonly leaderEpoch: number } | null
-  /** Rejects with a StratalogError if the batch was refused, or if its outcome is unknown: it may still be committed. */
+  /**
+   * Rejects with a StratalogError if the batch was rejected, or if its outcome is unknown and it may still be
+   * committed.
+   */
   readonly committed: Promise<void>
 }

@@ -2,21 +2,21 @@
  * Notifies the members of a Raft group that this broker's replica has failed, so that they elect a new leader.
  *
  * Quiescent groups run no timers, and the broker is still connected, so followers would not notice. One last heartbeat
- * starts their timers; as no other follows, they hold an election. The heartbeat may be lost, so it is repeated until
- * the replica is closed, rarely enough for an election in between. Nodes in later terms ignore it.
+ * starts their timers, and since no other follows, they hold an election. The heartbeat may be lost, so it is resent
+ * until the replica is closed, at an interval long enough for an election. Nodes in later terms ignore it.
  */
 import type { Message, NodeId, Term } from 'raft-ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { PeerTransport } from './peer-transport.ts'
 
-/** ms between repetitions: several election timeouts. */
+/** Interval between heartbeats, in ms. It spans several election timeouts. */
 const REPEAT_MS = 10_000
 
 export interface FailedLeader {
   readonly group: string
   readonly nodeId: NodeId
   readonly term: Term
-  /** Without the leader itself. */
+  /** The members other than the leader. */
   readonly members: readonly NodeId[]
 }
 

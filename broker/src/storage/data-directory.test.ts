@@ -24,7 +24,7 @@ async function refusal(path: string, code: StartupErrorCode, brokerId = 1): Prom
   throw new Error('the folder was accepted')
 }
 
-test('a new folder gets an identity once and keeps it', async (t) => {
+test('a new directory gets an identity once and keeps it', async (t) => {
   const path = join(await freshFolder(t), 'new', 'data')
   const first = await DataDirectory.open({ path, brokerId: 4 })
   await first.close()
@@ -34,7 +34,7 @@ test('a new folder gets an identity once and keeps it', async (t) => {
   assert.equal(second.properties.brokerId, 4)
 })
 
-test('a folder with other files is refused and not changed', async (t) => {
+test('a directory with other files is rejected and not changed', async (t) => {
   const path = await freshFolder(t)
   await writeFile(join(path, 'thesis.txt'), 'years of work')
   const error = await refusal(path, 'DATA_DIRECTORY_FOREIGN')
@@ -45,7 +45,7 @@ test('a folder with other files is refused and not changed', async (t) => {
   assert.deepEqual((await readdir(path)).sort(), ['meta.properties', 'thesis.txt'])
 })
 
-test('a folder of another broker, another cluster or a newer release is refused', async (t) => {
+test('a directory of another broker, another cluster or a newer release is rejected', async (t) => {
   const path = await freshFolder(t)
   const folder = await DataDirectory.open({ path, brokerId: 1, clusterId: 'mine' })
   await folder.close()
@@ -55,7 +55,7 @@ test('a folder of another broker, another cluster or a newer release is refused'
   assert.match((await refusal(path, 'DATA_DIRECTORY_MISMATCH')).message, /format version 2/)
 })
 
-test('the cluster id of a new folder is stored once and kept', async (t) => {
+test('the cluster id of a new directory is stored once and kept', async (t) => {
   const path = await freshFolder(t)
   const folder = await DataDirectory.open({ path, brokerId: 1 })
   assert.equal(folder.properties.clusterId, null)
@@ -67,7 +67,7 @@ test('the cluster id of a new folder is stored once and kept', async (t) => {
   await again.close()
 })
 
-test('a folder that cannot be used is refused with the cause', async (t) => {
+test('a directory that cannot be used is rejected with the cause', async (t) => {
   const path = join(await freshFolder(t), 'file')
   await writeFile(path, '')
   await refusal(path, 'DATA_DIRECTORY_UNUSABLE')
@@ -75,7 +75,7 @@ test('a folder that cannot be used is refused with the cause', async (t) => {
   await refusal(below, 'DATA_DIRECTORY_UNUSABLE')
 })
 
-test('the error for a folder in use names the process; after a close the folder is free', async (t) => {
+test('the error for a directory in use names the process; after a close the directory is free', async (t) => {
   const path = await freshFolder(t)
   const holder = await DataDirectory.open({ path, brokerId: 1 })
   const before = await readFile(join(path, 'meta.properties'), 'utf8')
@@ -86,14 +86,14 @@ test('the error for a folder in use names the process; after a close the folder 
   await (await DataDirectory.open({ path, brokerId: 1 })).close()
 })
 
-test('a folder with lost+found or a temporary file of an interrupted first start is accepted', async (t) => {
+test('a directory with lost+found or a temporary file of an interrupted first start is accepted', async (t) => {
   const path = await freshFolder(t)
   await mkdir(join(path, 'lost+found'))
   await writeFile(join(path, 'meta.properties.77.tmp'), 'half')
   await (await DataDirectory.open({ path, brokerId: 1 })).close()
 })
 
-test('only its owner can read what checks passwords, also in a folder of an earlier release', async (t) => {
+test('only the owner can read the password verifiers, also in a directory of an earlier release', async (t) => {
   const path = await freshFolder(t)
   const secrets = ['level', 'metadata'].map((name) => join(path, name))
   const modes = () => Promise.all(secrets.map(async (folder) => (await stat(folder)).mode & 0o777))

@@ -35,21 +35,21 @@ const DATA_FORMAT_VERSION = 1
  * Identifies the broker and cluster that own the directory, as `key=value` lines.
  *
  * Written at the first start; the cluster id and the founding id are added once they are known. The directory id
- * identifies the data: a wiped disk gets a new one, so that it is never mistaken for the voter it was (Kafka KIP-853).
+ * identifies the data. A wiped disk gets a new one, so that it is never mistaken for its former voter (Kafka KIP-853).
  */
 const META_PROPERTIES_FILE = 'meta.properties'
 const PID_FILE = 'broker.pid'
 const STORE_FOLDER = 'level'
 /** Real paths of the directories that this process has open. */
 const OPEN_FOLDERS = new Set<string>()
-/** Entries that file systems and people add to an empty directory. */
+/** Entries that are ignored when deciding whether a directory is empty. */
 const IGNORED_ENTRIES: ReadonlySet<string> = new Set(['lost+found', '.DS_Store', '.gitkeep', '.gitignore'])
 
 export interface MetaProperties {
   readonly version: number
   /** Null until the broker has created or joined a cluster. */
   readonly clusterId: string | null
-  /** Identifies the founding of that cluster; null until it is known. Releases before 0.3.0 ignore it. */
+  /** Identifies the bootstrap that created the cluster; null until it is known. Releases before 0.3.0 ignore it. */
   readonly foundingId: string | null
   readonly brokerId: number
   readonly directoryId: string
@@ -67,7 +67,7 @@ export interface DataDirectoryOptions {
 export class DataDirectory {
   readonly path: string
   #properties: MetaProperties
-  /** Its lock is the directory's lock. */
+  /** The store's lock file also locks the directory. */
   readonly store: KeyValueStore
   readonly #realPath: string
   /** The last write of the properties; never rejects. */
@@ -124,7 +124,7 @@ export class DataDirectory {
   }
 
   /**
-   * Stores the broker's cluster, unless it is stored.
+   * Stores the id of the broker's cluster, unless it is already stored.
    * Durability: synced when it resolves. Errors: StartupError `DATA_DIRECTORY_MISMATCH` if the directory belongs to
    * another cluster.
    */
@@ -136,7 +136,7 @@ export class DataDirectory {
     await this.#update({ clusterId })
   }
 
-  /** `properties` has the founding id immediately. Durability: synced when it resolves. */
+  /** Updates `properties` immediately. Durability: synced when it resolves. */
   storeFoundingId(foundingId: string): Promise<void> {
     return this.#update({ foundingId })
   }
@@ -170,7 +170,7 @@ async function readProperties(path: string): Promise<MetaProperties | null> {
     throw foreign(path, `it has no ${META_PROPERTIES_FILE} but holds ${others.slice(0, 3).join(', ')}`)
   }
   const properties = parseMetaProperties(await readFile(join(path, META_PROPERTIES_FILE), 'utf8'))
-  if (properties === null) throw foreign(path, `its ${META_PROPERTIES_FILE} is not one of Stratalog's`)
+  if (properties === null) throw foreign(path, `its ${META_PROPERTIES_FILE} was not written by Stratalog`)
   return properties
 }
 
@@ -274,7 +274,7 @@ export function renderMetaProperties(properties: MetaProperties): string {
   ].join('\n')
 }
 
-/** Null for other text. Unknown keys are ignored. */
+/** Returns null if the text is not a valid `meta.properties`. Unknown keys are ignored. */
 export function parseMetaProperties(text: string): MetaProperties | null {
   const values = new Map<string, string>()
   for (const line of text.split('\n')) {

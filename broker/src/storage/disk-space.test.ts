@@ -64,7 +64,7 @@ class Disk {
   }
 }
 
-test('accepted bytes count at once, and the next query corrects the sum', async () => {
+test('accepted bytes count immediately, and the next query corrects the sum', async () => {
   const disk = new Disk()
   await disk.holds(120 * MIB)
   assert.equal(disk.room.level, 'ample')
@@ -84,7 +84,7 @@ test('accepted bytes count at once, and the next query corrects the sum', async 
   assert.deepEqual(disk.levels, ['reserve', 'ample', 'reserve', 'low'])
 })
 
-test('accepted bytes that are not written yet are subtracted from the free room', async () => {
+test('accepted bytes that are not written yet are subtracted from the free space', async () => {
   const disk = new Disk()
   await disk.holds(150 * MIB)
   disk.room.spend(80 * MIB)
@@ -103,7 +103,7 @@ test('accepted bytes that are not written yet are subtracted from the free room'
   assert.equal(disk.room.level, 'low')
 })
 
-test('if the free room is unknown writes are allowed, and the failure is reported once', async () => {
+test('if the free space is unknown writes are allowed, and the failure is reported once', async () => {
   const disk = new Disk()
   await disk.holds(0)
   assert.equal(disk.room.level, 'exhausted')

@@ -5,10 +5,10 @@
  *  free  ──────── ample ────────│── low ──│──────── reserve ────────│── exhausted ──│ 0
  *                               a warning  no client records         no replicated ones either: metadata, groups, store
  * ```
- * Freeing space needs space: a deletion is a batch in a log, a lower retention is a metadata record, and both write to
- * the key-value store. The reserve is kept for those. The file system is queried once per second, and immediately when
- * the bytes accepted since could reach the next level. Accepted bytes that are not written yet count as used. A level
- * ends slightly above its limit, so that a disk at a limit does not switch back and forth.
+ * Freeing space requires writes: a deletion is a batch in a log, a lower retention is a metadata record, and both write
+ * to the key-value store. The reserve is kept for those. The file system is queried once per second, and immediately
+ * when the bytes accepted since the last query could reach the next level. Accepted bytes that are not written yet
+ * count as used. Levels have hysteresis: each is left only slightly above its limit, so that the level does not flap.
  */
 import type { DiskSpace } from './file-system.ts'
 
@@ -27,11 +27,11 @@ export interface DiskSpaceMonitorOptions {
   /** Null if the file system does not report it. May reject. */
   readonly query: () => Promise<DiskSpace | null>
   readonly clock: { every(intervalMs: number, task: () => void): () => void }
-  /** From the configuration; null: depends on the size of the disk. */
+  /** The configured reserve; null derives it from the size of the disk. */
   readonly reserveBytes: number | null
   /** Called synchronously. */
   readonly onLevel: (level: DiskSpaceLevel, before: DiskSpaceLevel) => void
-  /** Called once until a query succeeds again. */
+  /** Called for the first of consecutive failed queries. */
   readonly onQueryFailed: (error: unknown) => void
 }
 
@@ -39,20 +39,20 @@ const QUERY_INTERVAL_MS = 1000
 const MEBIBYTE = 1024 * 1024
 const GIBIBYTE = 1024 * MEBIBYTE
 const RESERVE_SHARE = 0.05
-/** The key-value store writes logs of 4 MiB and then their content into tables, on small disks too. */
+/** Even on a small disk, the key-value store writes 4 MiB logs and then copies them into tables. */
 const RESERVE_BYTES_MIN = 8 * MEBIBYTE
 const RESERVE_SHARE_MAX = 0.25
 const RESERVE_BYTES_MAX = GIBIBYTE
 const LOW_SHARE = 0.1
-/** The warning begins at this multiple of the reserve. */
+/** The `low` level begins at no less than this multiple of the reserve. */
 const LOW_RESERVES = 1.5
 const LOW_BYTES_MAX = 5 * GIBIBYTE
 /** Share of the reserve that replicated records must leave free. */
 const EXHAUSTED_SHARE = 0.5
-/** Factor above a limit at which its level ends. */
+/** A level is left when free space exceeds its limit by this factor. */
 const RETURN_FACTOR = 1.125
 
-/** @param reserveBytes from the configuration; null: 5 %, within 8 MiB to 1 GiB. */
+/** @param reserveBytes the configured reserve; null selects 5 % of the disk, between 8 MiB and 1 GiB. */
 export function diskSpaceLimits(totalBytes: number, reserveBytes: number | null): DiskSpaceLimits {
   const share = Math.min(RESERVE_BYTES_MAX, Math.max(RESERVE_BYTES_MIN, totalBytes * RESERVE_SHARE))
   const reserve = Math.floor(reserveBytes ?? Math.min(share, totalBytes * RESERVE_SHARE_MAX))
@@ -76,7 +76,7 @@ export class DiskSpaceMonitor {
   #level: DiskSpaceLevel = 'ample'
   #space: DiskSpace | null = null
   #limits: DiskSpaceLimits | null = null
-  /** Accepted and possibly not written. */
+  /** Bytes that were accepted and may not have been written yet. */
   #outstandingBytes = 0
   /** Bytes accepted in this and the last interval: an upper bound of the outstanding bytes. */
   #acceptedBytes = 0
@@ -145,7 +145,7 @@ export class DiskSpaceMonitor {
   }
 
   async #query(): Promise<void> {
-    // Bytes that were accepted and then dropped, such as repeated entries, count for at most two intervals.
+    // Bytes that were accepted and then dropped, such as duplicate entries, count for at most two intervals.
     this.#outstandingBytes = Math.min(this.#outstandingBytes, this.#acceptedBytes + this.#acceptedBeforeBytes)
     const settledBytes = this.#spentBytes - this.#outstandingBytes
     let space: DiskSpace | null = null

@@ -1,5 +1,5 @@
 /**
- * The port to the disk.
+ * The file system interface through which the broker accesses the disk.
  *
  * Each method documents what is durable when it returns, because the log's guarantees depend on it: writes reach the
  * page cache, `datasync` makes a file's bytes durable, `syncDirectory` makes names durable. Errors carry Node's `code`
@@ -23,7 +23,9 @@ export interface FileHandle {
   write(buffers: readonly Uint8Array[], position: number): Promise<void>
   /** As {@link write}, on the calling thread: for small writes, which take microseconds. */
   writeSync(buffers: readonly Uint8Array[], position: number): void
-  /** Makes bytes and size durable. After a failure the file counts as lost and must not be synced again. */
+  /**
+   * Makes content and size durable. After a failure, unsynced data must be treated as lost and the sync not retried.
+   */
   datasync(): Promise<void>
   /** Shortens, or extends with zeros. Durability: page cache. */
   truncate(length: number): Promise<void>
@@ -43,22 +45,22 @@ export interface FileSystem {
    */
   readonly queuesSyncs?: boolean
   open(path: string, options?: OpenOptions): Promise<FileHandle>
-  /** Sorted; ENOENT if the directory is missing. */
+  /** Returns the sorted names; ENOENT if the directory is missing. */
   readDirectory(path: string): Promise<string[]>
-  /** With its parents; no error if it exists. Durability: none. */
+  /** Creates the directory and its parents; no error if it exists. Durability: none. */
   makeDirectory(path: string): Promise<void>
   /** ENOENT if it is missing. Durable after {@link syncDirectory} of its directory. */
   remove(path: string): Promise<void>
-  /** With its content; no error if it is missing. */
+  /** Removes the directory recursively; no error if it is missing. */
   removeDirectory(path: string): Promise<void>
   /** Atomic; replaces `to`. Durable after {@link syncDirectory} of the directory. */
   rename(from: string, to: string): Promise<void>
   exists(path: string): Promise<boolean>
-  /** Bytes; ENOENT if it is missing. */
+  /** Size in bytes; ENOENT if the file is missing. */
   size(path: string): Promise<number>
   readFile(path: string): Promise<Buffer>
   /**
-   * After a crash the file has the old or the new content, whole.
+   * Replaces a file atomically, so that after a crash it has either the old or the new content.
    * Durability: content and name are synced when it resolves (temporary file, fsync, rename, directory sync).
    */
   writeFileAtomic(path: string, bytes: Uint8Array): Promise<void>
@@ -68,7 +70,9 @@ export interface FileSystem {
   readonly dropPages?: DropPages | undefined
 }
 
-/** Advice that the bytes [from, to) of a file need not stay in the page cache. It changes no content, and never rejects. */
+/**
+ * Advises the kernel to evict bytes [from, to) of a file from the page cache. Changes no content, and never rejects.
+ */
 export type DropPages = (path: string, from: number, to: number) => Promise<void>
 
 export interface DiskSpace {
@@ -80,7 +84,7 @@ export interface DiskSpace {
 /** Suffix of the temporary files of {@link FileSystem.writeFileAtomic}; those left by a crash may be deleted. */
 export const TEMPORARY_SUFFIX = '.tmp'
 
-/** Null for other errors. */
+/** The `code` of a file system error; null for errors without one. */
 export function fileErrorCode(error: unknown): string | null {
   if (typeof error !== 'object' || error === null || !('code' in error)) return null
   return typeof error.code === 'string' ? error.code : null

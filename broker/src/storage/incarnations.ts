@@ -10,14 +10,17 @@ import type { KeyValueStore } from './key-value-store.ts'
 
 const KEY = 'local/runs'
 const NAME_BYTES = 6
-/** Number of ids kept: another broker may be that many registrations behind. */
+/** Number of ids kept, which is how many registrations another broker's metadata may lag. */
 const RUN_COUNT_MAX = 64
 
-/** @returns the ids of the directory's last starts, this one last. Durable when it resolves. Errors: the store's. */
+/** @returns the ids of the most recent starts, ending with this one. Durable when it resolves. Errors: the store's. */
 export async function newIncarnation(store: KeyValueStore, randomBytes: (count: number) => Buffer): Promise<string[]> {
   const row = await store.get(KEY)
   const earlier: unknown = row === null ? [] : JSON.parse(row.toString())
-  invariant(Array.isArray(earlier) && earlier.every((run) => typeof run === 'string'), 'the stored runs are names')
+  invariant(
+    Array.isArray(earlier) && earlier.every((run) => typeof run === 'string'),
+    'the stored incarnation ids are strings',
+  )
   const runs = [...earlier.slice(1 - RUN_COUNT_MAX), randomBytes(NAME_BYTES).toString('hex')]
   await store.batch([{ kind: 'put', key: KEY, value: Buffer.from(JSON.stringify(runs)) }], { sync: true })
   return runs

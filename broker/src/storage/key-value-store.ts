@@ -1,5 +1,5 @@
 /**
- * The port for small, keyed, atomic data: Raft state and metadata.
+ * The key-value store interface for small data with atomic updates: Raft state and metadata.
  *
  * Keys are text, ordered by their UTF-8 bytes; each kind of data has a prefix (`raft/`, `meta/`, `local/`). Batches are
  * atomic, also across a crash. With `sync` they are durable when the promise resolves; without, a power loss may lose
@@ -25,13 +25,13 @@ export interface KeyValueStore {
   /** Iterates over a snapshot, renewed if the store is reopened. Errors: STORE_VALUE_CORRUPT, STORE_FAILED. */
   iterate(range: KeyRange): AsyncIterable<readonly [key: string, value: Buffer]>
   /**
-   * Reopens the store after a failed write; without it later writes may be lost at the next start.
+   * Reopens the store after a failed write. Otherwise later writes may be lost at the next startup.
    *
-   * Synced data remains; unsynced and failed writes may be there or not. Errors: STORE_FAILED, `retriable` if it may
-   * succeed later; reads may still work then.
+   * Synced data remains; unsynced and failed writes may or may not. Errors: STORE_FAILED, with `retriable` set if a
+   * later attempt may succeed. Reads may still work after such an error.
    */
   reopen(): Promise<void>
-  /** Waits for running calls. */
+  /** Waits for calls in progress, then closes the store. */
   close(): Promise<void>
 }
 
@@ -47,7 +47,9 @@ export class StoreError extends Error {
   readonly path: string
   /** The recommended operator action. */
   readonly hint: string
-  /** The cause is temporary, such as a full disk: call {@link KeyValueStore.reopen}, then repeat the write. */
+  /**
+   * Whether the cause is temporary, such as a full disk. If so, call {@link KeyValueStore.reopen} and retry the write.
+   */
   readonly retriable: boolean
 
   constructor(

@@ -86,7 +86,7 @@ test('mayHaveHoles is true if the store ended while LevelDB switched logs', asyn
   await rm(folder, { recursive: true })
 })
 
-test('reopen does not create a missing folder again', async () => {
+test('reopen does not create a missing directory again', async () => {
   const folder = await temporaryFolder()
   const path = join(folder, 'store')
   const store = await LevelStore.open(path)
@@ -98,7 +98,7 @@ test('reopen does not create a missing folder again', async () => {
   await rm(folder, { recursive: true })
 })
 
-test('a store in use is refused with STORE_LOCKED', async () => {
+test('a store in use is rejected with STORE_LOCKED', async () => {
   const folder = await temporaryFolder()
   const store = await LevelStore.open(join(folder, 'store'))
   await assert.rejects(LevelStore.open(join(folder, 'store')), (error) => {
@@ -111,7 +111,7 @@ test('a store in use is refused with STORE_LOCKED', async () => {
   await rm(folder, { recursive: true })
 })
 
-test('a path that is no folder is refused with STORE_OPEN_FAILED', async () => {
+test('a path that is not a directory is rejected with STORE_OPEN_FAILED', async () => {
   const folder = await temporaryFolder()
   await writeFile(join(folder, 'file'), 'in the way')
   await assert.rejects(LevelStore.open(join(folder, 'file')), (error) => {
@@ -139,7 +139,7 @@ test('a changed value fails its checksum', async () => {
   await rm(folder, { recursive: true })
 })
 
-test('the envelope refuses every flipped bit, other keys and other versions', () => {
+test('the envelope rejects every flipped bit, other keys and other versions', () => {
   const sealed = sealValue('key', Buffer.from('payload'))
   assert.equal(openValue('p', 'key', sealed).toString(), 'payload')
   assert.throws(() => openValue('p', 'other', sealed), StoreError)

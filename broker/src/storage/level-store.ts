@@ -1,9 +1,10 @@
 /**
- * The key-value store on `level` (LevelDB 1.20). LevelDB's lock file admits one process at a time.
+ * Implements the key-value store with `level` (LevelDB 1.20). LevelDB's lock file admits one process at a time.
  *
- * After a failed append to its log LevelDB continues, but drops everything behind the torn record at the next start. So
- * after a failed write this class refuses all others until {@link LevelStore.reopen} has started a new log. Writes run
- * one at a time, as one queued in LevelDB behind a failing one could succeed before the failure is known here.
+ * After a failed append to its log, LevelDB continues, but drops everything after the torn record at the next startup.
+ * So after a failed write this class rejects all others until {@link LevelStore.reopen} has started a new log. Writes
+ * run one at a time, because a write queued in LevelDB behind a failing one could succeed before the failure is known
+ * here.
  *
  * When a log is full, LevelDB starts the next one without syncing the old, and copies the old one into a table in
  * parallel. Until that is done a power loss may lose unsynced writes of the old log and keep later ones.
@@ -38,16 +39,16 @@ interface RowIterator {
 
 export class LevelStore implements KeyValueStore {
   readonly path: string
-  /** A power loss may have lost unsynced batches and kept later ones, see the file's header. */
+  /** Whether a power loss may have lost unsynced batches and kept later ones; see the file header. */
   readonly mayHaveHoles: boolean
   /** Null if reopening failed. */
   #handle: Handle | null
   /** Settles when the last write has ended; never rejects. */
   #writing: Promise<void> = Promise.resolve()
-  /** Why writes are refused. */
+  /** The error with which writes are rejected until the store is reopened. */
   #failure: StoreError | null = null
   #reopening: Promise<void> | null = null
-  /** Set between closing one handle and opening the next: readers wait for it. */
+  /** Set between closing one handle and opening the next. Reads and writes wait for it. */
   #changingHandle: Promise<void> | null = null
   #isClosed = false
 
@@ -59,7 +60,7 @@ export class LevelStore implements KeyValueStore {
 
   /** Creates the store if needed. Errors: STORE_LOCKED (another process has it), STORE_OPEN_FAILED. */
   static async open(path: string): Promise<LevelStore> {
-    // An older log that is empty counts too: a power loss may have lost all of it.
+    // An empty older log also counts, because a power loss may have lost all of its content.
     const sizes = await logSizes(path)
     const mayHaveHoles = sizes.length > 1 && sizes.at(-1)! > 0
     await removeTrial(path).catch(() => undefined)
@@ -160,7 +161,7 @@ export class LevelStore implements KeyValueStore {
     const former = this.#handle
     this.#handle = null
     await former?.close()
-    // A missing directory must not be created again: the votes in it would be lost.
+    // A missing directory must not be re-created, because the broker would continue without its stored votes.
     this.#handle = await openHandle(this.path, false)
   }
 
@@ -186,7 +187,7 @@ export class LevelStore implements KeyValueStore {
 }
 
 async function openHandle(path: string, createIfMissing: boolean): Promise<Handle> {
-  // Its native code is loaded here, so that a bundled program can run an in-memory broker without it.
+  // Imported lazily, so that a bundled program can run an in-memory broker without the native module.
   const { Level } = await import('level')
   const handle: Handle = new Level(path, { keyEncoding: 'utf8', valueEncoding: 'buffer', createIfMissing })
   try {
@@ -220,7 +221,7 @@ function reason(error: unknown): string {
   return cause instanceof Error ? cause.message : String(cause)
 }
 
-/** Bytes of LevelDB's logs, oldest first; empty if there is no directory. */
+/** Sizes of LevelDB's log files, oldest first; empty if there is no directory. */
 async function logSizes(path: string): Promise<number[]> {
   const names = await readdir(path).catch(() => [])
   const logs = names
@@ -237,8 +238,8 @@ async function removeTrial(path: string): Promise<void> {
  * Resolves if there is enough disk space to reopen the store. Errors: those of the file system, mostly ENOSPC.
  *
  * When LevelDB opens, it writes the content of its logs into a table and creates a log and a manifest. On a full disk
- * that fails, and then nothing can be read either. So a file of that size is written, synced and deleted first: the
- * free space alone does not show quotas and limits of file sizes.
+ * that fails, and then nothing can be read either. So a file of that size is written, synced and deleted first, because
+ * the reported free space does not reflect quotas or file size limits.
  */
 async function checkRoomToReopen(path: string): Promise<void> {
   const neededBytes = (await logSizes(path)).reduce((sum, size) => sum + size, SPARE_BYTES)

@@ -21,7 +21,7 @@ keepingConformance('memory', async () => {
   return { store, reopen: () => Promise.resolve(store), dispose: () => Promise.resolve() }
 })
 
-test('files and rows share one room, and give it back', async () => {
+test('files and rows share one memory budget, and release it when deleted', async () => {
   const room = new MemoryRoom(MIB)
   const files = new MemoryFileSystem(room)
   const store = new MemoryStore(room)

@@ -5,7 +5,7 @@ const BLOCK_BYTES = 16 * 1024
 
 export class MemoryFile {
   readonly #room: MemoryRoom
-  /** Null where nothing was written: zeros. */
+  /** A block that was never written is null and reads as zeros. */
   #blocks: (Buffer | null)[] = []
   #length = 0
 

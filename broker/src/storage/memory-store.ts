@@ -28,7 +28,11 @@ export class MemoryStore implements KeyValueStore {
       if (operation.kind === 'put') neededBytes += sizeOf(operation.key, operation.value)
     if (!this.#room.take(neededBytes)) {
       const hint = 'Delete records or topics, or give the broker more memory.'
-      throw new StoreError('STORE_FAILED', 'the memory for data is used up', { path: 'memory', hint, retriable: true })
+      throw new StoreError('STORE_FAILED', 'the memory limit for data is reached', {
+        path: 'memory',
+        hint,
+        retriable: true,
+      })
     }
     for (const operation of operations) {
       const { key } = operation

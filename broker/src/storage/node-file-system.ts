@@ -1,8 +1,8 @@
 /**
- * The real disk, through node:fs.
+ * Implements FileSystem with node:fs.
  *
- * Data paths use callbacks: a FileHandle of node:fs/promises costs several times more per call, and its close is tied
- * to garbage collection.
+ * Reads and writes use the callback API, because a FileHandle of node:fs/promises costs several times more per call and
+ * its close is tied to garbage collection.
  */
 import * as fs from 'node:fs'
 import { dirname } from 'node:path'
@@ -118,7 +118,7 @@ export class NodeFileSystem implements FileSystem {
       else await file.write([bytes], 0)
       await file.datasync()
     } catch (error) {
-      // The unfinished file occupies space that others need.
+      // Remove the incomplete file to free its disk space.
       await fs.promises.unlink(temporary).catch(() => undefined)
       throw error
     } finally {
@@ -129,8 +129,8 @@ export class NodeFileSystem implements FileSystem {
   }
 
   /**
-   * Calls made during a sync of the directory share the next one: 1,000 new partitions are 1,000 entries in one
-   * directory.
+   * Calls made during a sync of the directory share the next sync, which matters when 1,000 new partitions are created
+   * in one directory.
    */
   async syncDirectory(path: string): Promise<void> {
     const syncs = this.#folderSyncs.get(path) ?? new CoalescedTask(() => this.#syncFolder(path))
@@ -287,7 +287,7 @@ function headOf(buffers: readonly Uint8Array[], bytesMax: number): readonly Uint
   return buffers
 }
 
-/** The remaining buffers: the kernel may take fewer bytes than it was given. */
+/** The buffers that remain after a partial write. */
 function dropWritten(buffers: readonly Uint8Array[], written: number): readonly Uint8Array[] {
   let skip = written
   for (const [index, buffer] of buffers.entries()) {

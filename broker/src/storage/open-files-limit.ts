@@ -1,7 +1,9 @@
-/** The limit of the C runtime; Windows reports none. */
+/** Determines how many files this process may have open. */
+
+/** The limit of the C runtime, used on Windows, which reports none. */
 const UNREPORTED_LIMIT = 8192
 
-/** Most files that this process may have open; infinite without a limit. Takes milliseconds. */
+/** The soft limit on open files; infinite if there is none. Takes milliseconds. */
 export function openFilesLimit(): number {
   const { userLimits } = process.report.getReport() as { userLimits?: { open_files?: { soft: number | string } } }
   const soft = userLimits?.open_files?.soft ?? UNREPORTED_LIMIT

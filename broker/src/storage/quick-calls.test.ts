@@ -33,7 +33,7 @@ function setUp(): {
   }
 }
 
-test('calls are made at once until one is slow, and again after a pause', async () => {
+test('calls run synchronously until one is slow, and again after a pause', async () => {
   const { call, endTurn, wait } = setUp()
   assert.equal(await call('first', 0.01), 'first at once')
   assert.equal(await call('slow', 8), 'slow at once')
@@ -43,7 +43,7 @@ test('calls are made at once until one is slow, and again after a pause', async 
   assert.equal(await call('last', 0.01), 'last at once')
 })
 
-test('a long turn of the event loop ends: further calls are made in the next ones, in their order', async () => {
+test('once a turn of the event loop exceeds its budget, further calls run in later turns, in order', async () => {
   const { call, endTurn } = setUp()
   const done: string[] = []
   for (let i = 1; i <= 12; i++) void call(`${i}`, 2).then(() => done.push(`${i}`))
@@ -59,7 +59,7 @@ test('a long turn of the event loop ends: further calls are made in the next one
   endTurn()
 })
 
-test('errors are those of the call', async () => {
+test('the error of a call is passed on', async () => {
   const quick = new QuickCalls({ nextTurn: () => undefined })
   const failing = (): never => {
     throw new Error('no room')

@@ -36,7 +36,10 @@ export class QuickCalls {
     this.#nextTurn = nextTurn
   }
 
-  /** @param atOnce the call on this thread. @param later the same through the thread pool. Errors: those of the call. */
+  /**
+   * @param atOnce the synchronous call.
+   * @param later the same call through the thread pool. Errors: those of the call.
+   */
   run<T>(atOnce: () => T, later: () => Promise<T>): Promise<T> {
     const nowMs = this.#nowMs()
     this.#beginTurn(nowMs)

@@ -46,7 +46,7 @@ test('after a failed write the store is reopened and the write repeated', async 
   assert.deepEqual(reported, ['an append to this store has failed', null])
 })
 
-test('on a full disk writes wait in their order until there is room', async () => {
+test('on a full disk writes wait in their order until there is space', async () => {
   const { disk, clock, reported, store } = recovering()
   let isFull = true
   disk.fails = () => isFull
@@ -70,7 +70,7 @@ test('on a full disk writes wait in their order until there is room', async () =
   assert.equal(disk.durableValue('k')?.toString(), 'c')
 })
 
-test('answered but unsynced writes are repeated after a failed sync', async () => {
+test('resolved but unsynced writes are replayed after a failed sync', async () => {
   const { disk, store } = recovering()
   disk.keptAfterFailedSync = () => 0
   await store.batch([put('k1')], { sync: false })

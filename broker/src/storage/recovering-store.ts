@@ -8,8 +8,8 @@
  * ```
  * Callers need not handle a full or failing disk, but must not acknowledge anything that depends on a write before it
  * has resolved. Waiting batches share one write and sync.
- * Invariant: batches take effect in the order of the calls, including failed ones. Invariant: after a failed write the
- * store is reopened, and everything that resolved without a sync is written again, before anything else.
+ * Invariant: batches take effect in the order of the calls, including those that are retried.
+ * Invariant: after a failed write, the store is reopened and all unsynced writes are replayed before any other write.
  */
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
@@ -21,15 +21,15 @@ export interface RecoveringStoreOptions {
   readonly clock: { schedule(delayMs: number, task: () => void): () => void }
   /** Called with the error when a write fails, and with null when writes work again. */
   readonly onFailure: (error: StoreError | null) => void
-  /** The store cannot recover: the process must exit. Called once. */
+  /** Called once if the store cannot recover. The process must then exit. */
   readonly onLost: (error: unknown) => void
 }
 
-/** Whether writes of a store wait for the disk, for callers that cannot wait with them. */
+/** Reports whether a store's writes are stalled by a disk problem, for callers that must not block on them. */
 export interface WriteStall {
-  /** The error that repeats; null while writes work, or the first retry after a failure runs. */
+  /** The recurring error; null while writes succeed, and during the first retry after a failure. */
   readonly stalledBy: StoreError | null
-  /** Calls `listener` when writes begin to wait. @returns a function that removes it. */
+  /** Calls `listener` when a stall begins. @returns a function that removes it. */
   onStall(listener: () => void): () => void
 }
 
@@ -46,7 +46,9 @@ interface WaitingBatch {
 
 /** Approximate size of one write. */
 const WRITE_BYTES = 1024 * 1024
-/** Unsynced bytes that are kept for {@link RecoveringStore.reopen}; beyond it a write is synced anyway. */
+/**
+ * Limit on unsynced bytes kept for replay after a reopen. Beyond it a write is synced even if that was not requested.
+ */
 const UNSYNCED_BYTES_MAX = 4 * 1024 * 1024
 const PAUSE_MIN_MS = 100
 const PAUSE_MAX_MS = 5000
@@ -61,10 +63,10 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
   /** Resolved writes that may not be synced. */
   #unsynced: StoreOperation[] = []
   #unsyncedBytes = 0
-  /** The last write failed with it: the store must be reopened. */
+  /** The error of the last write, if it failed. The store must then be reopened. */
   #failure: StoreError | null = null
   #stalledBy: StoreError | null = null
-  /** Set after {@link giveUp}: failures are final now. */
+  /** Set by {@link giveUp} or a permanent error, after which failed writes are not retried. */
   #end: unknown = null
   #endPause: () => void = () => undefined
 
@@ -106,7 +108,10 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
     }
   }
 
-  /** Resolves once stored, however long that takes. Errors: permanent ones of the store; all after {@link giveUp}. */
+  /**
+   * Resolves once stored, however long that takes. Errors: permanent store errors; any store error after
+   * {@link giveUp}.
+   */
   batch(operations: readonly StoreOperation[], { sync }: { readonly sync: boolean }): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ operations, sync, sizeBytes: sizeOf(operations), resolve, reject })
@@ -114,7 +119,7 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
     })
   }
 
-  /** Nothing to do: the store is reopened when needed. */
+  /** Only waits for writes in progress, because this class reopens the store when needed. */
   async reopen(): Promise<void> {
     await this.#writing
   }
@@ -123,9 +128,9 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
     return this.#end !== null
   }
 
-  /** The broker is stopping: from now on failed and waiting writes are refused. */
+  /** Stops retrying, because the broker is shutting down. From now on, writes that fail are rejected. */
   giveUp(): void {
-    this.#end ??= this.#failure ?? new StoreError('STORE_FAILED', 'the broker stops', { path: '', hint: '' })
+    this.#end ??= this.#failure ?? new StoreError('STORE_FAILED', 'the broker is shutting down', { path: '', hint: '' })
     this.#endPause()
     this.#wakeReaders()
   }
@@ -174,7 +179,7 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
     this.#noteUnsynced(sync ? [] : operations, sync ? 0 : sizeBytes)
   }
 
-  /** Also repeats writes that resolved without a sync, as the failure may have lost them. */
+  /** Reopens the store and replays the unsynced writes, which the failure may have lost. */
   async #reopen(): Promise<void> {
     const { store } = this.#options
     await store.reopen()
@@ -192,7 +197,7 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
     this.#unsyncedBytes += sizeBytes
   }
 
-  /** Throws unless the write should be repeated. */
+  /** Records a failed write. Throws unless it should be retried. */
   #failed(error: unknown): void {
     if (!(error instanceof StoreError && error.retriable)) {
       if (this.#end === null) this.#options.onLost(error)
@@ -211,7 +216,7 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
     }
   }
 
-  /** Resolves when reading may be repeated. Throws errors that do not come from the failed writes. */
+  /** Resolves when a failed read may be retried. Rethrows errors that are not caused by a failed write. */
   async #readable(error: unknown): Promise<void> {
     const mayPass = error instanceof StoreError && error.retriable && this.#failure !== null && this.#end === null
     if (!mayPass) throw error

@@ -1,10 +1,10 @@
 /**
  * Retries calls that failed for lack of file handles or memory until they succeed.
  *
- * EMFILE, ENFILE and ENOMEM do not indicate a disk fault: the call had no effect and works once other files are closed.
- * Without the retries they would count as disk errors and fail healthy replicas. Calls on open files need no handle and
- * are not repeated. Neither is a call whose `fdatasync` failed: the error is reported once, so a retry would hide the
- * loss.
+ * EMFILE, ENFILE and ENOMEM do not indicate a disk fault. The call had no effect and succeeds once other files are
+ * closed. Without the retries they would count as disk errors and fail healthy replicas. Calls on open files need no
+ * handle and are not retried. Neither is a call whose `fdatasync` failed, because the kernel reports that error only
+ * once and a retry would hide the loss.
  */
 import { pauseOn } from '../runtime/clock.ts'
 import { type DiskSpace, type FileSystem, type Shortage, shortageOf } from './file-system.ts'
@@ -14,7 +14,9 @@ export interface RetryingFileSystemOptions {
   readonly clock: { schedule(delayMs: number, task: () => void): unknown }
   /** Closes files that are open but unused. Called before each retry. */
   readonly release: () => void
-  /** Called with the shortage and its error when a call begins to wait and no other does; with null when none waits. */
+  /**
+   * Called with the shortage and its error when the first call starts waiting, and with null when the last one stops.
+   */
   readonly onShortage: (shortage: Exclude<Shortage, 'disk'> | null, error: unknown) => void
 }
 

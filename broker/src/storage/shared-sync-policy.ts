@@ -1,23 +1,28 @@
 /**
- * Decides when a shared sync is worth its cost, from the number of waiting requests and the measured duration of both kinds
- * of sync. It affects only speed: `SyncQueue` decides which requests may share.
+ * Decides when a shared sync is worth its cost, from the number of waiting requests and the measured duration of both
+ * kinds of sync. It affects only speed: `SyncQueue` decides which requests may share.
  */
 
 export interface SharedSyncPolicyOptions {
-  /** Separate syncs in flight at one time. */
+  /** Limit on concurrent separate syncs. */
   readonly separateCountMax: number
-  /** Waiting requests from which a sync is shared. */
+  /** Minimum number of waiting requests for a shared sync. */
   readonly sharedCountMin: number
 }
 
 /** `gather`: share, but first let the requests of the current event loop turn arrive. */
 export type SyncDecision = 'share' | 'gather' | 'separate'
 
-/** After a full shared sync, all requests share for this long: they come in bursts, whose first ones would not share. */
+/**
+ * After a shared sync with at least `sharedCountMin` requests, all requests share for this long. Requests come in
+ * bursts, and the first ones of each burst would otherwise be synced separately.
+ */
 const BUSY_MS = 500
 /** Weight of the newest separate sync in the moving average of their durations. */
 const NEWEST_WEIGHT = 1 / 16
-/** A shared sync is two system calls in sequence and saves CPU time, so it may take twice as long, plus timing noise. */
+/**
+ * A shared sync is two system calls in sequence and saves CPU time, so it may take twice as long, plus timing noise.
+ */
 const TOLERATED_FACTOR = 2
 const TOLERATED_NOISE_MS = 5
 /** Accumulated time beyond that tolerance at which shared syncs count as slower. Fast ones reduce it again. */

@@ -1,4 +1,4 @@
-/** Checks the key-value store of a data directory that no broker uses, such as a copy, without changing it. */
+/** Verifies the key-value store of an unused data directory, such as a backup, without modifying it. */
 import { cp, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -19,7 +19,7 @@ export async function verifyStore(dataDir: string): Promise<string | null> {
     const store = await LevelStore.open(folder)
     try {
       for await (const _ of store.iterate({ from: '', to: '\uffff' })) {
-        // Reading checks the row.
+        // Reading a row verifies its checksum.
       }
     } finally {
       await store.close()

@@ -47,7 +47,7 @@ function open(separateCountMax = 4, sharedCountMin = SHARED_COUNT_MIN) {
 
 const names = (count: number, prefix = ''): string[] => Array.from({ length: count }, (_, index) => prefix + index)
 
-test('a few files are synced by themselves, in order, as many at a time as allowed', async () => {
+test('a few files are synced separately, in order, up to the concurrency limit', async () => {
   const { separate, shared, outcomes, request } = open(2)
   for (const name of names(5)) request(name)
   assert.equal(separate.length, 2)
@@ -62,7 +62,7 @@ test('a few files are synced by themselves, in order, as many at a time as allow
   assert.equal(shared.length, 0)
 })
 
-test('many that wait share one sync, and those that come while it runs share the next one', async () => {
+test('many waiting requests share one sync, and those that arrive during it share the next one', async () => {
   const { separate, shared, outcomes, request } = open(1)
   const first = names(SHARED_COUNT_MIN + 1, 'a')
   for (const name of first) request(name)
@@ -82,7 +82,7 @@ test('many that wait share one sync, and those that come while it runs share the
   assert.equal(separate.length, 1)
 })
 
-test('for half a second after many have shared a sync, the few of one turn share one too', async () => {
+test('for half a second after a large shared sync, even a few requests in one turn share a sync', async () => {
   const { clock, separate, shared, outcomes, request } = open(1)
   for (const name of names(SHARED_COUNT_MIN + 1)) request(name)
   separate[0]!.end()

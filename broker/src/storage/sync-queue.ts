@@ -1,16 +1,18 @@
 /**
- * Schedules the syncs of one file system: a bounded number of separate `fdatasync` calls, or one shared sync (`syncfs`) for
- * all waiting files. With hundreds of busy partitions, separate syncs cost more CPU time than all other work on their batches.
+ * Schedules the syncs of one file system: a bounded number of separate `fdatasync` calls, or one shared sync (`syncfs`)
+ * for all waiting files. With hundreds of busy partitions, separate syncs cost more CPU time than all other work on
+ * their batches.
  *
- * Linux records a write-back error twice, on the file and on the file system, and reports each record once. The lost pages
- * count as clean, so the `syncfs` after a failed one succeeds without writing them. Only the file's own `fdatasync` still
- * reports the loss.
+ * Linux records a write-back error twice, on the file and on the file system, and reports each record once. The lost
+ * pages count as clean, so the `syncfs` after a failed one succeeds without writing them. Only the file's own
+ * `fdatasync` still reports the loss.
  *
  * Invariant: a request is fulfilled by a sync that began after it.
- * Invariant: at most one shared sync is in flight, abandoned or not, so each result is known before the next one begins.
- * Invariant: after a shared sync has failed or was abandoned, a descriptor shares again only once a separate sync, begun
- * after that shared sync ended, has succeeded. This includes descriptors that are opened later, because their file may have
- * been written through an earlier one.
+ * Invariant: at most one shared sync is in flight, abandoned or not, so each result is known before the next one
+ * begins.
+ * Invariant: after a shared sync has failed or was abandoned, a descriptor shares again only once a separate sync,
+ * begun after that shared sync ended, has succeeded. This includes descriptors that are opened later, because their
+ * file may have been written through an earlier one.
  * Invariant: only a separate sync fails a request. The error of a shared sync may belong to another program's file.
  */
 import type { Clock } from '../runtime/clock.ts'
@@ -18,16 +20,16 @@ import type { EventLog } from '../runtime/event-log.ts'
 import { SharedSyncPolicy } from './shared-sync-policy.ts'
 
 export interface SyncQueueOptions {
-  /** Separate syncs in flight at one time; >= 1. */
+  /** Limit on concurrent separate syncs; at least 1. */
   readonly separateCountMax: number
   /**
-   * Makes durable what was written to the file system, files and names, before the call. Rejects if any write-back has
-   * failed since the previous call. Resolves to false if shared syncs are not available.
+   * Syncs all file content and directory entries written to the file system before the call. Rejects if any write-back
+   * has failed since the previous call. Resolves to false if shared syncs are not available.
    */
   readonly syncAll: () => Promise<boolean>
   readonly clock: Pick<Clock, 'monotonicMs' | 'schedule'>
   readonly logger: Pick<EventLog, 'info' | 'warn'>
-  /** Waiting requests from which a sync is shared; default {@link SHARED_COUNT_MIN}. */
+  /** Minimum number of waiting requests for a shared sync; default {@link SHARED_COUNT_MIN}. */
   readonly sharedCountMin?: number
 }
 
@@ -52,7 +54,7 @@ type SharedOutcome = 'synced' | 'failed' | 'abandoned' | 'unavailable'
 
 /** With fewer waiting requests, separate syncs are faster. */
 export const SHARED_COUNT_MIN = 24
-/** Requests stop waiting for a shared sync after this time: it also writes the dirty pages of other programs. */
+/** Timeout for a shared sync, which may be slow because it also writes the dirty pages of other programs. */
 export const SHARED_TIMEOUT_MS = 3000
 
 export class SyncQueue {
@@ -66,9 +68,9 @@ export class SyncQueue {
   /** Number of shared syncs that have ended after they failed or were abandoned. */
   #epoch = 0
   #separateCount = 0
-  /** Requests wait for a shared sync that runs or is about to. New shareable ones wait for the next. */
+  /** Whether requests are waiting for a running or imminent shared sync. New shareable requests wait for the next. */
   #isSharing = false
-  /** A shared sync is in flight, possibly an abandoned one. */
+  /** Whether a shared sync is in flight, possibly an abandoned one. */
   #isSyncingAll = false
 
   constructor(options: SyncQueueOptions) {
@@ -185,7 +187,7 @@ export class SyncQueue {
     })
   }
 
-  /** Any file may have lost data, whether it is waiting for a sync or requests one later. */
+  /** Requires a separate sync from every descriptor, waiting or not, because any file may have lost data. */
   #beginEpoch(): void {
     this.#epoch++
     this.#requireSeparateSyncs(this.#shareable.splice(0))

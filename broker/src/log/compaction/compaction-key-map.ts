@@ -1,5 +1,5 @@
 /**
- * Maps keys to the offset of each key's last record, in 24 bytes a key: open addressing in one array.
+ * Maps each key to the offset of its last record, using open addressing in one array with 24 bytes per entry.
  *
  * ```
  *  entry, 24 bytes   [ fingerprint: 4 words ][ offset + 1: low word, high word ]       offset + 1 = 0: a free entry
@@ -17,7 +17,7 @@ const LOW_WORD = 4
 const HIGH_WORD = 5
 const FINGERPRINT_BYTES = 16
 const SHORT_KEY_BYTES_MAX = 15
-/** In the last byte of a fingerprint, where short keys have their length. */
+/** Marks a hashed fingerprint in its last byte, where short keys store their length. */
 const HASHED = 0xff
 const TWO_32 = 0x1_0000_0000
 const LOAD_MAX = 0.75
@@ -92,7 +92,7 @@ export class KeyMap {
   }
 }
 
-/** Hashes a fingerprint: those of short keys are mostly digits and zeros. */
+/** Hashes a fingerprint, because those of short keys are poorly distributed: mostly digits and zeros. */
 function mix(a: number, b: number, c: number, d: number): number {
   let mixed =
     Math.imul(a, 0x85eb_ca6b) ^ Math.imul(b, 0xc2b2_ae35) ^ Math.imul(c, 0x27d4_eb2f) ^ Math.imul(d, 0x1656_67b1)

@@ -35,7 +35,7 @@ function transaction(subject: CompactedLog, producerEpoch: number, key: string, 
 
 const BIG = { segmentBytesMax: 100_000 }
 
-test('what transactions leave behind becomes one batch, and markers stay that end something', async () => {
+test('emptied transactions are merged into one batch, and markers that are still needed are kept', async () => {
   const subject = await CompactedLog.open(new FakeFileSystem(), undefined, BIG)
   for (let epoch = 0; epoch < 5; epoch++) transaction(subject, epoch, 'k', epoch !== 2)
   await round(subject)
@@ -47,7 +47,7 @@ test('what transactions leave behind becomes one batch, and markers stay that en
   await subject.check()
 })
 
-test('a run ends where a leader epoch does, at batches that are remembered, and at the end of what all replicas have', async () => {
+test('a run ends at an epoch boundary, at batches in the producer state, and at the replicated end', async () => {
   const subject = await CompactedLog.open(new FakeFileSystem(), undefined, BIG)
   for (let index = 0; index < 4; index++) subject.push([{ key: 'k', value: `${index}` }])
   for (let index = 0; index < 8; index++) subject.push([{ key: 'k', value: `${index}` }], 2)
@@ -61,7 +61,7 @@ test('a run ends where a leader epoch does, at batches that are remembered, and 
   await subject.check()
 })
 
-test('a round ends before it removes what a replica needs that has joined meanwhile', async () => {
+test('a round fails rather than remove data that a newly joined replica needs', async () => {
   const subject = await CompactedLog.open(new FakeFileSystem(), undefined, BIG)
   for (let epoch = 0; epoch < 5; epoch++) transaction(subject, epoch, 'k')
   await round(subject)
@@ -72,7 +72,7 @@ test('a round ends before it removes what a replica needs that has joined meanwh
   assert.deepEqual([await layout(subject), asked], [`${before} 11`, [11]])
 })
 
-test('whatever producers did, the log has all records, no transaction without its marker, and a bounded size', async () => {
+test('after any producer history the log has all records, a marker for each transaction, and a bounded size', async () => {
   for (const seed of fixedSeeds(30)) {
     const random = seededRandom(seed)
     const pick = (count: number): number => Math.floor(random() * count)

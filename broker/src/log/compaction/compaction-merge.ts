@@ -1,16 +1,16 @@
 /**
- * Merges runs of batches without records, and of transaction markers that end nothing any more, into one empty batch.
+ * Merges each run of empty batches and obsolete transaction markers into one empty batch.
  *
  * ```
  *  before   [100 emptied][101 marker][102..104 emptied][105 marker][106 record of 7][107 marker of 7]
  *  after    [100 ................................. 105 empty       ][106 record of 7][107 marker of 7]
  * ```
- * Otherwise each transaction would leave a header and a marker indefinitely. Runs have one leader epoch, so that no
- * boundary of an epoch is lost. A marker is removed only after all batches of its transaction: those that an earlier
- * round has emptied, and that are merged themselves. So a consumer that reads from the start finds the marker of each
- * transaction that remains. Batches that the producer state remembers stay: a replica that copies the log must reject
- * the same duplicates.
- * Invariant: the batches of a round come in the order of the log, from its first segment on.
+ * Otherwise each transaction would leave a header and a marker indefinitely. A run never spans leader epochs, so no
+ * epoch boundary is lost. A marker is removed only after all batches of its transaction were emptied by an earlier
+ * round and are merged too, so a consumer that reads from the start finds the marker of every remaining transaction.
+ * Batches that the producer state tracks are kept, because a replica that copies the log must detect the same
+ * duplicates.
+ * Invariant: a round adds batches in log order, starting with the first segment.
  */
 import {
   baseOffsetOf,
@@ -27,7 +27,7 @@ import {
   transactionMarkerIn,
 } from '@stratalog/proto/records'
 
-/** Consecutive batches, and the one that takes their place. */
+/** A run of consecutive batches, and the batch that replaces them. */
 export interface MergedRun {
   /** Bytes [from, to) of the chunk. */
   readonly from: number
@@ -42,13 +42,13 @@ interface Run {
   readonly baseOffset: number
   endOffset: number
   count: number
-  /** A replica that has older batches from elsewhere may miss what was removed here. */
+  /** Whether tombstones or markers were removed, which a replica that copied older batches elsewhere would miss. */
   hasRemoved: boolean
   hasTransactional: boolean
 }
 
 export class BatchMerger {
-  /** Base offsets. */
+  /** Base offsets of the batches that the producer state tracks. */
   readonly #remembered: ReadonlySet<number>
   /** Producers whose current transaction has a batch that is kept. */
   readonly #open = new Set<number>()
@@ -58,7 +58,11 @@ export class BatchMerger {
     this.#remembered = remembered
   }
 
-  /** Adds the next batch of a chunk, as an earlier round has left it. @param end batches that reach beyond it stay. @returns the run that ends before it. */
+  /**
+   * Adds the next batch of a chunk, before this round has filtered it.
+   * @param end batches that extend beyond this offset are kept.
+   * @returns the run that ends before this batch, if any.
+   */
   add(bytes: Buffer, at: number, end: number): MergedRun | null {
     const isRemovable = lastOffsetOf(bytes, at) < end && this.#isRemovable(bytes, at)
     const run = this.#run
@@ -72,7 +76,7 @@ export class BatchMerger {
     return ended
   }
 
-  /** The chunk ends here. @returns its last run. */
+  /** Called at the end of a chunk. @returns its last run, if any. */
   finish(bytes: Buffer): MergedRun | null {
     const run = this.#run
     this.#run = null
@@ -88,7 +92,7 @@ export class BatchMerger {
     return transactionMarkerIn(bytes, at) !== null && !this.#open.has(producerIdOf(bytes, at)!)
   }
 
-  /** A batch with the transactional bit stays. */
+  /** Updates the open transactions for a transactional batch that is kept. */
   #follow(bytes: Buffer, at: number): void {
     const producerId = producerIdOf(bytes, at)
     if (producerId === null) return

@@ -1,7 +1,7 @@
 /**
  * Writes the compacted file of a segment next to the original, then replaces the original with it.
  *
- * The new file's name ends in `.tmp` until then: a start after a crash deletes it.
+ * Until then the new file's name ends in `.tmp`, so recovery deletes it after a crash.
  */
 import { invariant } from '@stratalog/proto'
 import { lastOffsetOf, sizeOf } from '@stratalog/proto/records'
@@ -14,7 +14,7 @@ import { Segment } from '../segment.ts'
 
 export class CompactionOutput {
   readonly path: string
-  /** The new segment, its indexes in memory. */
+  /** The new segment, whose indexes are still in memory. */
   readonly fresh: Segment
   readonly #core: LogCore
   readonly #file: FileHandle
@@ -72,7 +72,7 @@ export class CompactionOutput {
       await this.#close()
       if (await fileSystem.exists(this.path)) await fileSystem.remove(this.path)
     } catch {
-      // The directory was deleted or the disk is failing: the caller reports the first error.
+      // The directory was deleted or the disk is failing. The caller reports the original error.
     }
   }
 
@@ -89,9 +89,9 @@ export class CompactionOutput {
  * ```
  *  checkpoint: the file may be either ── old indexes removed ── rename ── directory synced ── new indexes ── checkpoint
  * ```
- * The next start tells the two files apart by their sizes; either is valid. Missing indexes are rebuilt when needed.
- * Runs in a step of the writer loop; readers that used both files start again (LogCore.holds).
- * @param old segment of the log. @param output has the same offsets, and is synced.
+ * Recovery distinguishes the two files by their sizes; either is valid. Missing indexes are rebuilt when needed.
+ * Runs in a step of the writer loop. Reads that overlap the replacement are retried (LogCore.holds).
+ * @param old a sealed segment of the log. @param output covers the same offsets, and is synced.
  *
  * Durable when it resolves. Errors: LOG_DISK_FULL, with nothing changed; those of the file system, after which the log
  * has failed.
@@ -130,7 +130,10 @@ export async function replaceSegment(
   await core.retryWhileFull(() => checkpointer.rewrite())
 }
 
-/** The markers that aborted transactions were merged. Readers had the entries until now, as the records may have been in the old file. */
+/**
+ * Deletes the aborted-transaction index once all abort markers have been merged away. It was kept until the rename,
+ * because readers of the old file needed its entries.
+ */
 async function removeAbortedIndex({ fileSystem }: LogCore, { abortedIndex }: Segment): Promise<void> {
   if (abortedIndex === null) return
   abortedIndex.forget()

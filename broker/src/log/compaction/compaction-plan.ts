@@ -29,17 +29,17 @@ export interface CompactionPlan {
   readonly cleanedEnd: Offset
   /** End of the dirty part and of a segment; equal to `cleanedEnd` if nothing is dirty. */
   readonly end: Offset
-  /** Bytes of dirty segments / bytes of all segments below `end`. */
+  /** The size of the dirty segments divided by the size of all segments below `end`. */
   readonly dirtyRatio: number
-  /** Clean segments have expired tombstones. */
+  /** Whether any clean segment has expired tombstones. */
   readonly hasDueTombstones: boolean
-  /** Time by which the oldest record that is not compacted has exceeded `max.compaction.lag.ms`; null if it has not reached it. */
+  /** Time by which the oldest uncompacted record has exceeded `max.compaction.lag.ms`; null if it is younger. */
   readonly overdueMs: number | null
-  /** The active segment must be rolled, for its records to be compacted in time. */
+  /** Whether the active segment must be rolled so that its records are compacted in time. */
   readonly isRollDue: boolean
 }
 
-/** @param committedEnd end of what is committed and durable. */
+/** @param committedEnd end of the committed and durable data. */
 export function planCompaction(
   segments: readonly CompactionSegment[],
   cleanedEnd: Offset,
@@ -58,7 +58,7 @@ export function planCompaction(
       hasDueTombstones ||= (segment.cleaned?.tombstoneCount ?? 0) > 0 && tombstonesAreDue(segment, config, nowMs)
       continue
     }
-    // Clocks differ: records dated slightly ahead count as new.
+    // Because of clock skew, timestamps may be slightly in the future. Such records have age 0.
     const ageMs = Math.max(0, nowMs - (segment.newestMs ?? nowMs))
     if (ageMs < config.minCompactionLagMs) break
     dirtyBytes += segment.sizeBytes
@@ -82,8 +82,9 @@ function overdueMsOf(
 }
 
 /**
- * A sealed segment waits until its newest record is `minCompactionLagMs` old, so it is rolled that much earlier. Not before half of the
- * maximum lag: with equal lags every check would begin a new segment.
+ * The age at which the active segment is rolled. A sealed segment waits until its newest record is `minCompactionLagMs`
+ * old, so it is rolled that much earlier than the maximum lag. The result is at least half the maximum lag, because
+ * with equal lags every check would otherwise roll a segment.
  */
 function rollAgeMs({ minCompactionLagMs, maxCompactionLagMs }: CompactionConfig): number {
   return Math.max(maxCompactionLagMs - minCompactionLagMs, maxCompactionLagMs / 2)

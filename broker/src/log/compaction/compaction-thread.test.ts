@@ -33,7 +33,7 @@ test('the thread gives the same results as the inline engine', async () => {
   await thread.close()
 })
 
-test('the thread reports damage as a ChunkFault and takes further requests', async () => {
+test('the thread reports corruption as a ChunkFault and accepts further requests', async () => {
   const thread = new CompactionThread()
   const disk = new FakeFileSystem()
   const subject = await filled(disk)
@@ -48,7 +48,7 @@ test('the thread reports damage as a ChunkFault and takes further requests', asy
   await thread.close()
 })
 
-test('the thread removes aborted records, keeps what they seem to replace, and merges what is empty', async () => {
+test('the thread removes aborted records, keeps earlier records of their keys, and merges empty batches', async () => {
   const thread = new CompactionThread()
   const subject = await CompactedLog.open(new FakeFileSystem(), undefined, { segmentBytesMax: 200_000 })
   const { log } = subject

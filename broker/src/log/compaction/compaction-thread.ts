@@ -1,9 +1,9 @@
 /**
- * Runs compaction in a thread of its own: the broker's main thread reads and writes, this one hashes, decompresses and
- * compresses.
+ * Runs the CPU work of compaction in a worker thread. The broker's main thread does the I/O; the worker hashes,
+ * decompresses and compresses.
  *
- * The thread starts with the first round and ends after a pause, so brokers without compacted topics have none. Chunks
- * are copied once, into memory that is transferred. One round at a time.
+ * The thread starts with the first round and exits when idle, so brokers without compacted topics have none. Each chunk
+ * is copied once, into a buffer that is transferred. It runs one round at a time.
  */
 import { existsSync } from 'node:fs'
 import { Worker } from 'node:worker_threads'
@@ -19,7 +19,7 @@ import {
 } from './compaction-work.ts'
 import type { CompactionReply, CompactionRequest, SentChunk } from './compaction-worker.ts'
 
-/** ms until an idle thread ends. */
+/** Time after which an idle thread is terminated. */
 const IDLE_MS = 30_000
 
 export class CompactionThread implements CompactionEngine {
@@ -61,7 +61,7 @@ export class CompactionThread implements CompactionEngine {
     this.#idleTimer.unref()
   }
 
-  /** The next round starts a new thread. */
+  /** Terminates the thread. The next round starts a new one. */
   async close(): Promise<void> {
     clearTimeout(this.#idleTimer)
     const worker = this.#worker

@@ -6,9 +6,9 @@
  *  2. filter   every batch from the log start to the mapped end: removes a record if the map has a later one of its key,
  *              and merges batches that an earlier round has emptied
  * ```
- * Records of aborted transactions are removed, and never replace others. Batches are checked as when they are read: a
- * corrupt one must not get a valid CRC. Records without a key stay, and so do batches whose records cannot be decoded.
- * No I/O. Runs in its own thread in production (compaction-thread.ts), on the calling one in simulations.
+ * Records of aborted transactions are removed and never supersede others. Batches are validated as on a read, because a
+ * corrupt one must not be rewritten with a valid CRC. Records without a key are kept, as are batches whose records
+ * cannot be decoded. No I/O. Runs in a worker thread in production (compaction-thread.ts), and inline in simulations.
  */
 import { isStratalogError } from '@stratalog/proto'
 import {
@@ -34,14 +34,14 @@ export interface CompactionChunk {
   readonly baseOffset: number
   /** The first batch has this leader epoch or a later one; 0 if unknown. */
   readonly leastEpoch: number
-  /** Transactions whose records are removed, and replace none. Default none. */
+  /** Aborted transactions, whose records are removed and supersede no others. Default none. */
   readonly aborted?: readonly AbortedTransaction[]
 }
 
 export interface RoundStart {
-  /** Number of offsets in the dirty part: an upper bound of its keys. */
+  /** Number of offsets in the dirty part, which is an upper bound on its keys. */
   readonly offsetCount: number
-  /** Limit of the map, exceeded only if the keys of a single batch need more. */
+  /** Size limit of the key map, exceeded only if the keys of a single batch need more. */
   readonly mapBytesMax: number
   /** Base offsets of batches that are not merged with others. Default none. */
   readonly remembered?: ReadonlySet<number>
@@ -50,16 +50,16 @@ export interface RoundStart {
 export interface MappedChunk {
   /** End of the mapped part (exclusive). */
   readonly mappedEnd: number
-  /** The next batch did not fit the map. */
+  /** Whether mapping stopped because the next batch did not fit. */
   readonly isFull: boolean
 }
 
 export interface FilterRequest extends CompactionChunk {
   /** Batches at or above this offset stay unchanged. */
   readonly end: number
-  /** Tombstones below it are removed even if nothing replaces them; 0 = none. */
+  /** Tombstones below this offset are removed even if no later record supersedes them; 0 removes none. */
   readonly tombstonesEnd: number
-  /** Empty batches below it are merged; 0 = none. */
+  /** Empty batches below this offset are merged; 0 merges none. */
   readonly mergeEnd: number
 }
 
@@ -98,7 +98,7 @@ export interface CompactionEngine {
   end(): void | Promise<void>
 }
 
-/** Works on the calling thread. */
+/** An engine that runs on the calling thread. */
 export class InlineCompactionEngine implements CompactionEngine {
   #map: KeyMap | null = null
   #merger = new BatchMerger(NONE)
@@ -149,7 +149,7 @@ export class InlineCompactionEngine implements CompactionEngine {
     this.#map = null
   }
 
-  /** An empty map grows if a single batch needs more. */
+  /** Whether the map can hold `keyCount` more keys. An empty map is enlarged if a single batch needs it. */
   #hasRoomFor(keyCount: number): boolean {
     const map = this.#map!
     if (map.keyCount + keyCount <= map.keyCountMax) return true

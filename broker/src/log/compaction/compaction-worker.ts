@@ -1,4 +1,4 @@
-/** Entry point of the compaction thread; compaction-thread.ts is its other end. */
+/** Entry point of the compaction worker thread, which serves requests from compaction-thread.ts. */
 import { parentPort } from 'node:worker_threads'
 import { invariant } from '@stratalog/proto'
 import {
@@ -11,12 +11,12 @@ import {
   type RoundStart,
 } from './compaction-work.ts'
 
-/** Its memory is transferred. */
+/** A chunk whose buffer is transferred to the worker. */
 export type SentChunk = Omit<CompactionChunk, 'bytes'> & { readonly bytes: Uint8Array }
 
 export type FilterEnds = Omit<FilterRequest, keyof CompactionChunk>
 
-/** One at a time, with one reply each. */
+/** Requests are sent one at a time, and each gets one reply. */
 export type CompactionRequest =
   | { readonly kind: 'begin'; readonly start: RoundStart }
   | { readonly kind: 'map'; readonly chunk: SentChunk }
@@ -69,7 +69,7 @@ port.on('message', (request: CompactionRequest) => {
   } catch (error) {
     reply = failure(error)
   }
-  // Large buffers are transferred, small ones copied, as they share a pool.
+  // Large buffers are transferred. Small ones are copied, because they are slices of Node's shared pool.
   const bytes = reply.kind === 'filtered' ? reply.bytes : null
   const owns = bytes !== null && bytes.byteLength === bytes.buffer.byteLength
   port.postMessage(reply, owns ? [bytes.buffer as ArrayBuffer] : [])

@@ -192,7 +192,7 @@ test('the last record of the log stays, even if it is an expired tombstone', asy
   assert.deepEqual([tombstoneCount, recordCount], [0, 1])
 })
 
-test('a tombstone that a later record replaces is removed at once', async () => {
+test('a tombstone that a later record replaces is removed immediately', async () => {
   const subject = await CompactedLog.open(new FakeFileSystem())
   subject.push([{ key: 'a', value: null }])
   subject.push([{ key: 'a', value: 'back' }])
@@ -216,7 +216,7 @@ test('with a small map compaction takes several rounds, each of which makes prog
   assert.equal((await subject.check()).recordCount, 40 + (subject.log.logEndOffset - dirtyEnd))
 })
 
-test('a batch with more keys than the map holds is compacted all the same', async () => {
+test('a batch with more keys than the map holds is still compacted', async () => {
   const subject = await CompactedLog.open(new FakeFileSystem(), undefined, { segmentBytesMax: 100_000 })
   const many = Array.from({ length: 500 }, (_, index) => ({ key: `key ${index}`, value: 'v' }))
   subject.push(many)
@@ -289,7 +289,7 @@ test('reads, searches by time and scrubbing run while segments are replaced', as
   assert.equal(model.endOffset, log.logEndOffset)
 })
 
-test('a damaged batch is reported and not rewritten; after one bad read the round is repeated', async () => {
+test('a corrupt batch is reported and not rewritten; after a transient read error the round is retried', async () => {
   const disk = new FakeFileSystem()
   const subject = await CompactedLog.open(disk)
   await fill(subject, 30)

@@ -6,21 +6,22 @@
  *  2. filter  [ log start ......... mappedEnd )     segment after segment, oldest first, each replaced when it is done
  *  3. record  cleanedEnd = mappedEnd
  * ```
- * The log is the Raft log, so a batch keeps base offset, last offset, leader epoch and producer. If it loses all
- * records, its header remains until a later round merges it with its neighbours (compaction-merge.ts), once all
- * replicas have them. Replicas that compact at different times have different batches then: raft-storage.ts splits
- * merged ones where another replica needs that. Segments are not merged. Records of aborted transactions are removed in
- * the first round that reaches them.
+ * The log is the Raft log, so a batch keeps its base offset, last offset, leader epoch and producer. If it loses all
+ * its records, its header remains until a later round merges it with its neighbours (compaction-merge.ts), once all
+ * replicas have them. Replicas that compact at different times can therefore have different batches; raft-storage.ts
+ * splits merged ones where another replica needs that. Segments are not merged. Records of aborted transactions are
+ * removed in the first round that reaches them.
  *
  * Invariant: nothing changes at or above the committed and durable end, nor in the active segment, and corrupt batches
  * are never rewritten.
- * Invariant: a tombstone is removed only after an earlier round had it in its map, so no older record of its key is
- * left, and only if all replicas have it, so that none keeps a deleted record. The same holds for markers of
- * transactions.
- * Invariant: the last data record of the log stays, tombstone or not, so that the visible end follows a record that
- * readers get. Runs in parallel to the writer loop and readers; only replacing a file and recording the cleaned end are
- * steps of the writer loop. After a crash some segments are compacted and the cleaned end is unchanged: the next round
- * does the rest. Memory: one or two chunks, and the map. Source: Kafka LogCleaner, Cleaner.cleanSegments.
+ * Invariant: a tombstone is removed only after an earlier round has mapped it, so that no older record of its key is
+ * left, and only if all replicas have it, so that none keeps a deleted record. The same holds for transaction markers.
+ * Invariant: the last data record of the log is kept, even if it is a tombstone, so that the visible end always follows
+ * a readable record.
+ *
+ * A round runs concurrently with the writer loop and readers; only replacing a file and recording the cleaned end are
+ * steps of the writer loop. After a crash, some segments are compacted and the cleaned end is unchanged, so the next
+ * round does the rest. Memory: one or two chunks, and the key map. Source: Kafka LogCleaner, Cleaner.cleanSegments.
  */
 import { invariant, type Offset, toOffset, withResolvers } from '@stratalog/proto'
 import { lastOffsetOf, leaderEpochOf } from '@stratalog/proto/records'
@@ -40,15 +41,15 @@ import { ChunkFault, type CompactionChunk, type CompactionEngine } from './compa
 export interface CompactionRound {
   readonly engine: CompactionEngine
   readonly config: CompactionConfig
-  /** End of what is committed and durable in this replica, and part of no undecided transaction. */
+  /** End of the records that are committed, durable on this replica, and not part of an undecided transaction. */
   readonly committedEnd: Offset
-  /** End of what every replica has on disk (exclusive): tombstones and empty batches at or above it stay. */
+  /** Exclusive end of the data that every replica has on disk. Tombstones and empty batches at or above it are kept. */
   readonly replicatedEnd: number
   /**
-   * Whether that still holds below `end` for all followers of this replica, as new ones may have joined. Default true.
+   * Rechecks that all followers have the log below `end`, because new ones may have joined. Default: always true.
    */
   readonly isReplicated?: (end: number) => boolean
-  /** Base offsets of batches that are not merged with others. Null: none are merged. */
+  /** Base offsets of batches that must not be merged with others. Null disables merging. */
   readonly remembered: ReadonlySet<number> | null
   readonly mapBytesMax: number
   /** Called with the number of bytes read or written; resolves when the round may continue. */
@@ -57,7 +58,7 @@ export interface CompactionRound {
 
 export interface CompactionReport {
   readonly cleanedEnd: Offset
-  /** The map could not hold the whole dirty part: another round is due. */
+  /** Whether another round is due because the map could not hold the whole dirty part. */
   readonly hasMore: boolean
   /** Segments that were replaced, and their bytes before and after. */
   readonly replacedCount: number
@@ -68,12 +69,12 @@ export interface CompactionReport {
 
 const CHUNK_BYTES = 1024 * 1024
 
-/** The work of a round on one segment. */
+/** The parameters for filtering one segment. */
 interface FilterPass {
   readonly mappedEnd: Offset
-  /** Its tombstones have expired. */
+  /** Whether the segment's tombstones have expired. */
   readonly isDue: boolean
-  /** All segments from the first one on are filtered. */
+  /** Whether the log has a dirty part, in which case the round filters every segment from the log start. */
   readonly isDirty: boolean
 }
 
@@ -153,7 +154,7 @@ export class Compaction {
     return mappedEnd
   }
 
-  /** Removes replaced records from every segment; without a dirty part, only expired tombstones. */
+  /** Removes superseded records from every segment. Without a dirty part, removes only expired tombstones. */
   async #filterSegments({ cleanedEnd, end }: CompactionPlan, mappedEnd: Offset): Promise<void> {
     const { config, committedEnd } = this.#round
     const nowMs = this.#core.options.clock.nowMs()
@@ -173,7 +174,7 @@ export class Compaction {
     const lastRecord = this.#core.controlRuns.visibleEnd(committedEnd) - 1
     const removableEnd = Math.max(0, Math.min(replicatedEnd, lastRecord))
     const tombstonesEnd = isDue ? Math.min(removableEnd, segment.endOffset) : 0
-    // Whether a marker ends anything depends on all segments before it.
+    // Merging needs a pass from the log start, because earlier segments determine whether a marker is obsolete.
     const mergeEnd = isDirty && remembered !== null ? removableEnd : 0
     let output: CompactionOutput | null = null
     let tombstoneCount = 0
@@ -216,7 +217,7 @@ export class Compaction {
     await this.#throttle(bytes.length)
   }
 
-  /** @param replicatedEnd what was removed below it relies on all replicas having it. */
+  /** @param replicatedEnd the offset below which all replicas must have the log for the removals to be safe. */
   async #replace(segment: Segment, output: CompactionOutput, replicatedEnd: number): Promise<void> {
     await output.sync()
     await this.#core.steps.run(async () => {
@@ -250,13 +251,13 @@ export class Compaction {
       try {
         await this.#checkpointer.rewrite()
       } catch (error) {
-        // The next checkpoint records it too.
+        // A shortage is ignored, because the next checkpoint also records the progress.
         if (shortageOf(error) === null) throw error
       }
     })
   }
 
-  /** Null if retention has deleted the segment. */
+  /** Calls `use` with the segment's file. Returns null if retention has deleted the segment. */
   async #reading<T>(segment: Segment, use: (file: FileHandle) => Promise<T>): Promise<T | null> {
     if (!this.#core.segments.includes(segment)) return null
     try {
@@ -290,7 +291,7 @@ export class Compaction {
 
   /** The CRC does not cover the epoch, and the compaction thread can only check that epochs ascend. */
   async #checkEpoch(segment: Segment, buffer: Buffer, at: number, offset: number): Promise<void> {
-    // Epochs of deleted batches are forgotten, also if the log begins in the middle of a segment.
+    // The epoch cache has no entries below the log start, which may lie in the middle of a segment.
     if (offset < this.#core.logStartOffset) return
     const epoch = this.#core.epochs.epochAt(toOffset(offset))
     const stamped = leaderEpochOf(buffer, at)
@@ -317,7 +318,7 @@ export class Compaction {
     }
   }
 
-  /** Fails the round. Reads the segment again first, which reports the corruption unless it was only a bad read. */
+  /** Fails the round. First rereads the segment, which reports the corruption unless it was a transient read error. */
   async #fault(segment: Segment, offset: number, reason: string): Promise<never> {
     this.#assertRunning()
     // The corruption may begin before the position where it was detected.

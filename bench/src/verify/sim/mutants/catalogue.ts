@@ -1,5 +1,5 @@
 /**
- * All mutants of the broker: of the log and its disk, the stored replication state, the served data, and lost replicas.
+ * The broker's mutants: deliberate bugs in the log, storage, replication, read path and handling of lost replicas.
  */
 import type { BrokerFaultKind } from '@stratalog/broker/simulation'
 import { type Mutant, plant } from './mutant.ts'
@@ -55,7 +55,7 @@ const MANY_GROUPS: Mutant['focus'] = {
   faultyMs: 20_000,
 }
 
-/** In the order of the table. */
+/** In the order in which results are reported. */
 export const MUTANTS: readonly Mutant[] = [
   plant(
     'accepts-before-the-sync',
@@ -362,7 +362,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...TRANSACTION_MUTANTS,
 ]
 
-/** A few that are caught within seconds, for CI. */
+/** Mutants that are caught within seconds, for CI. */
 export const QUICK_MUTANTS: readonly string[] = [
   'accepts-before-the-sync',
   'hard-state-not-synced',
