@@ -75,10 +75,10 @@ import { TopicNames } from './topics/topic-names.ts'
 import { TopicSettings } from './topics/topic-settings.ts'
 import { TransactionServices } from './transactions/transaction-services.ts'
 
-/** From the broker's configuration. */
+/** Settings from the broker's configuration. */
 export interface ClientSettings {
   readonly rack: string
-  /** Whether clients that name their rack may read from followers. */
+  /** Whether clients that specify their rack may read from followers. */
   readonly selectsReplicas: boolean
   readonly fetchSessionLimits: SessionLimits
   /** Limits the received but unacknowledged batches of all connections. */
@@ -87,9 +87,9 @@ export interface ClientSettings {
   readonly fetchMemory: FetchMemory
   readonly produceTimeoutDefaultMs: number
   readonly produceTimeoutMaxMs: number
-  /** 0 = no limit. */
+  /** The rate limit of replay reads; 0 = no limit. */
   readonly replayBytesPerSecond: Live<number>
-  /** The limit while the broker has other work; 0 = none. */
+  /** The rate limit of replay reads while the broker has live traffic; 0 = no limit. */
   readonly replayBesideLiveBytesPerSecond: Live<number>
   readonly defaultPartitionCount: Live<number>
   /** 0 = derived from the number of brokers. */

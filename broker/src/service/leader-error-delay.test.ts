@@ -48,7 +48,7 @@ function open() {
   return { delay, reported, report, elect, begin, listeners }
 }
 
-test('a client that asks during an election gets the address of the new leader', async () => {
+test('a request during an election gets the address of the new leader', async () => {
   const { reported, report, elect, delay, listeners } = open()
   report(0)
   report(1)
@@ -62,7 +62,7 @@ test('a client that asks during an election gets the address of the new leader',
   assert.equal(listeners.size, 0)
 })
 
-test('a client of a leader that is not ready is answered when it is; one that transfers leadership is not ready again', async () => {
+test('an error is delayed until a new leader is ready, but not released by a leader that is transferring leadership', async () => {
   const { reported, report, begin, elect, delay } = open()
   report(0)
   await begin(0)
@@ -75,7 +75,7 @@ test('a client of a leader that is not ready is answered when it is; one that tr
   delay.close()
 })
 
-test('without an election the error comes after a moment', async () => {
+test('without an election the error is reported after the delay', async () => {
   const { reported, report, delay } = open()
   report(0)
   const deadlineMs = performance.now() + 60_000

@@ -16,7 +16,7 @@ export type ErrorCallback = (error: StratalogError) => void
 /** Whether this broker leads a partition and serves it. */
 export type IsServing = (topic: string, partition: number) => boolean
 
-/** Longer than a transfer, shorter than an election. */
+/** Longer than a leadership transfer, shorter than an election. */
 const DELAY_MS = 200
 
 interface DelayedError {

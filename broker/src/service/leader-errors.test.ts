@@ -18,7 +18,7 @@ function errorFor(code: ErrorName, leader: PartitionLeader, replicaCount = 3): S
 const ELSEWHERE = { leaderId: 2, leaderEpoch: 7 }
 const NOBODY = { leaderId: null, leaderEpoch: 7 }
 
-test('a client that asks the wrong broker gets the id and address of the leader', () => {
+test('a request to the wrong broker gets the id and address of the leader', () => {
   for (const code of [
     'NOT_LEADER_OR_FOLLOWER',
     'LEADER_NOT_AVAILABLE',
@@ -32,7 +32,7 @@ test('a client that asks the wrong broker gets the id and address of the leader'
   }
 })
 
-test('without a leader the error is retriable, also when the replica on this broker is damaged', () => {
+test('without a leader the error is retriable, even if the local replica is corrupt', () => {
   for (const code of ['NOT_LEADER_OR_FOLLOWER', 'PARTITION_DAMAGED', 'STORAGE_ERROR'] as const) {
     const error = errorFor(code, NOBODY)
     assert.equal(error.code, 'LEADER_NOT_AVAILABLE')
@@ -45,7 +45,7 @@ test('without a leader the error is retriable, also when the replica on this bro
   )
 })
 
-test('damage of the only replica, and errors that do not concern leadership, stay as they are', () => {
+test('corruption of the only replica, and errors unrelated to leadership, are returned unchanged', () => {
   assert.equal(errorFor('PARTITION_DAMAGED', NOBODY, 1).code, 'PARTITION_DAMAGED')
   assert.equal(errorFor('MESSAGE_TOO_LARGE', ELSEWHERE).code, 'MESSAGE_TOO_LARGE')
   assert.equal(errorFor('SHUTTING_DOWN', NOBODY).code, 'SHUTTING_DOWN')

@@ -1,8 +1,8 @@
 /**
  * Adds the leader and its address to errors of a partition that another broker leads.
  *
- * If this broker's replica has failed and the partition has others, clients are sent to the leader, or get a retriable error while
- * there is none.
+ * If this broker's replica has failed and the partition has others, clients are sent to the leader, or get a retriable
+ * error while there is none.
  */
 import { type ErrorName, type LeaderHint, StratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../cluster/cluster-view.ts'
@@ -22,7 +22,7 @@ export const LEADERSHIP: ReadonlySet<ErrorName> = new Set([
 ] as const)
 /** Errors of a partition whose leader is temporarily missing or unreachable. A read may be retried. */
 export const LEADERLESS: ReadonlySet<ErrorName> = new Set([...LEADERSHIP, 'BROKER_NOT_AVAILABLE'])
-/** This broker's replica has failed. */
+/** Errors that mean that this broker's replica has failed. */
 const REPLICA_FAILURES: ReadonlySet<ErrorName> = new Set(['PARTITION_DAMAGED', 'STORAGE_ERROR'] as const)
 
 export class LeaderErrors {

@@ -1,17 +1,24 @@
 /**
  * Makes `passTime` of a test broker apply to clients, whose clocks it cannot move.
  *
- * A client stamps its records with the real date, so they would arrive as old as the time that has passed, and a job with a TTL would
- * expire immediately. Their timestamps are therefore moved ahead like the broker's date. Production clocks are never ahead.
+ * A client stamps its records with the real time, so on arrival they would appear as old as the skipped time, and a job
+ * with a TTL would expire immediately. Their timestamps are therefore advanced like the broker's clock. Production
+ * clocks are never ahead.
  */
 import { isStratalogError } from '@stratalog/proto'
 import { type BatchHeader, readBatchHeader, shiftTimestamps, verifyBatchCrc } from '@stratalog/proto/records'
 
-/** A timestamp further from the real date was chosen by the application, and is kept. Covers the default delivery timeout. */
+/**
+ * A timestamp further from the real time was chosen by the application, and is kept. Covers the default delivery
+ * timeout.
+ */
 const BEHIND_MS_MAX = 5 * 60_000
 const AHEAD_MS_MAX = 1000
 
-/** Changes the batch in place. An invalid one is left as it is, for the partition to reject. @param nowMs includes `aheadMs`. */
+/**
+ * Changes the batch in place. An invalid one is left as it is, for the partition to reject.
+ * @param nowMs includes `aheadMs`.
+ */
 export function applyPassedTime(batch: Buffer, nowMs: number, aheadMs: number): void {
   const header = verifiedHeader(batch)
   if (header === null) return

@@ -6,7 +6,7 @@ export interface RecordContent {
   readonly headers?: readonly { readonly key?: string | null; readonly value?: Uint8Array | null }[] | null
 }
 
-/** The least that a record and a header occupy in a batch, so that empty ones are not free. */
+/** The minimum size of a record and of a header in a batch, so that empty ones still count against quotas. */
 const RECORD_OVERHEAD_BYTES = 7
 const HEADER_OVERHEAD_BYTES = 2
 

@@ -17,7 +17,7 @@ export {
 } from '../security/call-authorization.ts'
 export { ANONYMOUS, OWN_PROGRAM, type Principal } from '../security/principal.ts'
 
-/** One per call; a stream has one for its whole life. */
+/** Each call has one context. A stream keeps it for its whole lifetime. */
 export interface RequestContext {
   readonly connection: ClientConnection
   readonly principal: Principal
@@ -32,7 +32,9 @@ export interface RequestContext {
    * watched.
    */
   readonly authorization?: CallAuthorization | null
-  /** Calls `listener` if the call ends without its complete, successful response having been handed to the connection. */
+  /**
+   * Calls `listener` if the call ends without its complete, successful response having been handed to the connection.
+   */
   onResponseLost?(listener: () => void): void
   /**
    * Throttles an over-quota client after the response; 0 = no throttling. Absent if the protocol delays the call
@@ -52,7 +54,7 @@ export interface Listener {
   addressOf(brokerId: number): HostPort | null
 }
 
-/** The only one unless the setting `listeners` names more. */
+/** The broker's only listener, unless the setting `listeners` defines more. */
 export function defaultListener(advertised: HostPort | null): Listener {
   return { name: 'CLIENT', advertised, addressOf: () => null }
 }
@@ -88,7 +90,7 @@ export interface ClientConnection {
   readonly certificatePrincipal: Principal | null
   /** When that certificate expires, in ms since 1970. */
   readonly certificateExpiresAtMs: number | null
-  /** What a revocation of that certificate would match. */
+  /** The certificate's identity, against which revocations are matched. */
   readonly certificate?: CertificateIdentity | null
   /**
    * Null once the client has authenticated, or if authentication is not required. The client is then given memory as

@@ -1,7 +1,7 @@
 /** Converts errors to values, for responses with per-item results. */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 
-/** The result, or the StratalogError that came in its place. Other errors are thrown. */
+/** Returns the result, or the StratalogError that was thrown instead. Other errors are rethrown. */
 export async function resultOrError<Result>(
   ask: () => Promise<Result> | StratalogError,
 ): Promise<Result | StratalogError> {

@@ -1,4 +1,7 @@
-/** Refuses clients in every protocol while the metadata is stale. Only the operations that diagnose the cluster are still served. */
+/**
+ * Refuses clients in every protocol while the metadata is stale. Only the operations that diagnose the cluster are
+ * still served.
+ */
 import type { StratalogError } from '@stratalog/proto'
 import type { MetadataFreshness } from '../cluster/metadata-freshness.ts'
 import type { Reauthorizer } from './security/reauthorizer.ts'
@@ -28,15 +31,17 @@ export class StaleMetadataGate {
     freshness.onChange(() => reauthorizer.recheck())
   }
 
-  /** Why the broker is not ready; null if it is. */
+  /** The reason why the broker is not ready; null if it is ready. */
   get refusal(): StratalogError | null {
     return this.#freshness?.refusal() ?? null
   }
 
   /**
-   * To be called before a call is authenticated: stale metadata would reject a new password with an error that clients do not retry.
+   * Must be called before a call is authenticated, because stale metadata would reject a new password with an error
+   * that clients do not retry.
    *
-   * @param call the object that is passed to `Reauthorizer.watch`. @returns the error that the call must get, or null.
+   * @param call the object that is passed to `Reauthorizer.watch`.
+   * @returns the error with which to reject the call, or null.
    */
   admit(call: object, operation: string): StratalogError | null {
     if (!DIAGNOSTIC_OPERATIONS.has(operation)) return this.refusal

@@ -1,4 +1,4 @@
-/** Numbers and names in sentences for operators. */
+/** Formats numbers and names for messages to operators. */
 
 /** `1 partition`, `1,234 partitions`. */
 export function counted(count: number, noun: string): string {
@@ -14,7 +14,7 @@ export function brokersNamed(ids: readonly number[]): string {
   return `${ids.length === 1 ? 'broker' : 'brokers'} ${joined(ids.map(String))}`
 }
 
-/** `a, b and c`; of many only the first, and how many more there are. */
+/** `a, b and c`. A long list is cut to its first names and a count of the rest. */
 export function joined(names: readonly string[], countMax = 5): string {
   if (names.length > countMax + 1) {
     return `${names.slice(0, countMax).join(', ')} and ${grouped(names.length - countMax)} more`

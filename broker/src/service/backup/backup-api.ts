@@ -1,8 +1,9 @@
 /**
- * Exports and imports the state of groups, delayed jobs and dynamic settings, for `stratalog backup` and `stratalog restore`.
+ * Exports and imports the state of groups, delayed jobs and dynamic settings, for `stratalog backup` and `stratalog
+ * restore`.
  *
- * An export needs the permissions that reading the same state needs elsewhere. An import needs Alter on the cluster, like the restore
- * of records, because it writes state that no other request can.
+ * An export needs the permissions that reading the same state needs elsewhere. An import needs Alter on the cluster,
+ * like the restore of records, because it writes state that no other request can.
  */
 import { checkGroupSetting } from '../../config/group-settings.ts'
 import type { StoredSettings } from '../../config/stored-settings.ts'
@@ -70,7 +71,7 @@ export class BackupApi {
   }
 
   /**
-   * Asks for one partition of the offsets topic at a time, so that a change of coordinator cannot hide groups.
+   * Queries one partition of the offsets topic at a time, so that a coordinator change cannot hide groups.
    * Errors: INVALID_REQUEST; those of the coordinator.
    */
   async exportGroups(context: RequestContext, request: GroupExport): Promise<ExportedGroups> {
@@ -91,14 +92,17 @@ export class BackupApi {
       if (page.after === null) {
         return { ...exported, next: partition + 1 < partitionCount ? { partition: partition + 1, after: '' } : null }
       }
-      // A cursor contains a group id, so it must be that of an entry that the caller may see.
+      // A cursor reveals a group id, so it must point at an entry that the caller may see.
       const last = entries.at(-1)
       if (last !== undefined) return { ...exported, next: { partition, after: keyOf(last) } }
       after = page.after
     }
   }
 
-  /** Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST, INVALID_CONFIG; those of GroupBackup.import and of the coordinator. */
+  /**
+   * Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST, INVALID_CONFIG; those of GroupBackup.import and of the
+   * coordinator.
+   */
   async importGroupState(context: RequestContext, request: GroupImport): Promise<void> {
     const { access, coordinators } = this.#options
     access.assertOnCluster(context, 'alter')
@@ -114,7 +118,7 @@ export class BackupApi {
     if ((await this.#offsetsPartitionCount()) === 0) return { jobs: [], afterId: null }
     const read = (): Promise<DelayedJobPage> => coordinators.ask(request.queue, EXPORT_DELAYED_JOBS, request)
     const page = await quotas.meterRead(context, read, ({ jobs }) => sizeOf(jobs))
-    // Owners are user names and client addresses, which a reader of the topic is not entitled to.
+    // Owners are user names and client addresses, which Read on the topic does not authorize the caller to see.
     return access.allows(context, 'describe', 'cluster', CLUSTER) ? page : { ...page, jobs: withoutOwners(page.jobs) }
   }
 

@@ -47,7 +47,9 @@ async function exportGroups({ coordinator, clock }: BackupHostOptions, request: 
   })
 }
 
-/** A commit is acknowledged before its markers reach the groups, so staged offsets and jobs may already be committed. */
+/**
+ * A commit is acknowledged before its markers reach the groups, so staged offsets and jobs may already be committed.
+ */
 async function awaitStagedTransactions(active: ActiveCoordinator, clock: Clock, waitMs: number): Promise<void> {
   const keyOf = ({ groupId, producerId, producerEpoch }: StagedListing): string =>
     `${producerId}/${producerEpoch}/${groupId}`
@@ -67,7 +69,7 @@ async function importGroupState(options: BackupHostOptions, { groupId, state }: 
   if ('topicId' in state) await lookup.topicOfId(state.topicId)
   await coordinator.run(groupId, (shard, nowMs) => {
     const result = shard.backup.import(groupId, state, nowMs)
-    // An open queue would overwrite the imported progress with what it has in memory.
+    // An open queue would overwrite the imported progress with its in-memory state.
     if (state.kind === 'queue' && 'response' in result && result.response) void queues.discard(groupId, state.topicId)
     return result
   })

@@ -1,4 +1,7 @@
-/** The protobuf messages of the Backup service, which clients and peers share, and the peer requests that carry them to coordinators. */
+/**
+ * The protobuf messages of the Backup service, which clients and peers share, and the peer requests that carry them to
+ * coordinators.
+ */
 import { stratalog } from '@stratalog/proto'
 import { controlsMessage, controlsOf } from '../../coordinator/consumer-groups/controls-codec.ts'
 import type { GroupStateEntry, GroupStatePage, ImportedState } from '../../coordinator/consumer-groups/group-backup.ts'

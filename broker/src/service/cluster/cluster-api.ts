@@ -70,7 +70,7 @@ export interface BrokerDescription extends BrokerStatus {
   readonly assignedCount: number
 }
 
-/** The known facts about unreachable brokers. */
+/** The time at which each unreachable broker was lost, and the number of replicas assigned to each broker. */
 interface AbsenceFacts {
   readonly lostAtMs: ReadonlyMap<number, number>
   readonly assignedCounts: ReadonlyMap<number, number>
@@ -120,7 +120,7 @@ export interface DrainBroker {
   /** Ends the maintenance. */
   readonly undo: boolean
   readonly validateOnly: boolean
-  /** Drains the broker although partitions lose their quorum when it stops. */
+  /** Drains the broker even if partitions will lose their quorum when it stops. */
   readonly force: boolean
 }
 
@@ -204,7 +204,7 @@ export class ClusterApi {
     }
   }
 
-  /** Returns one problem per cause. For internal monitoring, so no caller is authorized. */
+  /** Returns one problem per cause. For internal monitoring, so it performs no authorization. */
   async problems(): Promise<readonly Problem[]> {
     const { cluster } = this.#options
     const [brokers, partitions] = await Promise.all([
@@ -260,7 +260,7 @@ export class ClusterApi {
     return placedReplicas(await lookup.partition(topic, partition))
   }
 
-  /** @param brokerId null = the preferred leader, or if that leads already or cannot lead, any broker that can. */
+  /** @param brokerId null = the preferred leader; if it is already the leader or is ineligible, any eligible broker. */
   async transferLeader(
     context: RequestContext,
     { topic, partition }: PartitionName,
@@ -277,7 +277,7 @@ export class ClusterApi {
     const { topic, partition, beforeOffset, topicId: expectedId, validateOnly } = request
     this.#options.access.assert(context, 'delete', 'topic', topic)
     if (beforeOffset < -1) {
-      const text = `before_offset is ${beforeOffset}; it must be an offset, or -1 for all that is committed`
+      const text = `before_offset is ${beforeOffset}; it must be an offset, or -1 for all committed records`
       throw invalidField('before_offset', text)
     }
     if (isInternalTopic(topic)) throw internalTopic(topic)

@@ -137,8 +137,8 @@ export class ConfigApi {
   }
 
   /**
-   * The settings that were set for a group, sorted by name, for its description. A caller without DescribeConfigs gets none,
-   * and no denial is audited. Errors: those of the group's coordinator.
+   * The settings that were set for a group, sorted by name, for its description. A caller without DescribeConfigs gets
+   * none, and no denial is audited. Errors: those of the group's coordinator.
    */
   async visibleGroupSettings(context: RequestContext, groupId: string): Promise<Readonly<Record<string, string>>> {
     const { access, groupSettings } = this.#options
@@ -239,7 +239,7 @@ export class ConfigApi {
     ]
     const others = present.filter((key) => !given.has(key) && key !== REVOKED_CERTIFICATES)
     const changes = others.map((key) => ({ key, operation: 'unset', value: null }) as const)
-    // A client that sends back what it has read specifies some settings twice; the Kafka name wins.
+    // A client that writes back the settings it has read specifies some of them twice; the Kafka name takes precedence.
     const aliased = new Set(values.filter(({ key }) => isKafkaSettingName(key)).map(({ key }) => ownSettingName(key)))
     const distinct = values.filter(({ key }) => isKafkaSettingName(key) || !aliased.has(key))
     await this.changeBrokerByOperations(context, brokerId, [...distinct, ...changes], validateOnly)

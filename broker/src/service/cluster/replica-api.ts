@@ -76,7 +76,7 @@ export class ReplicaApi {
     })
   }
 
-  /** All partitions by topic and number, those of the system's own topics too. */
+  /** All partitions, including those of internal topics, sorted by topic and partition. */
   electable(context: RequestContext): readonly PartitionName[] {
     this.#options.access.assertOnCluster(context, 'alter')
     return this.#allPartitions()
@@ -104,8 +104,9 @@ export class ReplicaApi {
   }
 
   /**
-   * Makes the preferred leader lead. Errors: UNKNOWN_TOPIC_OR_PARTITION, INELIGIBLE_REPLICA, LEADER_NOT_AVAILABLE.
-   * @returns false when it leads already.
+   * Transfers leadership to the preferred replica.
+   * Errors: UNKNOWN_TOPIC_OR_PARTITION, INELIGIBLE_REPLICA, LEADER_NOT_AVAILABLE.
+   * @returns false if it is already the leader.
    */
   async electPreferredLeader(context: RequestContext, { topic, partition }: PartitionName): Promise<boolean> {
     const { cluster, lookup, access } = this.#options
@@ -127,7 +128,7 @@ export class ReplicaApi {
     this.#options.access.assertOnCluster(context, 'alter')
     const { topicId } = await this.#options.lookup.partition(topic, partition)
     if (this.#options.cluster.leaderOf(topicId, partition).leaderId !== null) return
-    const text = `${topic}-${partition} has no leader, and gets one as soon as a majority of its replicas is up: no other could lead without loss`
+    const text = `${topic}-${partition} has no leader, and gets one as soon as a majority of its replicas is up; an unclean election could lose data`
     throw new StratalogError('ELIGIBLE_LEADERS_NOT_AVAILABLE', text, { topic, partition })
   }
 
@@ -145,7 +146,8 @@ export class ReplicaApi {
   }
 
   /**
-   * For requests that move replicas between directories. A broker has only one, so a move either changes nothing or is impossible.
+   * For requests that move replicas between directories. A broker has only one, so a move either changes nothing or is
+   * impossible.
    * Errors: CLUSTER_AUTHORIZATION_FAILED.
    */
   directoryForMoves(context: RequestContext): LogDirectory {

@@ -54,7 +54,11 @@ class World {
     return { range, hasRecords: offset < range.stableEnd, isUrgent: false, isCaughtUp: offset >= range.stableEnd }
   }
 
-  /** @param limit partitions that may get records. @param meanwhile runs while the request waits. @returns the response. */
+  /**
+   * @param limit partitions that may get records.
+   * @param meanwhile runs while the request waits.
+   * @returns the response.
+   */
   fetch(
     limit: number,
     meanwhile = (): void => undefined,

@@ -27,33 +27,42 @@ export interface SessionOutcome {
   /** Null with an error. */
   readonly range: SessionRange | null
   readonly hasRecords: boolean
-  /** The client must act on it: a redirect, or a diverging epoch. */
+  /** Whether the client must act on the result: a redirect, or a diverging epoch. */
   readonly isUrgent: boolean
   /** There is nothing to read at the client's offset. */
   readonly isCaughtUp: boolean
 }
 
-/** Calls `listener` when reading the partition may have another result. @returns a function that stops it. */
+/**
+ * Calls `listener` when a read of the partition may return a different result.
+ * @returns a function that stops watching.
+ */
 export type Watch<Wanted> = (wanted: Wanted, listener: () => void) => () => void
 
 /** The work of one request. It is superseded by the session's next one. */
 export interface SessionRound<Wanted> {
-  /** The due partitions that it has not taken yet, those that have waited longest for records first. */
+  /**
+   * Takes the due partitions that this round has not taken yet, starting with those that have waited longest for
+   * records.
+   */
   take(): Wanted[]
-  /** Sets the listener for partitions that are or become due, and were not taken. @returns a function that removes it. */
+  /**
+   * Sets the listener for partitions that are or become due, and were not taken.
+   * @returns a function that removes it.
+   */
   onDue(listener: () => void): () => void
   /**
-   * @param outcomes of all that was taken, in that order.
-   * @returns for each whether the response includes it; null if the round was superseded.
+   * @param outcomes one per taken partition, in the order taken.
+   * @returns for each partition, whether the response includes it; null if the round was superseded.
    */
   complete(outcomes: readonly SessionOutcome[]): boolean[] | null
 }
 
 interface Entry<Wanted> {
   wanted: Wanted
-  /** Lower turns are read first. */
+  /** The read order: entries with lower values are read first. */
   turn: number
-  /** Null if the next response must include the partition. */
+  /** The range last sent to the client; null if the next response must include the partition. */
   sent: SessionRange | null
   /** Null unless the partition is unchanged since it was last taken. */
   stopWatching: (() => void) | null
@@ -69,7 +78,7 @@ export function nextEpoch(epoch: number): number {
 
 export class FetchSession<Wanted extends SessionKey> {
   readonly #entries = new Map<string, Entry<Wanted>>()
-  /** All that are not idle. */
+  /** The entries that are not idle. */
   readonly #due = new Set<Entry<Wanted>>()
   #epoch = 0
   #round = 0
@@ -104,7 +113,7 @@ export class FetchSession<Wanted extends SessionKey> {
     }
   }
 
-  /** For changes that no watch reports, such as another isolation level. */
+  /** Marks all partitions as due, after a change that no watch reports, such as a new isolation level. */
   makeAllDue(): void {
     for (const entry of this.#entries.values()) this.#due.add(entry)
   }
@@ -170,7 +179,7 @@ export class FetchSession<Wanted extends SessionKey> {
     const needsAttention = range === null || hasRecords || isUrgent
     const isIncluded = needsAttention || !isSameRange(entry.sent, range)
     entry.sent = range
-    // Under a byte limit, the partitions that got nothing go first next time.
+    // Under a byte limit, the partitions that returned no records are read first next time.
     if (hasRecords && !isFull) entry.turn = this.#nextTurn++
     if (!needsAttention && isCaughtUp && entry.stopWatching !== null) this.#due.delete(entry)
     else stopWatching(entry)
@@ -187,7 +196,10 @@ function stopWatching(entry: Entry<unknown>): void {
   entry.stopWatching = null
 }
 
-/** Kafka does not compare the stable end. Here it can move alone, because the high watermark does not count commit markers. */
+/**
+ * Kafka does not compare the stable end. Here it can move alone, because the high watermark does not count commit
+ * markers.
+ */
 function isSameRange(sent: SessionRange | null, range: SessionRange): boolean {
   return sent !== null && sent.start === range.start && sent.end === range.end && sent.stableEnd === range.stableEnd
 }

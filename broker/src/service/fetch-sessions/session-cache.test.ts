@@ -50,7 +50,7 @@ test('a full cache keeps new sessions, and evicts the least recently used once i
   )
 })
 
-test('an active session gives way only to a larger one', () => {
+test('an active session is evicted only for a larger one', () => {
   const { cache, closed } = cacheOf(20, 10, 30)
   for (const id of [1, 2, 3]) cache.touch(id, LATER_MS)
   assert.equal(cache.add(new Session(10), 'User:a', LATER_MS), null)

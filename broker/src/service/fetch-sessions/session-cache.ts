@@ -1,12 +1,13 @@
 /**
- * The fetch sessions of a broker, within a limit on their number and one on their partitions.
+ * Caches a broker's fetch sessions, within limits on the number of sessions and on their total partitions.
  *
- * A session evicts others only if they are unused, or if they are smaller and no longer new. Otherwise it is not admitted, and its
- * client continues with full requests: evicting the least recently used of many active sessions would leave no client with one.
+ * A session evicts others only if they are unused, or if they are smaller and no longer new. Otherwise it is not
+ * admitted, and its client continues with full requests: evicting the least recently used of many active sessions would
+ * leave no client with one.
  */
 
 export interface CachedSession {
-  /** Partitions. */
+  /** The number of partitions. */
   readonly size: number
   close(): void
 }
@@ -22,7 +23,7 @@ interface Slot<Session> {
   readonly session: Session
   readonly createdMs: number
   usedMs: number
-  /** As counted in the total. */
+  /** The session's size as last counted in the cache's partition total. */
   size: number
 }
 
@@ -71,7 +72,10 @@ export class SessionCache<Session extends CachedSession> {
     return id
   }
 
-  /** Records a request, which may have changed the session's size. @returns false if it has outgrown the limit and was evicted. */
+  /**
+   * Records a request, which may have changed the session's size.
+   * @returns false if it has outgrown the limit and was evicted.
+   */
   touch(id: number, nowMs: number): boolean {
     const slot = this.#slots.get(id)!
     this.#unlink(slot)
@@ -94,7 +98,7 @@ export class SessionCache<Session extends CachedSession> {
     slot.session.close()
   }
 
-  /** Evicts nothing unless that makes enough room for one more session of `size` partitions. */
+  /** Frees capacity for one more session of `size` partitions. Evicts nothing if it cannot free enough. */
   #makeRoom(size: number, nowMs: number): boolean {
     let excessSessions = this.#slots.size + 1 - this.#limits.sessionCountMax
     let excessPartitions = this.#partitionCount + size - this.#limits.partitionCountMax
@@ -113,7 +117,10 @@ export class SessionCache<Session extends CachedSession> {
     return true
   }
 
-  /** In the order of eviction. Active ones have fewer than `size` partitions together, so the cache gains by their eviction. */
+  /**
+   * Yields candidates in eviction order. The active ones total fewer than `size` partitions, so evicting them is a net
+   * gain.
+   */
   *#evictable(size: number, nowMs: number): Generator<Slot<Session>> {
     const smaller: Slot<Session>[] = []
     for (const slot of this.#slots.values()) {

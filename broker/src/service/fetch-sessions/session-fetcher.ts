@@ -5,7 +5,7 @@
  * |---|---|
  * | -1 | full; closes the session that it names |
  * | 0 | full; closes the session that it names, and opens one if the cache admits it |
- * | other | incremental: lists only the partitions that change, and the response only those with something new |
+ * | other | incremental: lists only the partitions that change, and the response only those with updates |
  */
 import { randomInt } from 'node:crypto'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
@@ -74,14 +74,16 @@ const CLOSING_EPOCH = -1
 const SESSION_ID_END = 2 ** 31
 /** No topic has a longer name, and caching one would defeat the limit on memory. */
 const TOPIC_KEY_LENGTH_MAX = 255
-/** Idle partitions are read this often, for what no watch reports, such as a changed list of super users. */
+/**
+ * Interval for re-reading idle partitions, to detect changes that no watch reports, such as a new list of super users.
+ */
 const RECHECK_MS = 30_000
-/** For a client with a rack: a follower may have become eligible, or lost its leader. */
+/** The interval for a client with a rack, because a follower may have become eligible or lost its leader. */
 const RACK_RECHECK_MS = 2000
 
 class ClientSession extends FetchSession<WantedPartition> {
   readonly usesTopicIds: boolean
-  /** All that the result of a read depends on, apart from the partition itself. */
+  /** The inputs that a read's result depends on, apart from the partition itself. */
   #conditions: readonly unknown[] = []
   #checkedMs = 0
 
@@ -102,7 +104,7 @@ class ClientSession extends FetchSession<WantedPartition> {
 export class SessionFetcher {
   readonly #options: SessionFetcherOptions
   readonly #cache: SessionCache<ClientSession>
-  /** A session may outlive its connection, and must not keep that in memory. */
+  /** A token per connection, because a session may outlive its connection and must not keep it in memory. */
   readonly #connectionTokens = new WeakMap<object, object>()
 
   constructor(options: SessionFetcherOptions) {
@@ -123,7 +125,7 @@ export class SessionFetcher {
     if (session === null) return { sessionId, ...(await this.#read(context, request, request.wanted)) }
     const round = this.#begin(context, request, session)
     const { partitions, release } = await this.#read(context, request, round.take(), round)
-    // The client will never learn the id.
+    // The request was aborted, so the client will never receive the session id.
     if (isFull && context.signal.aborted) this.#cache.remove(sessionId, owner)
     const included = round.complete(partitions.map(({ found }) => outcomeOf(found)))
     if (included !== null) return { sessionId, partitions: partitions.filter((_, index) => included[index]), release }

@@ -92,7 +92,7 @@ function fetcherOf(...partitions: MemoryRecords[]) {
 const bytesOf = ({ partitions }: BatchAnswer): number[] =>
   partitions.map(({ chunks }) => chunks.reduce((sum, { length }) => sum + length, 0))
 
-test('partitions are read in the order of the request until the answer is full; the first batch may have any size', async () => {
+test('partitions are read in request order until the response is full; the first batch may have any size', async () => {
   const { fetch, memory } = fetcherOf(new MemoryRecords(400, 400, 400), new MemoryRecords(700), new MemoryRecords(300))
   const answer = await fetch({ maxBytes: 1_200 })
   assert.deepEqual(bytesOf(answer), [800, 0, 0])
@@ -105,7 +105,7 @@ test('partitions are read in the order of the request until the answer is full; 
   assert.equal(memory.usedBytes, 1_500 + 1_800 + 400)
 })
 
-test('a partition gets no more than its own limit, unless its first batch is the first of the answer', async () => {
+test('a partition stays within its own limit, unless its first batch is the first of the response', async () => {
   const { fetch } = fetcherOf(new MemoryRecords(5_000, 10), new MemoryRecords(5_000), new MemoryRecords(10))
   assert.deepEqual(bytesOf(await fetch({})), [5_000, 0, 10])
 })
@@ -132,7 +132,7 @@ test('a request waits for its bytes, over all partitions, and reads nothing twic
   }
 })
 
-test('when the time is over, it gets what there is', async () => {
+test('a fetch returns the available data when it times out', async () => {
   const { fetch, clock } = fetcherOf(new MemoryRecords(100))
   let answer: BatchAnswer | null = null
   void fetch({ minBytes: 300 }).then((found) => (answer = found))

@@ -37,7 +37,10 @@ export interface BatchRequest {
   readonly idle?: IdlePartitions | undefined
 }
 
-/** Partitions of a fetch session that had nothing new when the request arrived. They are read only if they change while it waits. */
+/**
+ * Partitions of a fetch session that were unchanged when the request arrived. They are read only if they change while
+ * it waits.
+ */
 export interface IdlePartitions {
   /** Returns the partitions that have changed since the last call. */
   readonly takeDue: () => readonly BatchQuery[]
@@ -183,7 +186,7 @@ export class BatchFetcher {
       }
       if (!isUsedUp) continue
       if (bytes > 0 || !isFirst || !isRefused || reservation.isRefused) break
-      // The required read found nothing, so one of the refused reads is required now.
+      // The read that was guaranteed memory found nothing, so retry with one of the refused reads in its role.
       place = reads.indexOf(group[0]!) + 1
     }
     return { bytes, isRefused }

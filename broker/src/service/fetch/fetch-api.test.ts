@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { open } from '../../testing/clients/fetch-stream.ts'
 import { memoryContext } from '../../testing/memory-stream-call.ts'
 
-test('a search whose client has gone before it begins keeps nothing of the budget', async () => {
+test('a search whose client has already disconnected reserves no fetch memory', async () => {
   const { call, fetch, budget } = open()
   const request = { topic: 'a', filter: '', cursor: null, beforeMs: null, limit: 1 }
   await assert.rejects(fetch.searchRecords(memoryContext(call.connection, AbortSignal.abort()), request))

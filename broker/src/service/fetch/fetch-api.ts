@@ -77,9 +77,9 @@ export interface FetchApiOptions
   readonly errors: Pick<LeaderErrors, 'of' | 'otherLeaderOf'>
   readonly quotas: Pick<Quotas, 'read' | 'whenWithin'>
   readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs' | 'schedule'>
-  /** 0 = no limit. */
+  /** The rate limit of replay reads; 0 = no limit. */
   readonly replayBytesPerSecond: Live<number>
-  /** The limit while the broker has other work; 0 = none. */
+  /** The rate limit of replay reads while the broker has live traffic; 0 = no limit. */
   readonly replayBesideLiveBytesPerSecond: Live<number>
   /** A counter that increases with every write. */
   readonly writeCount: () => number
@@ -213,7 +213,7 @@ export class FetchApi {
     const isCounted = quotas.read.isUsed && request.isProbe !== true
     const rights = this.#rightsTo('read', context)
     if (isCounted) {
-      // Only when nothing is left to read: naming a denied topic must not be a way around the quota.
+      // End the quota wait only if all topics are denied, so that including a denied topic cannot bypass the quota.
       const hasLostAll = (): boolean => request.queries.every(({ topic }) => rights.refusal(topic) !== null)
       await unlessInterrupted(interruptionOf(context, hasLostAll), quotas.whenWithin(quotas.read, context))
     }
@@ -236,7 +236,10 @@ export class FetchApi {
     return this.#records.fetch({ connection: this.#own, signal }, request)
   }
 
-  /** The newest records of a topic that match a filter. Errors: TOPIC_AUTHORIZATION_FAILED, OVERLOADED; see {@link RecordQueries.search}. */
+  /**
+   * The newest records of a topic that match a filter. Errors: TOPIC_AUTHORIZATION_FAILED, OVERLOADED; see
+   * {@link RecordQueries.search}.
+   */
   async searchRecords(context: RequestContext, request: SearchRequest): Promise<SearchAnswer> {
     const { quotas, access } = this.#options
     access.assert(context, 'read', 'topic', request.topic)
@@ -401,7 +404,7 @@ async function reserveResponse({ connection, signal }: RequestContext, bytes: nu
   return reservation
 }
 
-/** Adjusts a reservation to the `bytes` of records that its response has. */
+/** Resizes a reservation for a response with `bytes` of records. */
 function keepForSending(reservation: Reservation, bytes: number): void {
   reservation.remove(reservation.usedBytes)
   reservation.add(RECORD_COPIES * bytes)

@@ -11,7 +11,7 @@ export type SearchablePartition = Pick<
   'awaitAcknowledged' | 'bounds' | 'state' | 'offsetForTimestamp' | 'maxTimestamp' | 'splits' | 'topicId'
 >
 
-/** A partition, and `anchor` or `timestampMs`: the first record of this time or later. */
+/** A partition and either `anchor` or `timestampMs`, which selects the first record at or after that time. */
 export interface OffsetQuery {
   readonly topic: string
   readonly partition: number
@@ -46,7 +46,7 @@ export interface SplitAnswer extends Partial<PartitionBounds> {
   readonly error?: StratalogError
 }
 
-/** More would block the event loop and need too much memory. */
+/** Maximum queries per request. More would block the event loop and need too much memory. */
 const OFFSET_QUERIES_MAX = 100_000
 const SPLIT_QUERIES_MAX = 10_000
 /** Maximum splits per response; each takes 40 bytes. */
@@ -139,7 +139,7 @@ async function* inGroups<Query, Answer>(
   answer: (query: Query) => Promise<Answer>,
 ): AsyncGenerator<readonly Answer[]> {
   if (queries.length > countMax) {
-    throw invalidField('queries', `${queries.length} queries are more than ${countMax} a call`)
+    throw invalidField('queries', `${queries.length} queries exceed the limit of ${countMax} per call`)
   }
   for (let first = 0; first < queries.length; first += atOnce) {
     yield await Promise.all(queries.slice(first, first + atOnce).map(answer))

@@ -30,7 +30,7 @@ export interface PartitionBatches {
   readonly aborted: readonly AbortedTransaction[]
   /** The point at which the log diverges from what the client has read, if any. */
   readonly divergence: EpochEnd | null
-  /** The broker from which the client should read instead; then there are no chunks. */
+  /** The broker from which the client should read instead. If it is set, there are no chunks. */
   readonly readReplica: number | null
   /** Nothing is left to read after the chunks. */
   readonly isCaughtUp: boolean
@@ -140,7 +140,7 @@ export class PartitionFetch {
     try {
       this.#found = await this.#partition!.records.read(this.#position, this.#allowedBytes, options)
     } catch (error) {
-      // What was read before is sent, and the next request gets the error.
+      // Data that was already read is sent, and the next request gets the error.
       if (this.#bytes === 0) this.#error = this.#errorOf(error)
       this.#found = null
     }

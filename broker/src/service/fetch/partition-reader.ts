@@ -38,7 +38,7 @@ export interface FetchPosition extends NamedPartition {
   readonly endOffset: number
   /** The leader epoch of the client's last fetched record; 0 = unknown. */
   readonly lastEpoch: number
-  /** Whether any replica may serve the read, with what it has committed and on disk; else only the leader does. */
+  /** Whether any replica may serve the read from its committed, flushed data. Otherwise only the leader does. */
   readonly anyReplica: boolean
   /** Whether this is a bulk read of historical data. */
   readonly isReplay: boolean
@@ -115,7 +115,7 @@ export class PartitionReader {
     return !this.#isReading && !this.#isCaughtUp && this.position < this.bounds().readableEnd
   }
 
-  /** Bytes that one read should have at most. */
+  /** The maximum size of one read. */
   get readBytesMax(): number {
     const bytesMax = this.#limit?.readBytesMax ?? Number.POSITIVE_INFINITY
     return this.isReplay ? Math.min(bytesMax, this.#throttle.readBytesMax) : bytesMax
@@ -126,7 +126,9 @@ export class PartitionReader {
     return anyReplica ? this.#partition.committedBounds(isolation) : this.#partition.bounds(isolation)
   }
 
-  /** The follower at which the client should continue, if any. That follower is sent each commit immediately from now on. */
+  /**
+   * The follower to redirect the client to, if any. From now on, that follower is notified of each commit immediately.
+   */
   selectReplica(): number | null {
     return this.#isReading ? null : (this.#selectReplica?.(this.position) ?? null)
   }
@@ -224,7 +226,7 @@ export class PartitionReader {
     return this.#outOfRange(
       bounds,
       'retention',
-      'it was deleted since, by retention or on request: the reader was too slow',
+      'it was deleted, by retention or on request, because the reader was too slow',
     )
   }
 
@@ -233,8 +235,8 @@ export class PartitionReader {
     const unavailable = this.#unavailable()
     if (unavailable !== null) return unavailable
     if (this.#follower !== null) return this.#follower.rangeFault(this.position)
-    // The epoch is checked before the range: a deposed leader that does not know of its successor must not refuse offsets
-    // that only the successor has.
+    // Check the epoch before the range, because a deposed leader that is unaware of its successor must not reject
+    // offsets that only the successor has.
     const { lastEpoch, anyReplica } = this.#start
     const epochFault = lastEpoch > 0 ? this.#partition.checkEpoch(lastEpoch, this.position) : null
     if (epochFault !== null) return epochFault
@@ -268,7 +270,7 @@ export class PartitionReader {
 
   #notCommittedYet({ highWatermark }: PartitionBounds): StratalogError {
     const { topic, partition } = this.#start
-    const text = `offset ${this.position} of ${topic}-${partition} is not known to be committed yet; what is known ends at ${highWatermark}`
+    const text = `offset ${this.position} of ${topic}-${partition} is not known to be committed yet; the high watermark is ${highWatermark}`
     return new StratalogError('OFFSET_NOT_AVAILABLE', text, { topic, partition })
   }
 

@@ -19,7 +19,7 @@ export class ReadLimit {
     this.#clock = clock
   }
 
-  /** Bytes that one read should have at most. */
+  /** The maximum size of one read. */
   get readBytesMax(): number {
     return this.#meters.isUsed
       ? Math.max(1, Math.floor(this.#meters.freeMax(this.#client) * READ_SHARE))

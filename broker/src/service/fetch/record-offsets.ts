@@ -45,7 +45,7 @@ export class RecordOffsets {
   readonly #find: (query: NamedPartition) => DatedPartition | StratalogError
   readonly #errorOf: (error: unknown) => StratalogError
 
-  /** @param errorOf the error for the client. */
+  /** @param errorOf converts an error for the client. */
   constructor(
     find: (query: NamedPartition) => DatedPartition | StratalogError,
     errorOf: (error: unknown) => StratalogError,

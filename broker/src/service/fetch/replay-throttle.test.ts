@@ -48,7 +48,7 @@ test('a replay waits for live reads in flight, but not indefinitely', async () =
   assert.equal(bytesOf(await settle()), 1_500)
 })
 
-test('while the broker writes, a replay keeps to the lower limit; alone it does not', async () => {
+test('the lower replay limit applies only while the broker has writes', async () => {
   const { partition, request, settle, passTime, clock } = open({ besideLiveBytesPerSecond: 1_000_000 })
   partition('a', 100_000).batchBytes = 1_000
   let handle = 0

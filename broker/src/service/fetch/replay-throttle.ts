@@ -33,7 +33,7 @@ export interface ReplayThrottleOptions {
 
 export class ReplayThrottle {
   readonly #options: ReplayThrottleOptions
-  /** In the order in which they came; one for each stream at most. */
+  /** Callbacks of waiting readers in arrival order, at most one per stream. */
   #waiting = new Set<() => void>()
   #liveCount = 0
   #replayCount = 0
@@ -41,7 +41,7 @@ export class ReplayThrottle {
   #waitingSinceMs: number | null = null
   #cancelTimer: (() => void) | null = null
   #liveWorkMs = Number.NEGATIVE_INFINITY
-  /** As of the last sign of live work. */
+  /** The write count when live work was last detected. */
   #writeCount: number
 
   constructor(options: ReplayThrottleOptions) {
@@ -49,18 +49,18 @@ export class ReplayThrottle {
     this.#writeCount = options.writeCount()
   }
 
-  /** Bytes that one read of history should have at most. */
+  /** The maximum size of one replay read. */
   get readBytesMax(): number {
     return this.#hasLiveWork() ? READ_BYTES_BESIDE_LIVE_MAX : READ_BYTES_MAX
   }
 
-  /** A live read began. */
+  /** Records the start of a live read. */
   liveBegan(): void {
     this.#liveCount++
     this.#liveWorkMs = this.#options.clock.nowMs()
   }
 
-  /** A live read ended. */
+  /** Records the end of a live read. */
   liveEnded(): void {
     this.#liveCount--
     if (this.#liveCount === 0) this.#wakeAll()

@@ -1,8 +1,9 @@
 /**
- * Decides which replica serves a client that has named its rack (KIP-392): a follower in that rack, unless the leader is there too.
+ * Decides which replica serves a client that specifies its rack (KIP-392): a follower in that rack, unless the leader
+ * is there too.
  *
- * The leader knows neither where a follower's log starts nor whether the client can reach it. So a client that keeps coming back
- * without having made progress is served by the leader for a while.
+ * The leader knows neither where a follower's log starts nor whether the client can reach it. So a client that
+ * repeatedly returns without having made progress is served by the leader for a while.
  */
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { Partition } from '../../partition/partition.ts'
@@ -32,9 +33,11 @@ interface Redirects {
   readonly lastMs: number
 }
 
-/** Consecutive redirects of one connection at the same offset. */
+/** Maximum consecutive redirects of one connection at the same offset. */
 export const REDIRECT_COUNT_MAX = 5
-/** Redirects are forgotten after this time, which is also how long the leader serves a client that has reached the limit. */
+/**
+ * Redirect counts expire after this time, which is also how long the leader serves a client that has reached the limit.
+ */
 export const REDIRECT_MEMORY_MS = 30_000
 
 export class ReplicaSelector {
@@ -52,7 +55,9 @@ export class ReplicaSelector {
     return this.#options.selectsReplicas && rack !== '' && rack === this.#options.rack
   }
 
-  /** The broker to which the leader redirects a client that reads from `offset`; null if it serves the client itself. */
+  /**
+   * The broker to which the leader redirects a client that reads from `offset`; null if it serves the client itself.
+   */
   select(partition: SelectablePartition, { rack, connection }: RackClient, offset: number): number | null {
     if (!this.#options.selectsReplicas || rack === '' || rack === this.#options.rack) return null
     const { brokers } = this.#options.image()

@@ -66,7 +66,10 @@ export class CoordinatorSurvey {
     options.requests.serve(COORDINATOR_TERMS, options.terms)
   }
 
-  /** @param ask returns what one broker has about the groups that it coordinates. A StratalogError of it becomes one of `errors`. */
+  /**
+   * @param ask queries one broker for the groups that it coordinates. If it throws a StratalogError, that is added to
+   * `errors`.
+   */
   async groups<Group extends { readonly groupId: string }>(
     ask: (brokerId: number) => Promise<readonly Group[]>,
   ): Promise<Survey<Group>> {

@@ -211,7 +211,10 @@ export class GroupApi {
     return [...shown, ...unknown, ...refusedOffsets(refused)]
   }
 
-  /** @param isKafka whether a request without partitions is valid, and the group outlives its last offset for a while. */
+  /**
+   * @param isKafka applies Kafka's semantics: a request without partitions is valid, and the group is kept for a while
+   * after its last offset is deleted.
+   */
   async deleteOffsets(
     context: RequestContext,
     groupId: string,
@@ -383,7 +386,7 @@ export class GroupApi {
   }
 }
 
-/** Members know the ids from their assignment. Topics and partitions that no longer exist are harmless. */
+/** Members get the topic ids from their assignment. Topics and partitions that no longer exist are harmless. */
 function ownedPartitions({ topicId, partitions }: TopicPartitions): readonly [string, readonly number[]] {
   if (topicId.length === 16) return [hexOf(topicId), partitions]
   const text = `topic_id of an owned topic has ${topicId.length} bytes; it must have 16`

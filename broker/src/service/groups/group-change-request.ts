@@ -8,7 +8,7 @@ import type { ResetTarget } from './offset-resets.ts'
 export interface GroupChange {
   readonly kind: 'delete' | 'delete-offsets' | 'reset'
   readonly groupId: string
-  /** By topic id; none to delete the group. */
+  /** Partitions by topic id; empty when the group is deleted. */
   readonly partitions: ReadonlyArray<readonly [topicId: string, partitions: readonly number[]]>
   /** Only for `reset`. */
   readonly to: ResetTarget | null
@@ -35,7 +35,7 @@ const target: v.Type<ResetTarget> = v.union(
   v.object({ kind: v.literal('group'), groupId: text }),
   v.object({ kind: v.literal('shift'), by: number }),
 )
-/** A later release may have other errors. */
+/** Maps error codes that only a later release knows to UNKNOWN_SERVER_ERROR. */
 const code = text.map((name) => (Object.hasOwn(ERRORS, name) ? name : 'UNKNOWN_SERVER_ERROR'))
 
 export const CHANGE_GROUP: PeerRequestType<GroupChange, readonly GroupChangeResult[]> = {

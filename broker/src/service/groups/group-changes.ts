@@ -75,7 +75,7 @@ export class GroupChanges {
 
   /**
    * Errors: as {@link deleteOffsets}; INVALID_REQUEST.
-   * @param topics null = all partitions with a committed offset, also of the group that is named in `to`.
+   * @param topics null = all partitions with a committed offset in this group, or in the group that `to` names.
    */
   async reset(
     context: RequestContext,

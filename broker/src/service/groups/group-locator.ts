@@ -94,7 +94,9 @@ export class GroupLocator {
     return topic === undefined ? null : this.#options.cluster.leaderOf(topic.topicId, partition).leaderId
   }
 
-  /** Waits until the group has a coordinator. Errors: COORDINATOR_NOT_AVAILABLE; those of creating the offsets topic. */
+  /**
+   * Waits until the group has a coordinator. Errors: COORDINATOR_NOT_AVAILABLE; those of creating the offsets topic.
+   */
   async findCoordinator(groupId: string): Promise<CoordinatorPlace> {
     if (this.placeOf(groupId) === null) await this.#createOffsetsTopic()
     const hasCoordinator = (): boolean => (this.placeOf(groupId)?.leaderId ?? null) !== null
@@ -204,7 +206,7 @@ export class GroupLocator {
     return await describeGroup(groupId, coordinator, positions, clock)
   }
 
-  /** One request to the controller for all callers. */
+  /** Creates the offsets topic. Concurrent callers share one request to the controller. */
   #createOffsetsTopic(): Promise<TopicImage> {
     const { controller, partitionCount } = this.#options
     this.#creating ??= controller()

@@ -80,7 +80,10 @@ export class GroupProgressReader {
     this.#options = options
   }
 
-  /** Groups that this broker coordinates, by id. May be three seconds old, unless it has gained or lost a partition since. */
+  /**
+   * The groups that this broker coordinates, sorted by id. Cached for 3 s, or until the broker gains or loses an
+   * offsets partition.
+   */
   own(): Promise<readonly GroupProgress[]> {
     const nowMs = this.#options.clock.monotonicMs()
     const terms = [...this.#options.coordinator.actives()]

@@ -12,7 +12,7 @@ import { findPartitions, hexOf, type TopicName, type TopicPartitions, topicName 
 
 export interface ResetOffsets {
   readonly groupId: string
-  /** Empty = every partition with a committed offset, also of the group that is named in `to`. */
+  /** Empty = every partition with a committed offset in this group, or in the group that `to` names. */
   readonly partitions: readonly TopicPartitions[]
   readonly to: ResetTarget
   /** Reports the result without applying it. */
@@ -145,7 +145,7 @@ function targetOffset(
   position: LogPosition | null,
 ): number | StratalogError {
   const name = `${where.topic}-${where.partition}`
-  if (position === null) return new StratalogError('LEADER_NOT_AVAILABLE', `no leader of ${name} answers`, where)
+  if (position === null) return new StratalogError('LEADER_NOT_AVAILABLE', `no leader of ${name} responds`, where)
   const { logStartOffset, visibleEnd } = position
   const inRange = (offset: number): number | StratalogError => {
     if (offset >= logStartOffset && offset <= visibleEnd) return offset

@@ -55,7 +55,7 @@ function watch(offsets: Promise<readonly CommittedOffset[]>): { answer: number |
   return watched
 }
 
-test('an answer waits until the last transaction has ended that may change it, and not longer', async () => {
+test('a response waits exactly until the last transaction that may change it has ended', async () => {
   const { clock, partition, fetching } = await start()
   assert.equal((await fetching())[0]?.offset, 5)
   await stage(partition, 1, 10)
@@ -74,7 +74,7 @@ test('an answer waits until the last transaction has ended that may change it, a
   assert.equal(clock.alarmCount, alarmCount, 'nothing waits any more')
 })
 
-test('when the client has no more time it learns why', async () => {
+test('the client gets UNSTABLE_OFFSET_COMMIT before its deadline', async () => {
   const { clock, partition, fetching } = await start(10_000)
   await stage(partition, 1, 10)
   const watched = watch(fetching())
@@ -84,7 +84,7 @@ test('when the client has no more time it learns why', async () => {
   assert.equal(watched.answer, 'UNSTABLE_OFFSET_COMMIT')
 })
 
-test('a client that has gone is forgotten', async () => {
+test('a wait ends when its client disconnects', async () => {
   const { partition, client, fetching } = await start()
   await stage(partition, 1, 10)
   const watched = watch(fetching())

@@ -64,7 +64,7 @@ export class StableOffsets {
     for (const end of [...this.#waiting]) end()
   }
 
-  /** Until the promise resolves, the time is up, the client is gone or the broker stops. */
+  /** Waits until the promise settles, the timeout elapses, the client disconnects or the broker stops. */
   #pause(until: Promise<void>, ms: number, signal: AbortSignal): Promise<void> {
     return new Promise((resolve) => {
       const end = (): void => {

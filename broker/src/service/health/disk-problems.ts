@@ -75,7 +75,7 @@ function ofDisk(sharers: readonly BrokerStatus[], damages: ReadonlyMap<number, D
   return [{ kind: 'disk-filling', severity: 'warning', title, text, ...common }]
 }
 
-/** The smallest time among the outlooks; null if none has one. */
+/** The earliest of the selected times; null if no outlook has one. */
 function least(rooms: readonly DiskOutlook[], timeOf: (room: DiskOutlook) => number | null): number | null {
   const times = rooms.flatMap((room) => timeOf(room) ?? [])
   return times.length === 0 ? null : Math.min(...times)

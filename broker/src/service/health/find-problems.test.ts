@@ -59,7 +59,7 @@ function kindsOf(facts: Partial<ClusterFacts>): string[] {
   return problemsOf(facts).map(({ kind }) => kind)
 }
 
-test('a lost broker is one problem, whatever lacks a replica because of it', () => {
+test('a lost broker is one problem, however many partitions it leaves under-replicated', () => {
   const lostAtMs = NOW_MS - 11 * MINUTE_MS
   const noticed = [{ lost: [{ brokerId: 4, sinceMs: lostAtMs + 50 }] }, { lost: [{ brokerId: 4, sinceMs: lostAtMs }] }]
   const partitions = Array.from({ length: 1642 }, (_, i) =>
@@ -101,7 +101,7 @@ test('leaderless partitions are reported with the brokers that they need', () =>
   assert.deepEqual([warning!.kind, warning!.place], ['broker-unreachable', { brokerId: 5 }])
 })
 
-test('controllers that are lost together are the cause of a cluster that cannot be changed', () => {
+test('controllers that are lost together are reported as the cause of the missing controller', () => {
   const brokers = [brokerOf(1), brokerOf(2, {}, false), brokerOf(3, {}, false)]
   const controllers = { leaderId: null, brokerIds: [1, 2, 3] }
   const [problem, ...others] = problemsOf({ brokers, controllers })
@@ -111,7 +111,7 @@ test('controllers that are lost together are the cause of a cluster that cannot 
   assert.deepEqual(kindsOf({ brokers: [brokerOf(1)], controllers }), ['no-controller'], 'an election')
 })
 
-test('a full disk is one problem, with the partitions that take no records', () => {
+test('a full disk is one problem, which counts the partitions that reject writes', () => {
   const room = { level: 'reserve' as const, sinceMs: 7000, fullAtMs: NOW_MS }
   const brokers = [brokerOf(1, { room }), brokerOf(2), brokerOf(3)]
   const full = [0, 1, 2].map((id) => partitionOf(id, [1, 2, 3], [2, 3], ['disk-full', 'under-replicated']))
@@ -148,7 +148,7 @@ test('a disk that will be full within a day is a warning', () => {
   )
 })
 
-test('damaged replicas and rebuilt ones explain what their partitions lack', () => {
+test('corrupt and rebuilding replicas are reported as the cause of under-replicated partitions', () => {
   const damaged = [{ topic: 'orders', partition: 0, reason: 'CORRUPT_MESSAGE: the batch at 17 is damaged' }]
   const brokers = [
     brokerOf(1, { damaged, damagedCount: 1 }),
@@ -212,7 +212,7 @@ test('a stuck group is reported with its record, and a stalled group with its pa
   assert.deepEqual(kindsOf({ groups: [groupOf('g', { stop: since(9), lagRecords: 5 })] }), [])
 })
 
-test('a group without members is a warning while records wait, and many of them are one', () => {
+test('a group with lag and no members is a warning, and many such groups are summarized', () => {
   const empty = { memberCount: 0, state: 'empty' as const, emptySinceMs: NOW_MS - HOUR_MS }
   const [problem] = problemsOf({ groups: [groupOf("it's", { ...empty, lagRecords: 3 })] })
   assert.deepEqual([problem!.severity, problem!.command], ['warning', "stratalog group describe 'it'\\''s'"])

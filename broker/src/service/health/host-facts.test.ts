@@ -21,7 +21,7 @@ test('only settings that are set are shown, without secrets', () => {
   })
 })
 
-test('the process tells its limits', async () => {
+test('the process reports its limits', async () => {
   const { nowMs, openFiles, openFilesMax, threadPoolSize, cpuCount } = await readHostFacts(() => 7, [], [])
   assert.equal(nowMs, 7)
   assert.ok(threadPoolSize > 0 && cpuCount > 0)

@@ -24,7 +24,7 @@ export class ProblemTimes {
   }
 }
 
-/** Texts and counts change while a problem lasts. */
+/** Identifies a problem without its text and counts, which change while it lasts. */
 function keyOf({ kind, place, title }: Problem): string {
   return JSON.stringify([kind, place, kind === 'broker' ? title.replace(/[\d,]+/g, '#') : ''])
 }

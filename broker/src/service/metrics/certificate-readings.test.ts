@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { certificateReadings } from './certificate-readings.ts'
 
-test('a certificate that clients and brokers are shown is one series, with the earlier end while they differ', () => {
+test('a certificate shared by the client and peer listeners is one series, with the earlier expiry', () => {
   const readings = certificateReadings([
     { setting: 'tls.cert.file', expiresAtMs: 5000 },
     { setting: 'tls.cert.file', expiresAtMs: 2000 },

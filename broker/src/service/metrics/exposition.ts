@@ -35,7 +35,7 @@ interface Sample {
 /** Omitted because they iterate over every handle or open file of the process, and there may be 100,000. */
 const LEFT_OUT = /^(nodejs_active_|process_open_fds$)/
 
-/** Its metrics cover the whole process, which may host several brokers. */
+/** The prom-client module and its process metrics, which cover the whole process, even if it hosts several brokers. */
 interface ProcessClient {
   readonly client: Client
   readonly registry: Registry

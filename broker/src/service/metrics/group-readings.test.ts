@@ -18,7 +18,7 @@ function valuesOf(readings: Iterable<Reading>, name: string): Readonly<Record<st
   return Object.fromEntries(found.map(({ labels, value }) => [Object.values(labels).join(' '), value]))
 }
 
-test('of many groups those furthest behind are named, and the rest is summed up', () => {
+test('the groups with the most lag have their own series, and the rest are aggregated', () => {
   const groups = Array.from({ length: 5000 }, (_, i) => groupOf(`g${i}`, i * 1000))
   const readings = [...groupReadings(groups, 2, NOW_MS)]
   assert.equal(readings.length, 3 + 2 * 3 + 2 * 3)

@@ -15,7 +15,7 @@ interface Panel {
   readonly targets?: ReadonlyArray<{ readonly expr: string }>
 }
 
-test('alerts and dashboard ask for metrics that exist', async () => {
+test('alerts and the dashboard query only metrics that exist', async () => {
   const known = new Set([...ALL_METRICS.keys(), ...(await processMetrics()).map(({ name }) => name)])
   const { panels } = JSON.parse(read('deploy/monitoring/dashboard.json')) as { readonly panels: readonly Panel[] }
   const queries = panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr))
@@ -38,7 +38,7 @@ test('each alert has its section in the runbook, and names it', () => {
   for (const section of sections) assert.match(section, /\*\*Means\*\*[\s\S]*\*\*Still works:\*\*[\s\S]*`/)
 })
 
-test('promtool finds the rules right, and they fire when they should', (t) => {
+test('promtool accepts the rules, and they fire when they should', (t) => {
   const run = (...args: readonly string[]) => spawnSync('promtool', args, { encoding: 'utf8' })
   if (run('--version').error !== undefined) {
     t.skip(missingTool('promtool'))

@@ -17,7 +17,7 @@ function imageOf(partitionCount: number): MetadataImage {
   return { ...EMPTY_IMAGE, topicsById: new Map([[topic.topicId, topic]]), topicsByName: new Map([[topic.name, topic]]) }
 }
 
-test('many partitions are looked at so rarely that it takes half a percent of the time', async () => {
+test('collecting the metrics of many partitions takes at most 0.5% of the time', async () => {
   let [nowMs, lookCount] = [0, 0]
   const readings = new PartitionReadings({
     settings: { topicsMax: 10 },

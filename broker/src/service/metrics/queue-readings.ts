@@ -19,7 +19,10 @@ type Measured = Backlog & Pick<DetailedBacklog, 'outcomes'>
 
 const STATES = ['ready', 'taken', 'delayed'] as const
 
-/** @param pairsMax pairs of queue and group with series of their own, and likewise queues with a series for their dead letters. */
+/**
+ * @param pairsMax the maximum number of queue-group pairs with their own series, and also of queues with a dead-letter
+ * series.
+ */
 export function* queueReadings(backlogs: readonly Measured[], pairsMax: number, nowMs: number): Generator<Reading> {
   const isDeadLetters = ({ queue, groupId }: Backlog): boolean => isDeadLetterQueue(queue) && groupId === queue
   const oldestOf = ({ counts }: Backlog): number => counts?.oldestAtMs ?? Number.MAX_SAFE_INTEGER

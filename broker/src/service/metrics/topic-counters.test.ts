@@ -23,7 +23,7 @@ test('partitions are summed by topic, and reopening or removing one never decrea
   assert.deepEqual(bytesOf(counters.count([])), {})
 })
 
-test('of 10,000 topics the busiest have counters of their own, whenever they were made', () => {
+test('the busiest of 10,000 topics have their own counters, regardless of creation order', () => {
   const counters = new TopicCounters(100)
   const partitions = Array.from({ length: 10_000 }, (_, i) => partitionOf(`topic-${i}`))
   const busy = partitions.slice(9_900)
@@ -38,7 +38,7 @@ test('of 10,000 topics the busiest have counters of their own, whenever they wer
   assert.equal(shown.at(-1)?.topic, REST)
 })
 
-test('topics of about the same traffic do not change places', () => {
+test('topics with similar traffic do not displace each other', () => {
   const counters = new TopicCounters(1)
   const [first, second] = [partitionOf('first'), partitionOf('second')]
   for (let look = 0; look < 20; look++) {

@@ -89,7 +89,7 @@ export class TopicCounters {
     return topic
   }
 
-  /** Gives counters to busy topics that have none, at the cost of quiet ones. */
+  /** Reassigns counters from the least active topics to busy topics that have none. */
   #choose(): void {
     const all = [...this.#topics.values()]
     const hidden = all.filter(({ isShown, activity }) => !isShown && activity > 0).sort(byActivity)

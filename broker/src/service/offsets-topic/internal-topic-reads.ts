@@ -1,4 +1,7 @@
-/** Fetches of internal topics by Kafka clients, which must never receive our record formats under Kafka's topic names. */
+/**
+ * Handles Kafka clients' fetches of internal topics, so that they never receive Stratalog's record formats under
+ * Kafka's topic names.
+ */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
@@ -35,7 +38,8 @@ export class InternalTopicReads {
 
   /**
    * Translates `__consumer_offsets` and refuses other internal topics. The translation is charged to the fetch memory.
-   * @param queries one for each partition of `stored`, which the result replaces.
+   * @param queries one per partition of `stored`.
+   * @returns the response to send instead of `stored`.
    */
   present(
     context: RequestContext,

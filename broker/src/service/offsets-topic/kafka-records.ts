@@ -17,10 +17,10 @@ const VALUE_VERSION = 3
 export const NO_OP_RECORD: EncodedRecord = { key: groupKey(''), value: null }
 
 /**
- * Staged offsets have no counterpart: a transaction that commits writes them again as ordinary offsets.
+ * Staged offsets have no Kafka equivalent, because a committing transaction rewrites them as ordinary offsets.
  *
  * @param topic the name of an offset's topic; null if it is unknown.
- * @param timestampMs of the stored record.
+ * @param timestampMs the timestamp of the stored record.
  * @returns null for records that Kafka clients do not receive.
  */
 export function kafkaRecordOf(
@@ -36,7 +36,7 @@ export function kafkaRecordOf(
   return value.classic === undefined ? null : { key: groupKey(groupId), value: groupValue(value.classic, timestampMs) }
 }
 
-/** Kafka reports a client's host as Java prints it. @param address with its port. */
+/** Formats a client's host in Java's notation, as Kafka does. @param address host and port. */
 export function hostOf(address: string): string {
   return `/${address.replace(/:\d+$/, '')}`
 }

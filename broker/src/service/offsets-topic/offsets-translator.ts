@@ -1,8 +1,9 @@
 /**
  * Translates batches of `__consumer_offsets` into Kafka's format.
  *
- * Every record keeps its offset, timestamp and leader epoch. Those without a counterpart become gaps, as after compaction. The last
- * record of a read is never a gap, because clients would fetch it again, and monitors wait for it before they report.
+ * Every record keeps its offset, timestamp and leader epoch. Those without a counterpart become gaps, as after
+ * compaction. The last record of a read is never a gap, because clients would fetch it again, and monitors wait for it
+ * before they report.
  */
 import { setImmediate } from 'node:timers/promises'
 import { StratalogError } from '@stratalog/proto'
@@ -43,7 +44,10 @@ const INITIAL_BATCH_BYTES = 256
 
 export class OffsetsTranslator {
   readonly #options: OffsetsTranslatorOptions
-  /** Names by topic id, for the tombstones that follow a topic's deletion. Null = it was deleted before this broker started. */
+  /**
+   * Names by topic id, for the tombstones that follow a topic's deletion. Null = it was deleted before this broker
+   * started.
+   */
   readonly #names = new Map<string, string | null>()
   #turnRecordCount = 0
 
@@ -73,7 +77,10 @@ export class OffsetsTranslator {
     return { batches: output.finish(), isComplete: true }
   }
 
-  /** Remembers deleted topics, because a reader may have received their offsets from another broker, or before a restart. */
+  /**
+   * Remembers deleted topics, because a reader may have received their offsets from another broker, or before a
+   * restart.
+   */
   onMetadataChange({ before, records }: MetadataChange): void {
     for (const record of records) {
       const deleted = record.type === 'topic-deleted' ? before.topicsById.get(record.topicId) : undefined
@@ -81,12 +88,14 @@ export class OffsetsTranslator {
     }
   }
 
-  /** The topic may be deleted, or newer than this broker's metadata. */
+  /** An unknown topic is either deleted or newer than this broker's metadata. */
   #isUnknown(topicId: string): boolean {
     return !this.#names.has(topicId) && !this.#options.image().topicsById.has(topicId)
   }
 
-  /** Null for a commit to a deleted topic: its tombstone may not be translatable, so the offset would stay indefinitely. */
+  /**
+   * Null for a commit to a deleted topic: its tombstone may not be translatable, so the offset would stay indefinitely.
+   */
   #topicOf(record: CoordinatorRecord): string | null {
     if (record.type !== 'offset') return null
     const { topicId, value } = record

@@ -137,7 +137,10 @@ export class PlainAppender {
     return first
   }
 
-  /** The leader's results; null when this broker leads, no leader is known, or the records are too many for the connection. */
+  /**
+   * Returns the leader's results; null if this broker is the leader, no leader is known, or the records are too large
+   * to forward.
+   */
   async #forward(
     request: PlainRecords,
     share: Share,

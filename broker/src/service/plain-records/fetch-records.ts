@@ -50,7 +50,7 @@ interface Share {
 
 /** A request in flight. */
 interface Call {
-  /** For the whole response. */
+  /** The memory reservation for the whole response. */
   readonly reservation: Reservation
   /** Aborts all waits when the client disconnects or the broker stops. */
   readonly signal: AbortSignal
@@ -220,7 +220,10 @@ function withShareOf(request: RecordRequest, count: number): RecordRequest {
   return { ...request, limits: { records: Math.ceil(records / count), bytes: Math.ceil(bytes / count) } }
 }
 
-/** Discards records for which there is no memory, so that they are read again: they ended a long poll, or exceeded the limits. */
+/**
+ * Drops records that exceed the reserved memory, because they ended a long poll or exceeded the limits. They are read
+ * again later.
+ */
 function withoutRecords(answer: PartitionRecords): PartitionRecords {
   const [first] = decodeRecords(answer.records)
   return first === undefined ? answer : { ...answer, records: [], nextOffset: first.offset }

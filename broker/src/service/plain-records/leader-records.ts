@@ -15,7 +15,10 @@ import { checkRecordRequest, type PartitionRecords, type RecordRequest } from '.
 import { readWhenAdmitted } from './response-memory.ts'
 
 export const FORWARDED_BYTES_MAX: number = 512 * 1024
-/** For a request that waits at the leader, because no memory is reserved for its response. */
+/**
+ * The response limit of a request that waits at the leader. It is lower because no memory is reserved for that
+ * response.
+ */
 const WAITING_BYTES_MAX = 64 * 1024
 /** The size of the separate fetch memory for other brokers' requests, as a fraction of that for clients. */
 const PEER_MEMORY_FRACTION = 1 / 4
@@ -98,7 +101,8 @@ export function serveLeaderRecords(
   local: LocalRecords,
 ): () => void {
   const waits = new Map<string, AbortController>()
-  // With one limit for both, two brokers could each fill it with reservations for requests that wait for memory at the other.
+  // Peers get a separate limit. With a shared one, two brokers could deadlock, each filling it with reservations for
+  // requests that wait for memory on the other.
   const peerMemory = new FetchMemory(() => fetchMemory.limitBytes * PEER_MEMORY_FRACTION, fetchMemory.clock)
   const account = new FetchAccount(peerMemory)
   requests.serve(FETCH_RECORDS, async ({ request, waitId }, { brokerId }) => {

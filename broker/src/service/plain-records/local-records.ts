@@ -139,7 +139,7 @@ class QueryRead {
   canRead(): boolean {
     const { reader } = this
     if (reader === null || this.#error !== null) return false
-    // "Earliest" stays where the log begins until something is read, whatever retention deletes.
+    // Until a record is read, an `earliest` query follows the log start as retention advances it.
     if (this.#query.anchor === 'earliest' && !this.hasResult) {
       reader.position = Math.max(reader.position, reader.bounds().logStartOffset)
     }
@@ -148,7 +148,8 @@ class QueryRead {
   }
 
   /**
-   * Reads until the limits are reached, the log ends or memory is refused. An error behind records is that of the next request.
+   * Reads until the limits are reached, the log ends or memory is refused. An error that follows some records is left
+   * for the next request.
    * @param isFirst whether the response has no records yet.
    */
   async fill(
@@ -158,7 +159,8 @@ class QueryRead {
     signal: AbortSignal,
   ): Promise<RecordPacker> {
     const reader = this.reader!
-    // All records of the first read are required: otherwise a batch would be read again for each of them under memory pressure.
+    // All records of the first read get required memory. Otherwise, under memory pressure, a batch would be re-read for
+    // each of its records.
     let isRequired = isFirst
     this.isRefused = false
     const admit = (bytes: number): boolean => {

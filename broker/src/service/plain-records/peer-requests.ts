@@ -39,7 +39,7 @@ function messageBody<Body, Message, Properties>(
   }
 }
 
-/** The timeout is added to the client's own. */
+/** Forwards records to their leader. Its timeout is added to the client's produce timeout. */
 export const PRODUCE_RECORDS: PeerRequestType<PlainRecords, readonly RecordResult[]> = {
   kind: 'produce-records',
   timeoutMs: 2000,
@@ -53,7 +53,7 @@ export interface ForwardedFetch {
   readonly waitId: number
 }
 
-/** The timeout is added to the wait for records. */
+/** Forwards a fetch to the leader. Its timeout is added to the fetch's maximum wait time. */
 export const FETCH_RECORDS: PeerRequestType<ForwardedFetch, readonly PartitionRecords[]> = {
   kind: 'fetch-records',
   timeoutMs: 5000,

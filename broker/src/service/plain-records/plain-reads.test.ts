@@ -154,7 +154,7 @@ test('a waiting read holds no memory, and leaks nothing when its client disconne
   )
 })
 
-test('partitions take turns when an answer has room for one record', async () => {
+test('partitions take turns when a response is limited to one record', async () => {
   const { local, budget, partitions } = new Leader()
   for (const partition of partitions) for (const value of ['a', 'b', 'c']) partition.write(value)
   const seen: number[] = []
@@ -169,7 +169,7 @@ test('partitions take turns when an answer has room for one record', async () =>
   assert.equal(budget.usedBytes, 0)
 })
 
-test('a leader is informed when no client waits at the other broker any more, and answers those that do', async () => {
+test('a forwarded fetch is cancelled when its client disconnects, and the others are still served', async () => {
   const leader = new Leader()
   const links = new LinkedRequests()
   const serving = { requests: links.add(rawIdentity(1)), assertStarted: () => undefined, fetchMemory: leader.budget }
@@ -197,7 +197,10 @@ test('a leader is informed when no client waits at the other broker any more, an
   assert.equal(leader.budget.usedBytes, 0)
 })
 
-/** A broker that leads nothing: partition 0 is led by broker 2, partition 1 by broker 3, and `request` is what they answer. */
+/**
+ * A broker that leads nothing: partition 0 is led by broker 2, partition 1 by broker 3, and `request` is what they
+ * answer.
+ */
 class Follower {
   readonly budget = new FetchMemory(BUDGET_BYTES)
   readonly #records: RecordFetcher
@@ -222,7 +225,7 @@ class Follower {
   }
 }
 
-test('a client gets the address of the leader at once when that is of an older release', async () => {
+test('a client is redirected immediately if the leader runs an older release', async () => {
   let askedCount = 0
   const follower = new Follower(async () => {
     askedCount++
@@ -233,7 +236,7 @@ test('a client gets the address of the leader at once when that is of an older r
   assert.equal(askedCount, 1)
 })
 
-test('a client that leaves during an election leaves no memory taken', async () => {
+test('a client that disconnects during an election leaks no memory', async () => {
   let askedCount = 0
   const records = stratalog.v1.PartitionRecords.encode({
     records: [{ offset: 0, value: Buffer.from('late') }],
@@ -291,7 +294,7 @@ test('a forwarded record that exceeds its reservation is discarded and read agai
   assert.deepEqual([(await answer)[0]?.records.length, askedCount], [1, 2])
 })
 
-test('a client that leaves while it waits for memory leaves the queue', async () => {
+test('a client that disconnects while it waits for memory is removed from the wait queue', async () => {
   const follower = new Follower(async () => leaderResponse(10))
   new FetchAccount(follower.budget).open().add(BUDGET_BYTES)
   const { answer, leave } = follower.ask(1)

@@ -150,7 +150,7 @@ export function partitionRecordsOf({ head, records }: stratalog.v1.PeerPartition
   }
 }
 
-/** A record for programs without a client library. */
+/** A record for clients without a client library. */
 export type PlainRecord = stratalog.v1.FetchedRecord.$Properties
 
 /** Encodes plain records for a response. The encoded pieces may be concatenated. */

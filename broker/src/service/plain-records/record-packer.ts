@@ -18,10 +18,10 @@ import { encodeRecords, logRecord, type PlainRecord } from './record-messages.ts
 import type { RecordLimits } from './record-types.ts'
 import { withRecords } from './with-records.ts'
 
-/** Records decoded, and bytes of them packed, in one step: about half a millisecond. */
+/** Maximum records decoded, and bytes packed, in one step of about half a millisecond. */
 const STEP_RECORDS = 500
 const STEP_BYTES = 64 * 1024
-/** Fields in addition to the contents of a record and of a header, at most. */
+/** Upper bounds for the encoding overhead of a record and of a header. */
 const RECORD_OVERHEAD_BYTES = 40
 const HEADER_OVERHEAD_BYTES = 12
 
@@ -31,7 +31,7 @@ export interface PackerOptions {
   readonly isOversizeAllowed: boolean
   /** See RecordRequest. */
   readonly isDecoded: boolean
-  /** Reserves the memory for a record before it is packed; false makes the packer full. */
+  /** Reserves the memory for a record before it is packed. If it returns false, the packer counts as full. */
   readonly admit: (bytes: number) => boolean
 }
 

@@ -40,7 +40,7 @@ export interface RecordLimits {
   readonly bytes: number
 }
 
-/** A partition and where to begin: one of `offset`, `anchor` and `timestampMs` is set. */
+/** A partition and a start position. One of `offset`, `anchor` and `timestampMs` is set. */
 export interface RecordQuery {
   readonly topic: string
   readonly partition: number
@@ -48,7 +48,7 @@ export interface RecordQuery {
   readonly topicId: Uint8Array
   readonly offset: number | null
   readonly anchor: 'earliest' | 'latest' | null
-  /** The first record of this time or later, or the visible end when there is none. */
+  /** Selects the first record at or after this time, or the visible end if there is none. */
   readonly timestampMs: number | null
 }
 
@@ -71,7 +71,7 @@ export interface RecordRequest {
 export interface PartitionRecords {
   readonly topic: string
   readonly partition: number
-  /** Where the next request should begin; after an error the offset at which it occurred; -1 when unknown. */
+  /** The start offset for the next request. After an error, the offset at which it occurred; -1 if unknown. */
   readonly nextOffset: number
   /** 0, like the next three fields, when the partition was not found. */
   readonly visibleEnd: number
@@ -84,7 +84,7 @@ export interface PartitionRecords {
    * event loop.
    */
   readonly records: readonly Uint8Array[]
-  /** Instead of `records`, see {@link RecordRequest.isDecoded}. Keys and values are parts of larger buffers. */
+  /** Set instead of `records`; see {@link RecordRequest.isDecoded}. Keys and values are slices of larger buffers. */
   readonly decoded?: readonly LogRecord[]
 }
 
@@ -93,7 +93,7 @@ const WAIT_MS_MAX = 300_000
 /** Keeps the whole response below the 4 MiB that gRPC clients accept by default. */
 const BYTES_MAX = 3 * 1024 * 1024
 
-/** Errors: INVALID_REQUEST, which names field, value and limit. */
+/** Errors: INVALID_REQUEST, which names the field, its value and the limit. */
 export function checkRecordRequest({ queries, limits, maxWaitMs }: RecordRequest): void {
   if (queries.length === 0 || queries.length > PARTITIONS_MAX) {
     const text = `partitions has ${queries.length} entries; it must have 1 to ${PARTITIONS_MAX}`

@@ -1,17 +1,18 @@
-/** How responses with plain records are charged to the fetch memory, and how a request waits for it. */
+/** Charges responses with plain records to the fetch memory, and waits for memory when it is exhausted. */
 import { StratalogError } from '@stratalog/proto'
 import type { Reservation } from '../../runtime/fetch-memory.ts'
 import type { PartitionRecords, RecordQuery, RecordRequest } from './record-types.ts'
 
-/** A record is held as it was packed, in the serialized or decoded response, and in the frame that carries it. */
+/** A record is in memory three times: packed, in the serialized or decoded response, and in the transport frame. */
 export const RECORD_COPIES = 3
 /** How long a request waits for memory, unless its own wait is longer. */
 export const MEMORY_TIMEOUT_MS = 10_000
 
 /**
- * Repeats `read` after a wait for memory until it yields records or was not refused. When `signal` aborts, the result may be empty.
+ * Retries `read`, waiting for memory in between, until it returns records or its memory is not refused. If `signal`
+ * aborts, the result may be empty.
  *
- * @param read never waits for memory itself; null if it could not start. Errors: OVERLOADED.
+ * @param read must not wait for memory itself, and returns null if it could not start. Errors: OVERLOADED.
  */
 export async function readWhenAdmitted(
   request: RecordRequest,

@@ -8,7 +8,10 @@ import {
 } from '@stratalog/proto/records'
 import { withDecompressionLimit } from '../../runtime/decompression-limit.ts'
 
-/** @param use must be done with the records when it resolves. Errors: CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE; those of `use`. */
+/**
+ * @param use must not keep the records after it resolves. Errors: CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE; those
+ * of `use`.
+ */
 export async function withRecords(
   batches: Buffer,
   position: number,

@@ -73,7 +73,7 @@ export class BatchAppender {
     this.#rights = new TopicAuthorizer(options.access, context, 'write')
   }
 
-  /** Whether the client should send no more until {@link whenUnderBudget}. */
+  /** Whether the client must stop sending until {@link whenUnderBudget} calls back. */
   get isOverBudget(): boolean {
     return this.#context.connection.produceBudget.isOver
   }
@@ -192,7 +192,7 @@ export function timeoutOf(
 }
 
 function faultOf({ topic, topicId }: NamedPartition, batch: Buffer): StratalogError | null {
-  if (topic === '') return invalidField('topic', 'a batch names no topic')
+  if (topic === '') return invalidField('topic', 'a batch has no topic name')
   if (topicId.length !== 0 && topicId.length !== 16) {
     return invalidField('topic_id', `a topic id has 16 bytes, not ${topicId.length}`)
   }

@@ -39,7 +39,7 @@ export class ProduceApi {
     this.#records = new PlainAppender(options)
   }
 
-  /** For one stream or connection: the outcomes of a partition keep the order of its batches. */
+  /** Opens an appender for one stream or connection. It reports each partition's results in batch order. */
   openAppender(context: RequestContext): BatchAppender {
     return new BatchAppender(context, this.#options)
   }
@@ -56,7 +56,9 @@ export class ProduceApi {
     return await this.#records.append(produceBudget, request)
   }
 
-  /** A new producer id, or the next epoch of one that the client had. Errors: CLUSTER_AUTHORIZATION_FAILED. */
+  /**
+   * Returns a new producer id, or the next epoch of the client's existing one. Errors: CLUSTER_AUTHORIZATION_FAILED.
+   */
   async initProducerId(context: RequestContext, known: ProducerIdentity | null): Promise<ProducerIdentity> {
     const refusal = this.#options.access.refusalOfAll(context, PRODUCER_RIGHTS)
     if (refusal !== null) {

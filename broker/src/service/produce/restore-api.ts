@@ -33,8 +33,8 @@ export class RestoreApi {
 
   /**
    * See RestorePath.restore; on the leader only.
-   * @returns the end of what was written (exclusive). Errors: CLUSTER_AUTHORIZATION_FAILED, NOT_LEADER_OR_FOLLOWER, OVERLOADED,
-   * THROTTLING_QUOTA_EXCEEDED.
+   * @returns the end offset of the written range (exclusive). Errors: CLUSTER_AUTHORIZATION_FAILED,
+   * NOT_LEADER_OR_FOLLOWER, OVERLOADED, THROTTLING_QUOTA_EXCEEDED.
    */
   async restoreBatches(context: RequestContext, target: NamedPartition, range: StoredRange): Promise<number> {
     const { access, registry, errors, quotas } = this.#options

@@ -1,8 +1,9 @@
 /**
  * Counts the new jobs that a group is to receive, with a bounded number of reads.
  *
- * The first records of each partition are always read. The rest are read only if the group has bindings or jobs can expire or be addressed to
- * another group; those counts are cached, so repeated calls converge. Every offset that was not read counts as a job.
+ * The first records of each partition are always read. The rest are read only if the group has bindings or jobs can
+ * expire or be addressed to another group; those counts are cached, so repeated calls converge. Every offset that was
+ * not read counts as a job.
  */
 import type { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
 import { type JobReader, READ_COUNT_MAX } from './job-reader.ts'
@@ -91,7 +92,7 @@ export class BacklogCounter {
     return { count, firstOffset: first?.firstOffset ?? endOffset, firstAtMs: first?.firstAtMs ?? null }
   }
 
-  /** Null if the partition's leader has nothing there yet. */
+  /** Returns null if the partition's leader has no records in the range yet. */
   async #read(partition: number, { startOffset, endOffset }: OffsetRange, nowMs: number): Promise<Chunk | null> {
     const { policy, ledgers } = this.#dispatch
     const read = await this.#reader.readFrom(partition, startOffset, Math.min(READ_COUNT_MAX, endOffset - startOffset))

@@ -1,6 +1,6 @@
 /**
- * Computes backlogs from the positions of groups and the ends of their partitions. Opens no queue and writes nothing, so the result does not
- * depend on a worker being connected.
+ * Computes backlogs from the positions of groups and the ends of their partitions. Opens no queue and writes nothing,
+ * so the result does not depend on a worker being connected.
  */
 import type { LogPosition, LogPositions } from '../../cluster/log-positions.ts'
 import type { PartitionPosition, QueuePosition } from '../../coordinator/consumer-groups/queue-positions.ts'
@@ -14,7 +14,7 @@ export interface BacklogReaderOptions {
   readonly freshJobs: Pick<FreshJobs, 'count'>
 }
 
-/** One request to each leader, in addition to the reads of {@link FreshJobs}. */
+/** Sends one request to each leader, in addition to the reads of {@link FreshJobs}. */
 export async function readBacklogs(
   { positions, freshJobs }: BacklogReaderOptions,
   groups: readonly GroupOnQueue[],

@@ -13,10 +13,10 @@ export interface JobCounts {
 
 export interface Backlog {
   readonly queue: string
-  /** A queue's own group has a backlog before its first worker, although it does not exist yet. */
+  /** A queue's own group is reported even before its first worker connects and creates it. */
   readonly groupId: string
   readonly isPaused: boolean
-  /** Open streams and waiting requests. */
+  /** The number of open worker streams and waiting requests. */
   readonly workerCount: number
   readonly waitingWorkerCount: number
   /** Null while the leader of a partition is unavailable. */
@@ -24,7 +24,7 @@ export interface Backlog {
 }
 
 export interface PartitionBacklog extends JobCounts {
-  /** All jobs of the group below it are finished. */
+  /** The group has finished all jobs below this offset. */
   readonly firstUnfinishedOffset: number
   readonly logStartOffset: number
   readonly endOffset: number
@@ -34,7 +34,7 @@ export interface PartitionBacklog extends JobCounts {
 
 export interface DetailedBacklog extends Backlog {
   readonly topicId: string
-  /** Since the queue was opened on this broker. */
+  /** Counted since the queue was opened on this broker. */
   readonly outcomes: OutcomeCounts
   /** By partition; null where the leader is unavailable. */
   readonly partitions: readonly (PartitionBacklog | null)[]

@@ -1,4 +1,4 @@
-/** The protobuf messages of AlterQueue and ListQueues, and the peer requests behind them. */
+/** The protobuf messages of AlterQueue and ListQueues, and the peer requests that implement them. */
 import * as v from '@badrap/valita'
 import { stratalog } from '@stratalog/proto'
 import { controlsMessage, controlsOf } from '../../coordinator/consumer-groups/controls-codec.ts'

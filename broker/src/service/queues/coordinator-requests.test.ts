@@ -30,13 +30,13 @@ function requestsTo(...errors: readonly StratalogError[]) {
 const lost = new LostAnswer('broker 1', { reason: 'the other side closed it', code: 'BROKER_NOT_AVAILABLE' }, null)
 const notAsked = new StratalogError('BROKER_NOT_AVAILABLE')
 
-test('the next coordinator is asked when the former one did nothing', async () => {
+test('a request that had no effect is retried at the next coordinator', async () => {
   const { requests, asked } = requestsTo(notAsked, new StratalogError('NOT_COORDINATOR'))
   await requests.ask('group', REQUEST, null, { isRepeatable: false })
   assert.deepEqual(asked, [1, 2, 3])
 })
 
-test('what a coordinator may have done is asked for again only if it may be done twice', async () => {
+test('a request with an unknown outcome is retried only if it is repeatable', async () => {
   const once = requestsTo(lost)
   await assert.rejects(
     once.requests.ask('group', REQUEST, null, { isRepeatable: false }),

@@ -66,7 +66,7 @@ export class CoordinatorRequests {
     { timeoutMs, isRepeatable = true }: AskOptions,
   ): Promise<Answer> {
     const endMs = performance.now() + ELECTION_MS
-    // The previous coordinator is the first to know its successor.
+    // The previous coordinator is the first to learn its successor, so prefer the leader that its error names.
     let namedId: number | null = null
     for (;;) {
       try {

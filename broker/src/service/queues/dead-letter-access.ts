@@ -1,8 +1,8 @@
 /**
  * Decides whether failed jobs may be written to `TOPIC.dead`.
  *
- * Any topic can be consumed as a queue with Read alone, so consuming must not be enough to create or write to another topic. Dead letters
- * are written on the authority of one of two users:
+ * Any topic can be consumed as a queue with Read alone, so consuming must not be enough to create or write to another
+ * topic. Dead letters are written on the authority of one of two users:
  *
  * - the user who configured the topic as a queue, who needed a permission on the dead-letter topic to do so;
  * - on any other topic, the worker itself.
@@ -19,7 +19,10 @@ export interface DeadLetterAccessOptions {
   readonly topicDefaults: TopicDefaults
 }
 
-/** Any of these makes a topic a queue, as does `queue.unfinished.jobs=keep`. `queue.max.records` does not, because it also bounds ordinary topics. */
+/**
+ * Any of these makes a topic a queue, as does `queue.unfinished.jobs=keep`. `queue.max.records` does not, because it
+ * also bounds ordinary topics.
+ */
 const QUEUE_CONFIGS = ['queue.done.jobs', 'queue.attempts', 'queue.ttl.ms', 'queue.order', 'queue.priorities']
 
 export class DeadLetterAccess {
@@ -29,7 +32,9 @@ export class DeadLetterAccess {
     this.#options = options
   }
 
-  /** Whether the topic is configured as a queue, by its own settings or by a broker default that deletes finished jobs. */
+  /**
+   * Whether the topic is configured as a queue, by its own settings or by a broker default that deletes finished jobs.
+   */
   isQueue(topic: string): boolean {
     const { image, topicDefaults } = this.#options
     const configs = image().topicsByName.get(topic)?.configs
@@ -54,13 +59,19 @@ export class DeadLetterAccess {
     return this.#exists(name) || access.refusalOfAll(caller, creationRights(name)) === null
   }
 
-  /** {@link authorize} if a result fails its job, else {@link allows}: a retry may be the last attempt. */
+  /**
+   * Uses {@link authorize} if a result fails its job. Otherwise uses {@link allows}, because a retry may be the last
+   * attempt.
+   */
   allowsResults(caller: AccessCaller, topic: string, results: readonly JobResult[]): boolean {
     const hasFailed = results.some(({ outcome }) => outcome.kind === 'fail')
     return hasFailed ? this.authorize(caller, topic) : this.allows(caller, topic)
   }
 
-  /** Checks settings that a topic is created or altered with. Errors: TOPIC_AUTHORIZATION_FAILED if they would make it a queue. */
+  /**
+   * Checks settings that a topic is created or altered with. Errors: TOPIC_AUTHORIZATION_FAILED if they would make it a
+   * queue.
+   */
   assertConfigurable(caller: AccessCaller, topic: string, configs: ReadonlyMap<string, string>): void {
     if (!hasQueueConfig(configs) || this.isQueue(topic)) return
     const name = topic + DEAD_SUFFIX

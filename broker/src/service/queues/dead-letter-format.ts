@@ -7,7 +7,7 @@ import { type JobRecord, withHeader } from './delayed-job-check.ts'
 
 const PREFIX = 'stratalog.dead-letter.'
 
-/** They follow the job's own headers, in this order. */
+/** The headers of a dead letter. They follow the job's own headers, in this order. */
 export const DEAD_HEADERS = {
   topic: 'stratalog.dead-letter.topic',
   /** This and the offset are -1 for a job that its queue has rejected. */
@@ -60,7 +60,9 @@ export function toDeadLetter({ queue, groupId, dead, content }: FailedJob): JobR
   return { key: content.key, value: content.value, headers: [...own, ...added] }
 }
 
-/** @param queue to which the job returns. It may have had another name when the job failed, before a restore. */
+/**
+ * @param queue the queue to which the job returns. After a restore, its name may differ from the one in the headers.
+ */
 export function toRedrivenJob(queue: string, { key, value, headers }: JobRecord): RedrivenJob {
   const lastStart = isDeadLetterQueue(queue) ? headers.findLastIndex((header) => header.key === DEAD_HEADERS.topic) : 0
   const own = headers.filter((header, index) => index < lastStart || !header.key.startsWith(PREFIX))

@@ -19,7 +19,7 @@ export interface DeadLetterWriterOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
 }
 
-/** Per queue and group. Each write is a peer request, and a peer link allows 1,000 for all purposes. */
+/** The limit per queue and group. Each write is a peer request, and a peer link allows 1,000 in flight in total. */
 export const WRITES_IN_FLIGHT_MAX = 32
 const WARNING_INTERVAL_MS = 60_000
 const PAUSE_MIN_MS = 1000
@@ -65,7 +65,7 @@ export class DeadLetterWriter {
         if (error instanceof InvariantError) throw error
         this.#warn(error)
       } finally {
-        // Before the pause, so that jobs that keep failing do not block the others.
+        // Release the slot before the backoff, so that jobs that keep failing do not block the others.
         this.#releaseSlot()
       }
       await pause(pauseMs)

@@ -62,7 +62,7 @@ export class DeadLetters {
     }
   }
 
-  /** For jobs that the queue rejected when they were due. Errors: as {@link add}. */
+  /** Writes dead letters for jobs that the queue rejected when they were due. Errors: as {@link add}. */
   async addRejected(queue: string, jobs: readonly DueJob[], { code, message }: StratalogError): Promise<void> {
     for (const job of jobs) {
       const { priorityHeader } = jobPlacement(job.value.priority, true)

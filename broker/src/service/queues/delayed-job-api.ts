@@ -1,4 +1,7 @@
-/** Puts, cancels and lists delayed jobs and schedules for clients: checks and authorizes a request, and forwards it to the coordinator. */
+/**
+ * Puts, cancels and lists delayed jobs and schedules for clients: checks and authorizes a request, and forwards it to
+ * the coordinator.
+ */
 import { featureGate } from '../../config/feature-levels.ts'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
@@ -63,7 +66,8 @@ export class DelayedJobApi {
 
   /**
    * Puts delayed jobs, schedules and jobs with an id.
-   * Errors: TOPIC_AUTHORIZATION_FAILED, INVALID_REQUEST; those of {@link assertAcceptable} and {@link Quotas.admitWrite}.
+   * Errors: TOPIC_AUTHORIZATION_FAILED, INVALID_REQUEST; those of {@link assertAcceptable} and
+   * {@link Quotas.admitWrite}.
    */
   async put(context: RequestContext, { queue, jobs, requestId }: DelayRequest): Promise<AddedJobs> {
     const { access, coordinators, scheduleOwners, quotas, image } = this.#options
@@ -94,7 +98,9 @@ export class DelayedJobApi {
     return await coordinators.ask(queue, CANCEL_JOB, { queue, jobId })
   }
 
-  /** Errors: TOPIC_AUTHORIZATION_FAILED, INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION; those of {@link Quotas.meterRead}. */
+  /**
+   * Errors: TOPIC_AUTHORIZATION_FAILED, INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION; those of {@link Quotas.meterRead}.
+   */
   async list(context: RequestContext, { queue, schedules, count, pageToken }: ListRequest): Promise<ListResponse> {
     const { access, coordinators, lookup, quotas } = this.#options
     if (queue === '') throw invalidField('queue', 'queue is empty: specify the queue')
@@ -121,12 +127,13 @@ export class DelayedJobApi {
       if (!hasPriorities)
         throw invalidField('priority', `the queue '${queue}' has no priorities: it was created without them`)
     }
-    // A job that its topic rejects when it is due becomes a dead letter, which this user must not be able to cause.
+    // A job that its topic rejects when it is due becomes a dead letter. If this user may not write those, reject the
+    // job now.
     if (!deadLetterAccess.allows(context, queue)) for (const job of jobs) assertAcceptable(queue, config, job)
   }
 }
 
-/** A reader of the topic is not entitled to the names of other users. */
+/** Hides a job's owner, because Read on the topic does not authorize the caller to see the names of other users. */
 export function visibleTo(access: AccessControl, caller: AccessCaller, job: DelayedJobStatus): DelayedJobStatus {
   const isVisible =
     [caller.principal.name, ''].includes(job.owner) || access.allows(caller, 'describe', 'cluster', CLUSTER)

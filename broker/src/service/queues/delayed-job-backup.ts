@@ -1,8 +1,8 @@
 /**
  * Exports a queue's delayed jobs page by page, and plans their import.
  *
- * An import records its progress as one more stored id (the marker), which expires like the id of an enqueued job. Without it, a retried
- * import would bring back jobs that have run or were cancelled since.
+ * An import records its progress as one more stored id (the marker), which expires like the id of an enqueued job.
+ * Without it, a retried import would bring back jobs that have run or were cancelled since.
  */
 import type { DueJob, GroupRecordStore } from '../../coordinator/group-host/group-record-store.ts'
 import { invalidField } from '../invalid-field.ts'
@@ -44,7 +44,7 @@ export interface ImportPlan {
 type JobStore = Pick<GroupRecordStore, 'delayedJob' | 'delayedEntries'>
 
 export const PAGE_JOBS_MAX = 1000
-/** A page ends with the job that takes it beyond this size. */
+/** A page ends once it reaches this size. */
 const PAGE_BYTES = 1024 * 1024
 const MARKER_KEPT_MS = 7 * 24 * 3_600_000
 
@@ -63,7 +63,10 @@ export async function readPage(store: JobStore, groupId: string, afterId: string
   return { jobs, afterId: null }
 }
 
-/** The store must be current, and stay unchanged until the plan is saved. Errors: INVALID_REQUEST if pages were skipped; StoreError. */
+/**
+ * The store must be current, and stay unchanged until the plan is saved. Errors: INVALID_REQUEST if pages were skipped;
+ * StoreError.
+ */
 export async function planImport(
   store: JobStore,
   groupId: string,
@@ -92,7 +95,7 @@ export async function planImport(
   for (const job of rest) {
     if (isMarkerId(job.jobId)) throw invalidField('id', `the id ${JSON.stringify(job.jobId)} is reserved`)
     const present = await store.delayedJob({ groupId, jobId: job.jobId })
-    // An id that is left from an earlier topic with this name must not suppress a job.
+    // A deduplication id left by an earlier topic with this name must not suppress a job.
     if (present !== null && !replacesWaiting && (!present.value.isPut || job.value.isPut)) continue
     if (present !== null) removed.push(present)
     added.push({ groupId, ...job })

@@ -57,7 +57,7 @@ test('nothing stays in the store when the topic is deleted', async () => {
   await assert.rejects(later.delayed.add(QUEUE, [laterJob('late', 0)]), { code: 'UNKNOWN_TOPIC_OR_PARTITION' })
 })
 
-test('a batch that was on its way to a deleted topic does not reach the new one', async () => {
+test('a batch that was in flight to a deleted topic does not reach the re-created one', async () => {
   await add('old')
   later.fault = () => ({ error: new StratalogError('BROKER_NOT_AVAILABLE'), isWritten: false })
   await pass(DELAY_MS)
@@ -81,7 +81,7 @@ for (const featureLevel of [2, 3]) {
   })
 }
 
-test('jobs that release 0.2.0 has left of a deleted queue are removed', async () => {
+test('jobs that release 0.2.0 left behind for a deleted queue are removed', async () => {
   await addUnmarked('orphan')
   later.deleteTopic()
   await elect(2)

@@ -53,7 +53,10 @@ export class TopicBinding {
     return this.isEmpty || this.topicId !== null
   }
 
-  /** Removes the jobs of a deleted topic. Must run as a step. Errors: those of the coordinator and of the controller. */
+  /**
+   * Removes the jobs of a deleted topic. Must run as a DelayedQueue step. Errors: those of the coordinator and of the
+   * controller.
+   */
   async refresh(): Promise<void> {
     if (this.isCurrent) return
     const { queue, active } = this.#table
@@ -68,7 +71,8 @@ export class TopicBinding {
     const topicId = this.#topics.topicIdOf(queue)
     const isReliable = marker !== null && (marker.epoch === null || active.epoch <= marker.epoch + 1)
     if (topicId === null || (isReliable && marker.topicId !== topicId)) {
-      // If this term ends first, the next one must not adopt what is left.
+      // Clear the marker first, so that the next coordinator does not adopt the remaining jobs if this term ends
+      // midway.
       await this.#mark('')
       await this.#removeAll()
       this.#topicId = null

@@ -46,7 +46,7 @@ export function buildJobBatch(
   return builder.buildSync({ producerId, producerEpoch: 0, baseSequence })
 }
 
-/** Errors: MESSAGE_TOO_LARGE, INVALID_RECORD: those that the job would get when it is due. */
+/** Throws the errors that the job would get when it is due: MESSAGE_TOO_LARGE, INVALID_RECORD. */
 export function assertAcceptable(topic: string, config: PartitionConfig, job: JobRecord): void {
   const bytes = buildJobBatch([job], 0, 0, 0).length
   if (bytes > config.maxMessageBytes) {

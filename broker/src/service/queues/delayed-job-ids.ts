@@ -1,14 +1,15 @@
 /**
  * The ids under which a queue's delayed jobs are stored. Ids that begin with NUL belong to the broker:
  *
- * | Id | Stored under it |
+ * | Id | Contents |
  * |---|---|
- * | `\0now/ID` | a job that was put with ID and no time, and then its id; so a schedule with the same ID is left alone |
- * | `\0redrive/...` | a redriven dead letter, and then its id |
- * | `\0request/ID`, `\0import/ID` | a marker that makes a request safe to repeat |
+ * | `\0now/ID` | an undelayed job with ID, later only its deduplication id; separate from a schedule with that ID |
+ * | `\0redrive/...` | a redriven dead letter, later only its deduplication id |
+ * | `\0request/ID`, `\0import/ID` | a marker that makes a request idempotent |
  * | `\0topic` | a marker with the id of the topic to which the jobs belong |
  *
- * Markers have the form of an enqueued job's id, so that release 0.2.0 keeps them until they expire and never enqueues them.
+ * Markers have the form of an enqueued job's id, so that release 0.2.0 keeps them until they expire and never enqueues
+ * them.
  */
 
 const RESERVED = '\0'
@@ -45,7 +46,7 @@ export function redriveId(letterId: string): string {
   return `${RESERVED}redrive/${letterId}`
 }
 
-/** The id by which clients know a stored job; null for the broker's own. */
+/** The client-visible id of a stored job; null for an id that is internal to the broker. */
 export function publicId(storedId: string): string | null {
   const jobId = storedId.startsWith(IMMEDIATE) ? storedId.slice(IMMEDIATE.length) : storedId
   return isReservedId(jobId) ? null : jobId

@@ -1,10 +1,11 @@
 /**
  * Stores the jobs of put requests, in the order in which the requests arrive.
  *
- * Each job gets a sequence number, which orders jobs with the same due time. Sequence numbers follow the clock, in microseconds, so that
- * they also grow across coordinators and restored backups.
+ * Each job gets a sequence number, which orders jobs with the same due time. Sequence numbers follow the clock, in
+ * microseconds, so that they also grow across coordinators and restored backups.
  *
- * A request with an id is stored together with a marker. A repeat finds the marker, stores nothing and returns the same job ids.
+ * A request with an id is stored together with a marker. A retry finds the marker, stores nothing and returns the same
+ * job ids.
  */
 import { randomBytes } from 'node:crypto'
 import { withResolvers } from '@stratalog/proto'
@@ -22,9 +23,12 @@ import type { TopicView } from './topic-view.ts'
 export interface NewDelayedJob extends Omit<DelayedJob, 'keepsId' | 'isPut'> {
   /** ms since 1970. */
   readonly dueMs: number
-  /** Set if `dueMs` was computed from a delay. The coordinator computes it again, so that only its clock orders the jobs. */
+  /**
+   * Set if `dueMs` was computed from a delay. The coordinator computes it again, so that only its clock orders the
+   * jobs.
+   */
   readonly delayMs?: number
-  /** Null = a generated one. */
+  /** Null = generate an id. */
   readonly jobId: string | null
   /** Whether it is dropped if a job with its id was put recently. */
   readonly unlessPut: boolean
@@ -123,10 +127,11 @@ export class JobIntake {
 
   async #admit(requests: readonly PutRequest[]): Promise<void> {
     const { binding, topics, step } = this.#options
-    // The topic may have been re-created through another broker a moment ago, and jobs that are stored for the old one would be removed.
+    // The topic may have been re-created through another broker a moment ago, and jobs that are stored for the old one
+    // would be removed.
     await topics.tryCatchUp()
     if ((await this.#areIndependent(requests)) && binding.topicId !== null) {
-      // The requests report a failure, and the next batch need not wait for this commit.
+      // Each request reports a failure itself, and the next batch need not wait for this commit.
       this.#store(requests, new Map()).catch(() => undefined)
       return
     }
@@ -136,7 +141,7 @@ export class JobIntake {
     })
   }
 
-  /** Whether no stored job can be affected: all ids are generated, and no request is a repeat. */
+  /** Whether no stored job can be affected: all ids are generated, and no request is a retry. */
   async #areIndependent(requests: readonly PutRequest[]): Promise<boolean> {
     if (requests.some(({ jobs }) => jobs.some(({ jobId }) => jobId !== null))) return false
     const markerIds = requests.flatMap(({ markerId }) => markerId ?? [])
@@ -159,7 +164,7 @@ export class JobIntake {
     return found.filter((job) => job !== null)
   }
 
-  /** Begins the save before it returns. */
+  /** Starts the save synchronously. */
   async #store(requests: readonly PutRequest[], stored: ReadonlyMap<string, DueJob>): Promise<void> {
     const { table, clock } = this.#options
     const nowMs = clock.nowMs()

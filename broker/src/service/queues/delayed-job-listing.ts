@@ -18,14 +18,14 @@ export interface DelayedJobQuery {
   /** True = schedules; false = jobs that run once. */
   readonly schedules: boolean
   readonly count: number
-  /** A page ends with the job that takes it to this size. */
+  /** A page ends once it reaches this size. */
   readonly bytesMax: number
   /** Empty for the first page. */
   readonly afterId: string
 }
 
 export interface DelayedJobList {
-  /** By id. There may be fewer than requested, or none, although more follow. */
+  /** Sorted by id. A page may be short or empty even if more jobs follow. */
   readonly jobs: readonly DelayedJobStatus[]
   /** Empty on the last page. */
   readonly afterId: string
@@ -35,7 +35,10 @@ export interface DelayedJobList {
 const COST_MAX = 200_000
 const READ_COST = 20
 
-/** The stored job that `cancel` and `find` mean by an id; null if it is in the queue already, or unknown. */
+/**
+ * Looks up the stored job with a client's id, for `cancel` and `find`. Returns null if it is already enqueued or
+ * unknown.
+ */
 export async function findWaiting(table: DelayedJobTable, jobId: string): Promise<DueJob | null> {
   if (publicId(jobId) !== jobId) return null
   await table.whenCurrent()

@@ -127,7 +127,10 @@ export async function delayJobs(
   return 'ids' in added ? added : { ids: added, isPending: false }
 }
 
-/** For a request that release 0.2.0 does not know. Errors: INVALID_REQUEST with the metadata `unsupported` if the coordinator runs it. */
+/**
+ * Sends a request that release 0.2.0 does not support. Errors: INVALID_REQUEST with the metadata `unsupported` if the
+ * coordinator runs that release.
+ */
 export async function askUpgraded<Request, Response>(
   coordinators: Coordinators,
   groupId: string,
@@ -144,7 +147,7 @@ export async function askUpgraded<Request, Response>(
   }
 }
 
-/** @param nowMs the date from which the delay counts. */
+/** @param nowMs the time from which the delay counts. */
 export function delayedJobOf(message: JobMessage, nowMs: number): NewDelayedJob {
   const { id, delayMs, atMs, everyMs, cron, timeZone, priority, unlessPut } = v1.DelayedJob.create(message)
   return {

@@ -51,7 +51,8 @@ export class JobPlan {
     if (unlessPut && this.#withId(job.jobId).some((other) => this.#isRecent(other))) return
     const former = this.find(job.jobId)
     if (unlessPut && job.dueMs <= this.#nowMs && !isSchedule(job.value)) {
-      // A coordinator of release 0.2.0 finds an id only under its own name, so that is preferred while jobs have no sequence numbers.
+      // A coordinator of release 0.2.0 looks up only the plain id, so prefer that key while jobs have no sequence
+      // numbers.
       const keepsName = job.sequence === undefined && (former === null || former.value.isPut)
       this.set(keepsName ? job : { ...job, jobId: immediateId(job.jobId) })
     } else if (former !== null && isSchedule(former.value) && isSchedule(job.value)) {
@@ -72,7 +73,7 @@ export class JobPlan {
     return value.isPut ? dueMs > this.#nowMs : dueMs <= this.#nowMs && !isSchedule(value)
   }
 
-  /** Keeps an enqueued job's id for deduplication after a delayed job has taken its name. */
+  /** Keeps an enqueued job's id for deduplication after a delayed job with the same id has replaced its entry. */
   #keepId(enqueued: DueJob): void {
     const jobId = immediateId(enqueued.jobId)
     const other = this.find(jobId)
@@ -80,7 +81,10 @@ export class JobPlan {
   }
 }
 
-/** The next run of a schedule that replaces `former`. Unless it names a future date, the declaration neither causes nor skips a run. */
+/**
+ * The next run of a schedule that replaces `former`. Unless it names a future date, the declaration neither causes nor
+ * skips a run.
+ */
 function redeclaredRunMs(former: DueJob, { dueMs, value }: DueJob, isRelative: boolean, nowMs: number): number {
   const isOverdue = former.dueMs <= nowMs
   if (!isRelative) return dueMs > nowMs || isOverdue ? dueMs : (nextRunMs(value, dueMs, nowMs) ?? former.dueMs)

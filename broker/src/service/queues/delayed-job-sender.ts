@@ -4,8 +4,9 @@
  * ```
  *  due ─► dispatch saved (which jobs, producer, sequence) ─► batch in the queue ─► jobs and dispatch removed
  * ```
- * While more is due, the last save for one batch is also the first for the next. A new coordinator repeats the dispatch that it finds, and
- * the queue's partition recognizes the producer's sequence. Every method must run as a step of the DelayedQueue.
+ * While more jobs are due, the final save of one batch is combined with the first save of the next. A new coordinator
+ * retries the saved dispatch, and the queue's partition deduplicates it by the producer's sequence. Every method must
+ * run as a step of the DelayedQueue.
  */
 import { type ErrorName, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { ProducerIdentity } from '../../controller/controller-client.ts'
@@ -44,7 +45,7 @@ export class JobSender {
   readonly #table: DelayedJobTable
   readonly #binding: TopicBinding
   readonly #options: JobSenderOptions
-  /** With their next sequences, by topic id and partition. */
+  /** Producer ids and their next sequences, by topic id and partition. */
   readonly #producers = new Map<string, Pick<JobDispatch, 'producerId' | 'sequence'>>()
   /** Drops to 1 when the queue rejects a batch, to isolate the offending job. */
   #countMax = DUE_COUNT_MAX
@@ -107,7 +108,9 @@ export class JobSender {
     return NO_CHANGE
   }
 
-  /** Removes jobs that have run. A schedule whose owner is over its quota omits the runs until the owner is within it again. */
+  /**
+   * Removes jobs that have run. A schedule whose owner is over quota skips runs until the owner is within quota again.
+   */
   #afterRun(jobs: readonly DueJob[]): Change {
     const { clock, scheduleOwners } = this.#options
     const nowMs = clock.nowMs()
@@ -188,14 +191,17 @@ export class JobSender {
         if (error.code === 'QUEUE_FULL' && !mayBeThere) return error
         if (error.code !== 'QUEUE_FULL') mayBeThere = true
         await pauseOn(clock, RETRY_MS)
-        // The next coordinator repeats it.
+        // The next coordinator retries the dispatch.
         if (active.isOver) throw new StratalogError('NOT_COORDINATOR')
       }
     }
     return new StratalogError('UNKNOWN_TOPIC_ID')
   }
 
-  /** Timestamps order the jobs of a key across partitions, so consecutive batches for different partitions never share one. */
+  /**
+   * Timestamps order the jobs of a key across partitions, so consecutive batches for different partitions never share
+   * one.
+   */
   async #timestampFor(partition: number): Promise<number> {
     const { clock } = this.#options
     const last = this.#lastBatch
@@ -205,7 +211,7 @@ export class JobSender {
   }
 }
 
-/** The partition's leader may not know a new topic yet. */
+/** Unknown-topic errors are transient too, because the partition's leader may not have a new topic's metadata yet. */
 function isTransient({ code, retriable }: StratalogError): boolean {
   return retriable || code === 'UNKNOWN_TOPIC_ID' || code === 'UNKNOWN_TOPIC_OR_PARTITION'
 }

@@ -1,5 +1,6 @@
 /**
- * One queue's stored jobs during one term of its coordinator: writes changes to the groups' log and finds the jobs that are due.
+ * One queue's stored jobs during one term of its coordinator: writes changes to the groups' log and finds the jobs that
+ * are due.
  *
  * The store lags behind the log, so queries hide jobs whose removal is committed but not applied.
  */
@@ -32,7 +33,7 @@ export class DelayedJobTable {
   readonly queue: string
   readonly active: ActiveCoordinator
   readonly count: JobCount
-  /** No job is due before this date. */
+  /** No job is due before this time. */
   nextDueMs = 0
   readonly #clock: Clock
   readonly #onApplied: () => void
@@ -43,7 +44,7 @@ export class DelayedJobTable {
   #isLooking = false
   /** See DueQuery. */
   #from: string | null = null
-  /** Jobs with due times up to here were found, unless they were added later. */
+  /** All jobs due up to this time have been found, except those added after the scan. */
   #lookedUntilMs = 0
   #lateCount = 0
 
@@ -64,7 +65,7 @@ export class DelayedJobTable {
     if (this.active.isOver) throw new StratalogError('NOT_COORDINATOR')
   }
 
-  /** Reads the store as it is: see {@link whenCurrent}. Errors: StoreError. */
+  /** Reads the store, which may lag behind the log; see {@link whenCurrent}. Errors: StoreError. */
   find(jobId: string): Promise<DueJob | null> {
     return this.active.store.delayedJob({ groupId: this.queue, jobId })
   }
@@ -91,7 +92,10 @@ export class DelayedJobTable {
     }
   }
 
-  /** Resolves with true when all of the jobs have been enqueued, cancelled or replaced, and with false after `timeoutMs`. */
+  /**
+   * Resolves with true when all of the jobs have been enqueued, cancelled or replaced, and with false after
+   * `timeoutMs`.
+   */
   async whenRemoved(jobs: readonly DelayedJobTime[], timeoutMs: number): Promise<boolean> {
     const names = new Set(jobs.map(nameOf))
     if (names.size === 0) return true
@@ -162,7 +166,7 @@ export class DelayedJobTable {
     })
   }
 
-  /** A query in progress may have begun before they were applied. */
+  /** Drops applied removals, unless a query is in progress, because it may have started before they were applied. */
   #forgetRemovals(): void {
     if (!this.#isLooking) this.#removals = this.#removals.filter(({ isApplied }) => !isApplied)
   }

@@ -52,7 +52,7 @@ test('a job is enqueued on time although the group had no leader for the previou
 })
 
 // bullmq#2534
-test('a job comes at its time after days in which nothing has happened', async () => {
+test('a job is enqueued on time after days of inactivity', async () => {
   await putLater(1, 40 * DAY_MS + 1000)
   later.clock.standStill(40 * DAY_MS)
   await passes(3000)
@@ -72,7 +72,7 @@ test('the time that a restart takes is not added to the delay', async () => {
   assert.ok(later.put[1]!.atMs - startMs - 60_000 <= LATE_MS_MAX)
 })
 
-test('a job that is in the queue is not counted among the later ones, though its removal is not written yet', async () => {
+test('an enqueued job is not counted as delayed, even before its removal is written', async () => {
   await putLater(3, 1000)
   assert.equal(await later.delayed.count(QUEUE), 3)
   later.onPut = () => {
@@ -86,7 +86,7 @@ test('a job that is in the queue is not counted among the later ones, though its
 })
 
 // rocketmq#10668
-test('jobs come once when the log of a new coordinator lacks the last steps of the former one', async () => {
+test('jobs are enqueued once if the log of a new coordinator lacks the last steps of the previous one', async () => {
   await putLater(20, 1000)
   later.cluster.holdsCommits = true
   await passes(2000)
@@ -97,7 +97,7 @@ test('jobs come once when the log of a new coordinator lacks the last steps of t
 })
 
 // rocketmq#7927
-test('jobs come once when the partition of the queue was cut off for a minute', async () => {
+test('jobs are enqueued once if the partition of the queue was unreachable for a minute', async () => {
   await putLater(20, 1000)
   let isFirst = true
   later.fault = () => {
@@ -116,7 +116,7 @@ test('jobs come once when the partition of the queue was cut off for a minute', 
 })
 
 // pulsar#22716, pulsar#20099
-test('a thousand jobs that are due together come once and not early while the coordinator changes', async () => {
+test('a thousand jobs that are due together are enqueued once and not early while the coordinator changes', async () => {
   await putLater(1000, 2000)
   for (let term = 0; later.clock.nowMs() < startMs + 4000; term++) {
     later.cluster.elect(1 + (term % 3), term % 2 === 0 ? 'kept' : 'lost')

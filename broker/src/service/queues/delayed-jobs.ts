@@ -1,6 +1,7 @@
 /**
- * Delayed jobs and schedules. The coordinator of the group with the queue's name stores them on all replicas of the groups' log, and
- * enqueues them when they are due (delayed-queue.ts). Until then they take no memory and keep no log from being trimmed.
+ * Delayed jobs and schedules. The coordinator of the group with the queue's name stores them on all replicas of the
+ * groups' log, and enqueues them when they are due (delayed-queue.ts). Until then they take no memory and do not
+ * prevent any log from being trimmed.
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'

@@ -1,8 +1,9 @@
 /**
- * One queue's delayed jobs, schedules and deduplication ids, while this broker coordinates the group with the queue's name.
+ * One queue's delayed jobs, schedules and deduplication ids, while this broker coordinates the group with the queue's
+ * name.
  *
- * Whatever changes a job that may be due runs as a step, and steps run one at a time: so no job is enqueued after it was cancelled or
- * replaced. Each step begins by removing the jobs of a deleted topic, and by completing what a failed step has left.
+ * Every change to a job that may be due runs as a step. Steps run one at a time, so no job is enqueued after it was
+ * cancelled or replaced. Each step first removes the jobs of a deleted topic and completes the work of a failed step.
  */
 import { isStratalogError, messageOf } from '@stratalog/proto'
 import type { FeatureGate } from '../../config/feature-levels.ts'
@@ -96,7 +97,10 @@ export class DelayedQueue {
     return await listWaiting(this.#table, query)
   }
 
-  /** Runs as a step, so every job that the page lacks because it was due is already in the queue. Errors: those of the coordinator. */
+  /**
+   * Runs as a step, so that any job missing from the page because it was due is already in the queue. Errors: those of
+   * the coordinator.
+   */
   async export(afterId: string): Promise<DelayedJobPage> {
     const { active, queue } = this.#table
     return await this.#step(async () => {
@@ -154,7 +158,7 @@ export class DelayedQueue {
     this.#options.warn(error, `due jobs could not be put into the queue ${this.#table.queue}`)
   }
 
-  /** Queries need no step of their own, which would make them wait while the queue's partition is unavailable. */
+  /** Prepares for a query. A full step would make the query wait while the queue's partition is unavailable. */
   async #whenCurrent(): Promise<void> {
     if (!this.#binding.isCurrent) await this.#exclusively(() => this.#binding.refresh())
   }

@@ -1,4 +1,4 @@
-/** Assembles the services for delayed jobs and dead letters, which write through each other. */
+/** Assembles the services for delayed jobs and dead letters, which depend on each other. */
 import { featureGate } from '../../config/feature-levels.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'

@@ -6,7 +6,9 @@ const TOPIC = { name: 'mail', topicId: 'id', partitionCount: 1 }
 /** Broker 1 coordinates the queue's own group, which has done the jobs below offset 7. */
 const FIRST = { groups: [[7]], hasOwn: true, isComplete: true, partitions: [0] }
 
-/** The offsets before which jobs are deleted, given the response of broker 2, the presumed coordinator of partition 1. */
+/**
+ * The offsets before which jobs are deleted, given the response of broker 2, the presumed coordinator of partition 1.
+ */
 async function deletions(second: object): Promise<number[]> {
   const deleted: number[] = []
   const options = {

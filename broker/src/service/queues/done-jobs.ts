@@ -1,9 +1,9 @@
 /**
- * Determines which jobs every group has finished. Deletes them (`queue.done.jobs=delete`), or releases them to retention and compaction
- * (`queue.unfinished.jobs=keep`).
+ * Determines which jobs every group has finished. Deletes them (`queue.done.jobs=delete`), or releases them to
+ * retention and compaction (`queue.unfinished.jobs=keep`).
  *
- * Invariant: nothing is deleted unless the responses of the coordinators cover every partition of the offsets topic. The leader table alone
- * does not show that: a broker that has just lost a partition reports nothing about its groups.
+ * Invariant: nothing is deleted unless the coordinators' responses cover every partition of the offsets topic. The
+ * leader table alone does not ensure that, because a broker that has just lost a partition omits its groups.
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
@@ -47,7 +47,7 @@ export class DoneJobs {
   readonly #options: DoneJobsOptions
   /** By topic id. */
   readonly #recentStarts = new Map<string, Promise<GroupStarts | null>>()
-  /** Ids of topics. */
+  /** The ids of topics for which a warning was recently logged. */
   readonly #recentlyWarned = new Set<string>()
 
   constructor(options: DoneJobsOptions) {
@@ -79,7 +79,7 @@ export class DoneJobs {
           await cluster.deleteRecords({ topicId, partition, beforeOffset: done, validateOnly: false })
           return done
         } catch (error) {
-          // The next round repeats it.
+          // The next round retries the deletion.
           if (isStratalogError(error) && error.retriable) return deletedEnd
           throw error
         }
@@ -87,7 +87,10 @@ export class DoneJobs {
     )
   }
 
-  /** The offset, at most `wantedEnd`, below which retention and compaction may remove records; 0 if a coordinator is unavailable. */
+  /**
+   * The offset, at most `wantedEnd`, below which retention and compaction may remove records; 0 if a coordinator is
+   * unavailable.
+   */
   async finishedEnd(
     { topicId, partition }: { readonly topicId: string; readonly partition: number },
     wantedEnd: number,
@@ -145,14 +148,15 @@ export class DoneJobs {
   }
 }
 
-/** Infinity without a group. */
+/** The lowest unfinished offset of all groups; Infinity if there are no groups. */
 function firstUnfinished({ groups }: GroupStarts, partition: number): number {
   return groups.reduce((first, starts) => Math.min(first, starts[partition] ?? 0), Number.POSITIVE_INFINITY)
 }
 
 /**
- * A dedicated queue waits for its own group. Any other topic waits for its first group only, because the group with its name may never
- * exist. A broker default waits for none, because it also covers topics that are not queues.
+ * Whether a topic keeps all jobs because no worker has started yet. A dedicated queue waits for its own group. Any
+ * other topic waits only for its first group, because the group with its name may never exist. A topic that only
+ * inherits the broker default does not wait, because that default also applies to topics that are not queues.
  */
 function awaitsFirstWorker({ configs }: TopicImage, { groups, hasOwn }: GroupStarts): boolean {
   if (configs.get('queue.done.jobs') === 'delete') return !hasOwn

@@ -1,9 +1,9 @@
 /**
- * Counts the fresh jobs of a group: those that were never dispatched. Offsets alone do not give that number, because control batches,
- * aborted transactions and jobs for other groups have offsets too.
+ * Counts the fresh jobs of a group: those that were never dispatched. Offsets alone do not give that number, because
+ * control batches, aborted transactions and jobs for other groups have offsets too.
  *
- * The first records are read, and each offset beyond them counts as a job. A scan is reused until the group moves, so a queue that is empty or
- * stalled costs no read.
+ * The first records are read, and each offset beyond them counts as a job. A scan is reused until the group moves, so a
+ * queue that is empty or stalled costs no read.
  */
 import { isStratalogError } from '@stratalog/proto'
 import { compileBindings } from '../../coordinator/queues/bindings.ts'
@@ -52,9 +52,9 @@ export interface FreshJobsOptions {
   readonly clock: Clock
 }
 
-/** A scan ends with this many jobs of the group. */
+/** A scan stops after finding this many jobs of the group. */
 const JOB_COUNT_MAX = 1000
-/** Limits of one call. Ranges that it does not reach come first in the next. */
+/** Limits per call. Ranges that one call does not reach are read first in the next. */
 const READS_MAX = 256
 const READS_PER_RANGE_MAX = 16
 const READ_MS_MAX = 1000

@@ -90,7 +90,7 @@ export class JobApi {
     const { access, coordinators, quotas } = this.#options
     const name = await this.#jobName(context, request)
     const find = async (): Promise<FoundJob> => {
-      // In the order in which a job moves, so that one that becomes due meanwhile is found.
+      // Check the delayed jobs before the queue, so that a job that becomes due in between is still found.
       const delayed = await this.#findDelayed(name)
       if (delayed !== null) return { job: null, delayed: visibleTo(access, context, delayed) }
       return { job: await coordinators.ask(name.groupId, FIND_JOB, name), delayed: null }
@@ -100,7 +100,8 @@ export class JobApi {
 
   /**
    * Cancels a delayed job or a schedule, which requires Write on the topic; otherwise finishes the job for the group.
-   * @returns false for a job that is finished or unknown. Errors: as {@link list}; NETWORK_EXCEPTION if it may have been removed.
+   * @returns false for a job that is finished or unknown. Errors: as {@link list}; NETWORK_EXCEPTION if it may have
+   * been removed.
    */
   async remove(context: RequestContext, request: NamedJob): Promise<boolean> {
     const { coordinators, queues } = this.#options

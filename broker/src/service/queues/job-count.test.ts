@@ -19,7 +19,7 @@ class StoredJobs {
   }
 }
 
-test('few jobs are counted at once, and what comes later is known without reading', async () => {
+test('a few jobs are counted eagerly, and later changes are tracked without a scan', async () => {
   const stored = new StoredJobs(3)
   const count = new JobCount(() => stored.read())
   count.begin()
@@ -41,7 +41,7 @@ test('many jobs are counted on request', async () => {
   assert.deepEqual(await Promise.all(asked), [19_999, 19_999])
 })
 
-test('a job that is put does not count, though the store still has it', async () => {
+test('an enqueued job is not counted, although the store still has it', async () => {
   const count = new JobCount(() => new StoredJobs(3).read())
   for (let i = 0; i < 2; i++) count.put('1')
   assert.equal(await count.get(), 2)

@@ -10,7 +10,7 @@ import { type JobReader, READ_COUNT_MAX, type ReadJobs } from './job-reader.ts'
 export interface JobFeedOptions {
   readonly dispatch: JobDispatch
   readonly reader: JobReader
-  /** Called after the dispatch has received something. */
+  /** Called after jobs or offsets were passed to the dispatch. */
   readonly onRead: () => void
   readonly onTopicDeleted: (error: StratalogError) => void
   /** Ends early when the queue closes. */
@@ -23,17 +23,20 @@ interface PartitionFeed {
   /** The next offset to read. */
   position: number
   logStartOffset: number
-  /** The highest end that a response has reported; null before the first one. */
+  /** The highest end offset that a response has reported; null before the first response. */
   endOffset: number | null
-  /** A read that returns immediately is in flight. */
+  /** Whether a non-waiting read is in flight. */
   isReading: boolean
-  /** A read that waits for records is in flight. It does not return for offsets without a record, so the other kind may overlap it. */
+  /**
+   * Whether a long poll is in flight. It does not return for offsets without a record, so a non-waiting read may
+   * overlap it.
+   */
   isPolling: boolean
 }
 
 interface Contents {
   readonly contents: ReadonlyMap<number, JobContent>
-  /** Offsets below it that have no content have no record. */
+  /** The end of the range that was read. An offset below it that is missing from `contents` has no record. */
   readonly endOffset: number
 }
 
@@ -71,7 +74,7 @@ export class JobFeed {
     feed.position = Math.max(feed.position, offset)
   }
 
-  /** A response has reported where the log of a partition starts. */
+  /** Records a partition's log start offset, and drops the jobs below it. */
   noteLogStart(partition: number, offset: number): void {
     const feed = this.#partitions[partition]!
     if (offset <= feed.logStartOffset) return
@@ -80,7 +83,7 @@ export class JobFeed {
     this.#options.dispatch.dropDeleted(partition, offset)
   }
 
-  /** Reads new jobs of the partitions that have few in memory, unless that is in progress. */
+  /** Prefetches new jobs for the partitions that have few in memory, unless a read is already in flight. */
   readAhead(): void {
     const behind: number[] = []
     const current: number[] = []
@@ -120,7 +123,7 @@ export class JobFeed {
     for (const [partition, offsets] of byPartition) void this.#load(partition, offsets)
   }
 
-  /** Null when the log does not have the job any more; undefined when it cannot be read now. */
+  /** Returns null if the job is no longer in the log, and undefined if it cannot be read now. */
   async contentAt({ partition, offset }: JobPlace): Promise<JobContent | null | undefined> {
     const found = await this.#contentsFrom(partition, offset, 1)
     return found === null ? undefined : (found.contents.get(offset) ?? null)
@@ -150,7 +153,10 @@ export class JobFeed {
     onRead()
   }
 
-  /** @param offset at which the read began; the position may have moved since. @returns whether reading may continue immediately. */
+  /**
+   * @param offset the start offset of the read; the position may have moved since.
+   * @returns whether reading may continue immediately.
+   */
   #accept(
     partition: number,
     offset: number,
@@ -201,7 +207,7 @@ export class JobFeed {
     }
   }
 
-  /** Null when they cannot be read now. */
+  /** Returns null if the records cannot be read now. */
   async #contentsFrom(partition: number, offset: number, count: number): Promise<Contents | null> {
     const { error, jobs, logStartOffset, nextOffset } = await this.#options.reader.readAt(partition, offset, count)
     if (error?.code === 'OFFSET_OUT_OF_RANGE' && logStartOffset > offset) {

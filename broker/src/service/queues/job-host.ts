@@ -16,7 +16,7 @@ export function serveJobRequests({ requests, queues, answers }: JobHostOptions):
   requests.serve(REMOVE_JOB, async (request) => {
     const queue = await queues.open(request)
     const found = await queue.findJob(request.jobId)
-    // Before `begin`, so that an unknown id creates no group.
+    // Check before `begin`, so that an unknown id does not create a group.
     if (found === null) return false
     await queue.begin()
     const isRemoved = await queue.removeJob(positionId(found.job))

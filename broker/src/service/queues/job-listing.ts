@@ -1,4 +1,6 @@
-/** Lists and finds the unfinished jobs of a group, without those that have expired or are not for it. Changes nothing. */
+/**
+ * Lists and finds the unfinished jobs of a group, omitting those that have expired or are for another group. Read-only.
+ */
 import { JOB_HEADERS, StratalogError } from '@stratalog/proto'
 import { sizeOf } from '../../coordinator/queues/job-content.ts'
 import type { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
@@ -29,13 +31,13 @@ interface Chunk {
   readonly endOffset: number
 }
 
-/** Reads for one page, or for one partition of a peek. */
+/** Maximum reads for one page, or for one partition of a peek. */
 const READS_MAX = 100
-/** With one more job, a page stays below the 4 MiB that gRPC clients accept by default. */
+/** Low enough that a page with one more job stays below the 4 MiB that gRPC clients accept by default. */
 const PAGE_BYTES_MAX = 2 * 1024 * 1024
 const INSPECTED_COUNT = 100
 const PEEK_BYTES_MAX = 16 * 1024 * 1024
-/** Below the timeout of a forwarded request. */
+/** The time limit of a search by id. Shorter than the timeout of a forwarded request. */
 const SEARCH_MS_MAX = 8000
 
 export class JobListing {
@@ -66,7 +68,10 @@ export class JobListing {
     return { jobs, next: null }
   }
 
-  /** The first jobs of each partition in turn; fewer than `count` if they are large, or far behind jobs of other groups. */
+  /**
+   * The first jobs of each partition, interleaved. Returns fewer than `count` if they are large, or follow many jobs of
+   * other groups.
+   */
   async peek(count: number): Promise<readonly Delivery[]> {
     const { ledgers } = this.#options.dispatch
     const found: Delivery[][] = ledgers.map(() => [])
@@ -87,7 +92,7 @@ export class JobListing {
   }
 
   /**
-   * @param id `PARTITION@OFFSET`, or the id with which the job was put: then the first job with that id.
+   * @param id `PARTITION@OFFSET`, or the id with which the job was put, which selects the first job with that id.
    * Errors: REQUEST_TIMED_OUT if the backlog is too long to search; those of partitions that cannot be read.
    */
   async find(id: string): Promise<JobStatus | null> {
@@ -136,7 +141,7 @@ export class JobListing {
     return null
   }
 
-  /** Reads only the ranges that have open or new jobs. @param firstCount records of the first read. */
+  /** Reads only the ranges that have open or new jobs. @param firstCount the number of records in the first read. */
   async *#scan(
     partition: number,
     startOffset: number,

@@ -1,4 +1,6 @@
-/** The status of single jobs as protobuf messages, and the requests about them that brokers forward (feature level 3). */
+/**
+ * The status of single jobs as protobuf messages, and the requests about them that brokers forward (feature level 3).
+ */
 import * as v from '@badrap/valita'
 import { stratalog } from '@stratalog/proto'
 import type { JobPage, JobPlace, JobQuery, JobState, JobStatus } from '../../coordinator/queues/queue-types.ts'
@@ -35,7 +37,7 @@ export function positionId({ partition, offset }: JobPlace): string {
   return `${partition}@${offset}`
 }
 
-/** Null for any other text. */
+/** Parses `PARTITION@OFFSET`; returns null for any other text. */
 export function positionOf(id: string): JobPlace | null {
   const [, partition, offset] = POSITION.exec(id) ?? []
   return offset === undefined ? null : { partition: Number(partition), offset: Number(offset) }

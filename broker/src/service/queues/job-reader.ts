@@ -93,7 +93,8 @@ export class JobReader {
   }
 
   /**
-   * The first jobs at or after `offset`, skipping deleted records; none beyond the end. Retries while the leader changes.
+   * The first jobs at or after `offset`, skipping deleted records; none beyond the end. Retries while the leader
+   * changes.
    * Errors: those of the partition.
    */
   async readFrom(partition: number, offset: number, count: number): Promise<ReadJobs> {
@@ -116,7 +117,10 @@ export class JobReader {
     return (await this.bounds()).map(({ endOffset }) => endOffset)
   }
 
-  /** The start and the exclusive end of each partition's log. Errors: those of the first partition that does not respond. */
+  /**
+   * The start and the exclusive end of each partition's log. Errors: those of the first partition that does not
+   * respond.
+   */
   async bounds(): Promise<readonly { readonly startOffset: number; readonly endOffset: number }[]> {
     const queries = this.#partitions().map((partition) => this.#queryOf(partition, { anchor: 'latest' }))
     const answers = await this.#queryAll({ queries, limits: { records: 1, bytes: 1 }, maxWaitMs: 0 })

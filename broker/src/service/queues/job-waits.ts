@@ -21,7 +21,10 @@ export interface WaitingQueue {
  */
 const LOOK_MS_MAX = 2000
 const LOOK_STEP_MS = 5
-/** The wait of a worker that is over its quota is extended likewise, because an empty response would report an empty queue. */
+/**
+ * The wait of a worker that is over its quota is extended likewise, because an empty response would report an empty
+ * queue.
+ */
 const THROTTLED_MS_MAX = 30_000
 const THROTTLED_STEP_MS = 250
 
@@ -54,7 +57,7 @@ export function waitForJobs(
   const endAfter = (delayMs: number, extendedMs: number): void => {
     cancelTimer = clock.schedule(delayMs, () => {
       const isThrottled = worker.options.budget?.hasCapacity() === false
-      // Its capacity may have returned since jobs were last delivered.
+      // The worker's quota may have recovered since the last dispatch.
       if (worker.options.budget !== undefined) run()
       if (hasResponded || isClosed()) end()
       else if (dispatch.hasUnsent(claim)) endAfter(LOOK_STEP_MS, extendedMs)

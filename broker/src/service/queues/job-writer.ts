@@ -1,8 +1,9 @@
 /**
  * Writes the jobs that the broker moves between a queue and its dead letters.
  *
- * They pass through the coordinator of their destination, which drops a job whose id it has seen in the last five minutes. A job that is too
- * large for the coordinator, or for the topic, is appended directly: it may then be written twice if the caller's broker fails.
+ * They pass through the coordinator of their destination, which drops a job whose id it has seen in the last five
+ * minutes. A job that is too large for the coordinator, or for the topic, is appended directly: it may then be written
+ * twice if the caller's broker fails.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { BATCH_BYTES_MAX, RecordBatchBuilder } from '@stratalog/proto/records'
@@ -18,7 +19,7 @@ import { delayJobs } from './delayed-job-messages.ts'
 import { layoutOf } from './topic-view.ts'
 
 export interface MovedJob extends PrioritizedJob {
-  /** The same whenever this move is repeated. */
+  /** Stays the same when the move is retried. */
   readonly jobId: string
 }
 
@@ -84,7 +85,10 @@ export class JobWriter {
     }
   }
 
-  /** The job may have fitted into its queue only because its producer compressed it. Null if no batch can hold it. */
+  /**
+   * Compresses an oversized job, which may have fitted into its queue only because its producer compressed it. Returns
+   * null if no batch can hold it.
+   */
   async #batchOf(job: JobRecord, producerId: number, bytesMax: number): Promise<Buffer | null> {
     const bytes = storedBytes(job)
     if (bytes > BATCH_BYTES_MAX) return null

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { ManualClock, turn } from '../../testing/manual-clock.ts'
 import { LeadershipLease } from './leadership-lease.ts'
 
-test('a coordinator is certain for a moment after a majority has said so, and not after it stood still', async () => {
+test('the lease is valid briefly after a majority confirms it, and not after a stall', async () => {
   const clock = new ManualClock()
   const questions: (() => void)[] = []
   let certainCount = 0
@@ -27,7 +27,7 @@ test('a coordinator is certain for a moment after a majority has said so, and no
   assert.equal(questions.length, 1)
 })
 
-test('on slow lines each answer is good for one step', async () => {
+test('on a slow network each confirmation allows one step', async () => {
   const clock = new ManualClock()
   const questions: (() => void)[] = []
   const steps: boolean[] = []
@@ -44,7 +44,7 @@ test('on slow lines each answer is good for one step', async () => {
   }
 })
 
-test('it asks again when there is no answer', async () => {
+test('a confirmation request without a response is retried', async () => {
   const clock = new ManualClock()
   let askedCount = 0
   const lead: LeadershipLease = new LeadershipLease(

@@ -24,7 +24,7 @@ export class OpenQueues {
     return queue
   }
 
-  /** Null unless it is open. */
+  /** Returns null if the queue is not open. */
   find(active: ActiveCoordinator, groupId: string, topicId: string): Queue | null {
     const queue = this.#queues.get(active)?.get(keyOf(groupId, topicId))
     return queue === undefined || queue.isClosed ? null : queue
@@ -40,7 +40,7 @@ export class OpenQueues {
 
   #follow(active: ActiveCoordinator, record: GroupRecord): void {
     if (record.type === 'queue-end' && record.value === null) {
-      // Otherwise it would continue from the progress in its memory, and store only a part of it again.
+      // Close the queue, or it would continue from its in-memory progress and store only part of that again.
       const error = new StratalogError('NOT_COORDINATOR', `the progress of group ${record.groupId} was deleted`)
       this.find(active, record.groupId, record.topicId)?.close(error)
     } else if (record.type === 'queue-controls') {

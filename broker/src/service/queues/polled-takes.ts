@@ -45,7 +45,10 @@ export async function pollJobs(
   return deliveries
 }
 
-/** A write to a socket succeeds although its peer has closed it, unless that close has been read. The second turn follows a poll phase. */
+/**
+ * Waits until pending socket closes have been read, because until then a write to a closed socket succeeds. The second
+ * turn follows the event loop's poll phase.
+ */
 export async function pollSockets(): Promise<void> {
   await nextTurn()
   await nextTurn()

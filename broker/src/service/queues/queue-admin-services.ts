@@ -47,12 +47,15 @@ export class QueueAdminServices {
     this.#stopSweeping()
   }
 
-  /** Only an open queue moves past the jobs that its bindings exclude. Without a worker, a bound group would keep them from being deleted. */
+  /**
+   * Advances groups with bindings past the jobs that they exclude. Only an open queue does that, so a group without
+   * workers would otherwise block the deletion of those jobs.
+   */
   async #advanceBoundGroups(): Promise<void> {
     if (this.#isAdvancing) return
     const { logger } = this.#options
     const report = (err: unknown): void => {
-      // The next sweep repeats it.
+      // The next sweep retries.
       if (!isStratalogError(err)) logger.warn({ err }, 'a bound group could not skip the jobs of other groups')
     }
     this.#isAdvancing = true

@@ -1,8 +1,10 @@
 /**
- * Adapts an existing topic to the queue that a client expects: protects its unfinished jobs, and applies options that differ.
+ * Adapts an existing topic to the queue that a client expects: protects its unfinished jobs, and applies options that
+ * differ.
  *
- * Invariants: every change is made with the caller's own permissions. None deletes a record earlier than before, or overrides a value
- * that was set explicitly. Whatever is not applied is returned as a warning, and logged for clients that do not read warnings.
+ * Invariants: every change is made with the caller's own permissions. None deletes a record earlier than before, or
+ * overrides a value that was set explicitly. Whatever is not applied is returned as a warning, and logged for clients
+ * that do not read warnings.
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
@@ -32,7 +34,7 @@ export interface QueueAdoptionOptions {
   readonly logger: EventLog
 }
 
-/** The options of a queue. 0 and false select the default for a new queue, and accept anything in an existing one. */
+/** The options of a queue. 0 and false select the default for a new queue, and match any value of an existing one. */
 export interface QueueShape {
   readonly partitionCount: number
   readonly replicationFactor: number
@@ -43,12 +45,12 @@ export interface QueueShape {
 }
 
 export interface AdoptedTopic {
-  /** After the changes. */
+  /** The topic after the changes. */
   readonly topic: TopicImage
   readonly warnings: string[]
 }
 
-/** Why a change was not made; null if it was. */
+/** The reason why a change was not made; null if it was made. */
 type Obstacle = string | null
 
 const UNFINISHED_JOBS = 'queue.unfinished.jobs'
@@ -131,7 +133,7 @@ export class QueueAdoption {
   }
 
   /**
-   * Only a topic without records changes its layout, because that moves keys to other partitions and cannot be undone.
+   * Resizes only a topic without records, because resizing moves keys to other partitions and cannot be undone.
    * @param mayHaveJobs true if keys do not select the partition.
    */
   async #resize(
@@ -183,7 +185,10 @@ export class QueueAdoption {
     return explicit === value ? null : `${key} is explicitly set to ${explicit}`
   }
 
-  /** Waits briefly until all brokers have the change, so that the caller's next request is not served by the former rules. */
+  /**
+   * Waits briefly until all brokers have the change, so that the caller's next request is not served with the old
+   * configuration.
+   */
   async #propagate(): Promise<void> {
     const { cluster, image, clock } = this.#options
     const { metadataOffset } = image()

@@ -54,7 +54,7 @@ export interface QueueApiOptions extends TakeSender {
   readonly clock: Pick<Clock, 'nowMs' | 'schedule'>
 }
 
-/** By name: partitions of queues that have them. */
+/** The partition of each priority, in queues that have priorities. */
 export { PRIORITIES } from '../../coordinator/queues/priorities.ts'
 
 /** A worker's start options. Null and 0 select the defaults. */
@@ -102,7 +102,7 @@ export class QueueApi {
     this.topics = options.queueTopics
   }
 
-  /** The date from which delays count. */
+  /** The current time, from which delays count. */
   nowMs(): number {
     return this.#options.clock.nowMs()
   }
@@ -118,7 +118,10 @@ export class QueueApi {
     return await quotas.meterRead(context, call, (response) => response?.length ?? 0)
   }
 
-  /** On the group's coordinator. Errors: NOT_COORDINATOR with its address; INVALID_REQUEST; those of {@link QueueTopics.ensureToWork} and {@link QueueHost.open}. */
+  /**
+   * Adds a streaming worker. Must be called on the group's coordinator. Errors: NOT_COORDINATOR with its address;
+   * INVALID_REQUEST; those of {@link QueueTopics.ensureToWork} and {@link QueueHost.open}.
+   */
   async join(
     context: RequestContext,
     start: WorkStart,
@@ -161,7 +164,7 @@ export class QueueApi {
     return { deliveries: await quotas.meterRead(context, take, sizeOf), warnings }
   }
 
-  /** One for each result: null, LOCK_LOST, INVALID_REQUEST. */
+  /** Returns null, LOCK_LOST or INVALID_REQUEST for each result. */
   async settle(
     context: RequestContext,
     queue: string,
@@ -237,7 +240,7 @@ export function checkTake(count: number, waitMs: number): void {
   if (waitMs > WAIT_MS_MAX) throw invalidField('wait_ms', `wait_ms is ${waitMs}; at most ${WAIT_MS_MAX} is allowed`)
 }
 
-/** Clients repeat a call after SESSION_ENDED, which here would put the job twice. */
+/** Marks SESSION_ENDED as in flight, because clients otherwise retry the call, which would put the job twice. */
 function markInFlight(error: unknown): never {
   if (!isStratalogError(error, 'SESSION_ENDED')) throw error
   const hint = 'The job may still be processed, but its response is lost. Authenticate again for further requests.'

@@ -1,8 +1,9 @@
 /**
- * The backlogs that this broker reports: those of the groups that it coordinates, including the own group of a queue that has no worker yet.
+ * Reports the backlogs of the groups that this broker coordinates, including a queue's own group before its first
+ * worker connects.
  *
- * Invariant: each pair of queue and group is reported by one broker. Until the offsets topic exists there are no coordinators, and the
- * leader of the queue's first partition reports it.
+ * Invariant: each pair of queue and group is reported by one broker. Until the offsets topic exists there are no
+ * coordinators, and the leader of the queue's first partition reports it.
  */
 import { DEAD_SUFFIX } from '@stratalog/proto'
 import type { PartitionLeaders } from '../../cluster/cluster-types.ts'
@@ -99,7 +100,7 @@ export class QueueBacklogs {
     return [...this.#options.coordinator.actives()].flatMap((active) => this.#positions(active, null))
   }
 
-  /** An open queue is ahead of its records, and knows which jobs are taken. */
+  /** Prefers the state of an open queue, which is newer than its stored records and includes the taken jobs. */
   #positions(active: ActiveCoordinator, groupId: string | null): GroupOnQueue[] {
     const { openQueues, shareMemberCount, clock } = this.#options
     const counted = new Set<string>()
@@ -119,7 +120,7 @@ export class QueueBacklogs {
     })
   }
 
-  /** The queues' own groups that have not started yet, for topics that keep their jobs until they do. */
+  /** The queues' own groups that have not started yet, for topics that keep their jobs until that group starts. */
   async #awaited(begun: readonly GroupOnQueue[], isMeant: (topic: TopicImage) => boolean): Promise<GroupOnQueue[]> {
     const { image, deadLetterAccess } = this.#options
     const withOwnGroup = new Set(begun.flatMap(({ groupId, topic }) => (groupId === topic.name ? [groupId] : [])))
@@ -135,7 +136,8 @@ export class QueueBacklogs {
       if (isInternalTopic(name) || withOwnGroup.has(name) || !(isDead || deadLetterAccess.isQueue(name))) continue
       if (!isMeant(topic)) continue
       const source = name.slice(0, -DEAD_SUFFIX.length)
-      // Consumers have dead-letter topics too. A topic that is no dedicated queue may never get a group with its name.
+      // Consumers have dead-letter topics too. A topic that is not a dedicated queue may never get a group with its
+      // name.
       const isAwaited = isDead
         ? deadLetterAccess.isQueue(source) || (await isWorkedOn(source))
         : configs.get('queue.done.jobs') === 'delete' || !(await isWorkedOn(name))
@@ -144,7 +146,7 @@ export class QueueBacklogs {
     return awaited
   }
 
-  /** @param partitions those of the offsets topic that this broker coordinates. */
+  /** @param partitions the partitions of the offsets topic that this broker coordinates. */
   #isReportedHere({ name, topicId }: TopicImage, partitions: ReadonlySet<number>): boolean {
     const { brokerId, cluster, locator } = this.#options
     const place = locator.placeOf(name)
@@ -152,7 +154,7 @@ export class QueueBacklogs {
     return partitions.has(place.partition)
   }
 
-  /** Names of the topics on which any group has begun, as far as the coordinators respond. */
+  /** The names of the topics on which any group has started, according to the coordinators that respond. */
   async #workedTopics(): Promise<ReadonlySet<string>> {
     const { locator, requests } = this.#options
     const brokerIds = [...new Set(locator.coordinatorsByPartition() ?? [])]

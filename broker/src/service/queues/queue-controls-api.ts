@@ -1,8 +1,8 @@
 /**
  * Pauses and resumes the groups of queues, and changes their rate limits and bindings, on any broker.
  *
- * A change needs the permissions of a worker, Read on the topic and on the group, because a worker can already hold or finish every job of
- * its group. Workers can therefore declare their own bindings and rate limit.
+ * A change needs the permissions of a worker, Read on the topic and on the group, because a worker can already hold or
+ * finish every job of its group. Workers can therefore declare their own bindings and rate limit.
  */
 import { featureGate, featureRefusal } from '../../config/feature-levels.ts'
 import { checkControls } from '../../coordinator/consumer-groups/group-controls.ts'
@@ -44,8 +44,8 @@ export class QueueControlsApi {
 
   /**
    * @param group empty = the group with the queue's name. @returns the controls afterwards, once they are committed.
-   * Errors: TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED, INVALID_REQUEST, INVALID_GROUP_ID, UNKNOWN_TOPIC_OR_PARTITION;
-   * INCONSISTENT_GROUP_PROTOCOL for a consumer group; those of the coordinator.
+   * Errors: TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED, INVALID_REQUEST, INVALID_GROUP_ID,
+   * UNKNOWN_TOPIC_OR_PARTITION; INCONSISTENT_GROUP_PROTOCOL for a consumer group; those of the coordinator.
    */
   async alter(context: RequestContext, queue: string, group: string, change: ControlsChange): Promise<GroupControls> {
     const { access, lookup, queueTopics, coordinators } = this.#options
@@ -57,12 +57,12 @@ export class QueueControlsApi {
     const error = checkGroupId(groupId) ?? checkControls(change)
     if (error !== null) throw error
     await this.#assertFeatureLevel()
-    // Like a worker, a binding may precede the first job.
+    // A binding, like a worker, may precede the first job, so it creates the queue.
     await (change.bindings === undefined ? lookup.topic(queue) : queueTopics.ensureToWork(context, queue))
     return await coordinators.ask(groupId, ALTER_QUEUE, { queue, groupId, change })
   }
 
-  /** The level may have been raised through another broker a moment ago. */
+  /** Catches up on metadata before it fails, because the level may just have been raised through another broker. */
   async #assertFeatureLevel(): Promise<void> {
     const { image, lookup } = this.#options
     const gate = featureGate(() => image().featureLevel)

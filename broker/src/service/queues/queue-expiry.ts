@@ -1,8 +1,9 @@
 /**
- * Runs queues that have no worker, so that their expired jobs become dead letters and release capacity. A queue that has been started
- * expires jobs by its own timer for as long as it is open.
+ * Runs queues that have no worker, so that their expired jobs become dead letters and release capacity. A queue that
+ * has been started expires jobs by its own timer for as long as it is open.
  *
- * Invariant: the only group that expiry creates is the own group of a dedicated queue, and only when one of its jobs has expired.
+ * Invariant: the only group that expiry creates is the own group of a dedicated queue, and only when one of its jobs
+ * has expired.
  */
 import { isStratalogError } from '@stratalog/proto'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
@@ -53,7 +54,7 @@ export class QueueExpiry {
     this.#checking.add(key)
     void this.#start(name)
       .catch((error: unknown) => {
-        // The next sweep or description repeats it.
+        // The next sweep or DescribeQueue retries.
         if (!isStratalogError(error)) this.#options.warn(error, 'expired jobs could not be checked')
       })
       .finally(() => this.#checking.delete(key))

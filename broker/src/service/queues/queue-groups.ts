@@ -1,4 +1,7 @@
-/** Presents the groups that work on queues in the terms of consumer groups: workers as members, and unfinished jobs as lag. */
+/**
+ * Presents the groups that work on queues in the terms of consumer groups: workers as members, and unfinished jobs as
+ * lag.
+ */
 import type { GroupStateName, GroupSummary } from '../../coordinator/consumer-groups/group-types.ts'
 import type { GroupDetails, GroupPartition } from '../groups/group-descriptions.ts'
 import type { GroupProgress, TopicLag } from '../groups/group-progress.ts'
@@ -51,7 +54,7 @@ export function queueGroupProgress(backlogs: readonly Backlog[], nowMs: number):
   })
 }
 
-/** @param backlogs of one group. */
+/** @param backlogs the backlogs of one group. */
 export function queueGroupDetails(groupId: string, backlogs: readonly DetailedBacklog[], nowMs: number): GroupDetails {
   const sorted = [...backlogs].sort(byQueue)
   const workerCount = workersOf(sorted)

@@ -61,10 +61,10 @@ interface Hosted {
   readonly active: ActiveCoordinator
   readonly queue: Promise<Queue>
   readonly topic: QueueTopic
-  /** The metadata that the queue's rules follow. */
+  /** The topic metadata from which the queue's rules were derived. */
   followed: TopicImage
   readonly groupId: string
-  /** The group's `share.delivery.count.limit` that the rules follow. */
+  /** The group's `share.delivery.count.limit` from which the rules were derived. */
   deliveryLimit: number | null
   isolation: ShareGroupConfig['isolation']
   /** By partition: jobs below it are deleted. */
@@ -173,7 +173,7 @@ export class QueueHost {
     return await queue
   }
 
-  /** Logs one warning for each time that the queue is opened, because every record of a topic may fail. */
+  /** Logs only one warning each time the queue is opened, because every record of a topic may fail. */
   #discardReporter({ queue, groupId }: QueueName): (job: DeadJob) => void {
     const { answers, warn } = this.#options
     let hasWarned = false
@@ -190,7 +190,10 @@ export class QueueHost {
     }
   }
 
-  /** For a forwarded request. The broker that forwarded it may not have known the topic yet. */
+  /**
+   * The dead-letter permission of a forwarded request. Checks the topic again, because the forwarding broker may not
+   * have known it yet.
+   */
   deadLetterCheck({ queue, mayDeadLetter }: Pick<QueueName, 'queue'> & WorkerPermissions): () => boolean {
     return () => mayDeadLetter || this.#options.deadLetterAccess.isQueue(queue)
   }
@@ -245,7 +248,7 @@ export class QueueHost {
     }
   }
 
-  /** Workers get SHUTTING_DOWN. */
+  /** Closes all queues. Workers receive SHUTTING_DOWN. */
   close(): void {
     this.#stopSweeping()
     this.takes.close()
@@ -274,7 +277,7 @@ export class QueueHost {
     const config = resolveTopicConfig(configs, topicDefaults)
     const { deliveryCountLimit, isolation } = groupConfigOf(hosted.active, hosted.groupId)
     if (isolation !== hosted.isolation) {
-      // The records in memory were read with the previous level.
+      // The records in memory were read with the previous isolation level.
       hosted.isolation = isolation
       queue.close(new StratalogError('NOT_COORDINATOR', 'the isolation level has changed: retry the request'))
     }

@@ -1,4 +1,7 @@
-/** Lists the queues of the cluster with the backlogs of their groups, on any broker. Creates nothing, not even the offsets topic. */
+/**
+ * Lists the queues of the cluster with the backlogs of their groups, on any broker. Creates nothing, not even the
+ * offsets topic.
+ */
 import { DEAD_SUFFIX, isStratalogError, type StratalogError } from '@stratalog/proto'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
@@ -40,7 +43,7 @@ export interface ListedQueue {
   readonly priorities: boolean
   /** Delayed jobs and schedules; null = unknown. */
   readonly scheduled: number | null
-  /** Null = unknown, or there is no topic for them. */
+  /** The number of dead letters; null if unknown, or if there is no dead-letter topic. */
   readonly dead: number | null
   /** By name. */
   readonly groups: readonly ListedGroup[]
@@ -63,7 +66,10 @@ export class QueueList {
     this.#options = options
   }
 
-  /** Topics that are configured as queues or have a queue group, and their groups, as far as the caller may describe them. */
+  /**
+   * Lists the topics that are configured as queues or have a queue group, with their groups. Omits those that the
+   * caller may not describe.
+   */
   async list(context: RequestContext): Promise<ListedQueues> {
     const { access, image, lookup, deadLetterAccess, topicDefaults } = this.#options
     // A queue may have been created through another broker a moment ago.
@@ -101,7 +107,7 @@ export class QueueList {
     return await survey.groups((brokerId) => requests.ask(brokerId, QUEUE_BACKLOGS, null))
   }
 
-  /** By queue, without those whose coordinator is unavailable. */
+  /** Counts delayed jobs by queue, omitting queues whose coordinator is unavailable. */
   async #countScheduled(topics: readonly TopicImage[], survey: Survey<Backlog>): Promise<ReadonlyMap<string, number>> {
     const counts = new Map<string, number>()
     const silent = new Set<number>()
@@ -119,7 +125,7 @@ export class QueueList {
     return counts
   }
 
-  /** With the permissions of DescribeQueue. */
+  /** Requires the same permissions as DescribeQueue. */
   #deadCount(context: RequestContext, queue: string, backlogs: readonly Backlog[]): number | null {
     const { access, deadLetterAccess } = this.#options
     const name = queue + DEAD_SUFFIX

@@ -24,7 +24,10 @@ export interface QueueName {
   readonly groupId: string
 }
 
-/** Decided by the broker that has authenticated the user, because the coordinator does not know the user of a forwarded request. */
+/**
+ * Decided by the broker that has authenticated the user, because the coordinator does not know the user of a forwarded
+ * request.
+ */
 export interface WorkerPermissions {
   /** See DeadLetterAccess.allows. */
   readonly mayDeadLetter: boolean
@@ -35,7 +38,7 @@ export interface SettleRequest extends QueueName, WorkerPermissions {
 }
 
 export interface TakeRequest extends QueueName, WorkerPermissions {
-  /** No further job is added to a response of this size; Infinity = no limit. */
+  /** No more jobs are added once a response reaches this size; Infinity = no limit. */
   readonly bytesMax: number
   /** See take-cancellation.ts. */
   readonly takeId?: string

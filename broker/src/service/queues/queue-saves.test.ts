@@ -22,7 +22,7 @@ function heldSaves() {
   return { writes, log, run }
 }
 
-test('two saves are written at once and end in their order; what comes meanwhile shares the next one', async () => {
+test('two saves run concurrently and complete in order; later changes share the next save', async () => {
   const { writes, log, run } = heldSaves()
   for (const name of ['a', 'b', 'c', 'd']) run(name)
   await settled()
@@ -38,7 +38,7 @@ test('two saves are written at once and end in their order; what comes meanwhile
   assert.deepEqual(log.slice(4), ['saved', 'c', 'd'])
 })
 
-test('a save fails with the one before it', async () => {
+test('a save fails if the previous one fails', async () => {
   const { writes, log, run } = heldSaves()
   for (const name of ['a', 'b']) run(name)
   writes[1]!.resolve()

@@ -1,4 +1,4 @@
-/** The topic behind a queue: created on first use, or adopted if it exists (queue-adoption.ts). */
+/** Creates a queue's topic on first use, or adopts it if it exists (queue-adoption.ts). */
 import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
 import { featureGate } from '../../config/feature-levels.ts'
 import { resolveTopicConfig } from '../../config/topic-config.ts'
@@ -53,7 +53,7 @@ export class QueueTopics {
     return await this.#adopt(context, topic, request)
   }
 
-  /** For a user who is about to put a job. Errors: as {@link create}. */
+  /** Ensures that the queue exists, for a user who is about to put a job. Errors: as {@link create}. */
   async ensureToPut(context: RequestContext, queue: string, priorities: boolean): Promise<EnsuredQueue> {
     this.#options.access.assert(context, 'write', 'topic', queue)
     const request = { ...ANY_SHAPE, queue, priorities }
@@ -62,8 +62,9 @@ export class QueueTopics {
   }
 
   /**
-   * For an authorized worker, which may start before the first job.
-   * Errors: UNKNOWN_TOPIC_OR_PARTITION if the queue does not exist and the worker may not create it; those of {@link TopicApi.create}.
+   * Ensures that the queue exists, for an authorized worker, which may start before the first job.
+   * Errors: UNKNOWN_TOPIC_OR_PARTITION if the queue does not exist and the worker may not create it; those of
+   * {@link TopicApi.create}.
    */
   async ensureToWork(context: RequestContext, queue: string, existingOnly = false): Promise<EnsuredQueue> {
     const topic = existingOnly ? await this.#options.lookup.topic(queue) : await this.find(queue)
@@ -97,9 +98,12 @@ export class QueueTopics {
   async #create(context: RequestContext, request: CreateQueue): Promise<EnsuredQueue> {
     const { queue, partitionCount, byKey, priorities } = request
     if (priorities && partitionCount > 0) {
-      throw invalidField('partition_count', 'partition_count is given; a queue with priorities has one for each')
+      throw invalidField(
+        'partition_count',
+        'partition_count is given; a queue with priorities has one partition per priority',
+      )
     }
-    // First, so that a failed job always has a destination.
+    // Create the dead-letter topic first, so that a failed job always has a destination.
     if (!isDeadLetterQueue(queue)) await this.#createTopic(context, request, queue + DEAD_SUFFIX, 1, DEAD_CONFIGS)
     const configs = {
       ...(isDeadLetterQueue(queue) ? DEAD_CONFIGS : this.#configs()),
@@ -147,7 +151,7 @@ export class QueueTopics {
     }
   }
 
-  /** Jobs are kept until they are finished, whatever the brokers' defaults for topics are. */
+  /** The settings of a new queue, which keep jobs until they are finished regardless of the brokers' topic defaults. */
   #configs(): Readonly<Record<string, string>> {
     const { topicDefaults, image } = this.#options
     const defaults = resolveTopicConfig(new Map(), topicDefaults)

@@ -1,4 +1,7 @@
-/** The counts of a queue for one group. They exclude jobs that have expired, were deleted, or are not for the group. Changes nothing. */
+/**
+ * Counts a queue's jobs for one group, excluding those that have expired, were deleted or are for another group.
+ * Read-only.
+ */
 import type { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
 import type { JobState } from '../../coordinator/queues/queue-types.ts'
 import { type BacklogCount, BacklogCounter } from './backlog-counter.ts'

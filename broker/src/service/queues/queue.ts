@@ -377,7 +377,9 @@ export class Queue {
     this.#run()
   }
 
-  /** Applies the topic's configuration. Workers keep their jobs, unless the order has changed: that closes the queue. */
+  /**
+   * Applies the topic's configuration. Workers keep their jobs, unless the order has changed: that closes the queue.
+   */
   follow(rules: QueueRules, partitionCount: number): void {
     const former = this.#dispatch.policy.rules
     if (rules.isByKey !== former.isByKey || (rules.isByKey && rules.hasPriorities !== former.hasPriorities)) {

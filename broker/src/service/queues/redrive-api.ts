@@ -1,4 +1,6 @@
-/** RedriveJobs: authorizes a redrive, and has the coordinator of the dead letters carry it out in rounds of bounded size. */
+/**
+ * Serves RedriveJobs: authorizes a redrive, and has the dead letters' coordinator execute it in rounds of bounded size.
+ */
 import { DEAD_SUFFIX, isStratalogError } from '@stratalog/proto'
 import type { AccessControl } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
@@ -29,8 +31,8 @@ export class RedriveApi {
   /**
    * @param request a count of 0 = 1,000. Ids of letters that do not exist are skipped.
    * @returns how many letters were moved; fewer than requested if the queue became full.
-   * Errors: TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED, INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION, QUEUE_FULL, MESSAGE_TOO_LARGE,
-   * GROUP_ID_NOT_FOUND.
+   * Errors: TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED, INVALID_REQUEST, UNKNOWN_TOPIC_OR_PARTITION,
+   * QUEUE_FULL, MESSAGE_TOO_LARGE, GROUP_ID_NOT_FOUND.
    */
   async redrive(context: RequestContext, request: RedriveRound): Promise<number> {
     const { queue } = request

@@ -1,4 +1,7 @@
-/** Keeps a dead letter whose group no longer works on the queue: all other groups would skip its job, and it would then be deleted. */
+/**
+ * Prevents the redrive of a dead letter whose group no longer consumes the queue, because all other groups would skip
+ * the job and it would be deleted.
+ */
 import * as v from '@badrap/valita'
 import { JOB_HEADERS, StratalogError } from '@stratalog/proto'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
@@ -28,7 +31,10 @@ export function serveGroupChecks(
   )
 }
 
-/** The letters before the first one whose group is missing. Errors: GROUP_ID_NOT_FOUND if there is none before it. */
+/**
+ * Returns the dead letters up to the first one whose group is missing. Errors: GROUP_ID_NOT_FOUND if that is the first
+ * letter.
+ */
 export async function withExistingGroups<Letter extends AddressedLetter>(
   coordinators: Pick<CoordinatorRequests, 'ask'>,
   { name, topicId }: TopicImage,
@@ -40,7 +46,7 @@ export async function withExistingGroups<Letter extends AddressedLetter>(
     const groupId = job.headers.findLast(({ key }) => key === JOB_HEADERS.onlyGroup)?.value?.toString() || name
     if (existing.has(groupId)) continue
     const exists = await coordinators.ask(groupId, HAS_QUEUE_GROUP, { groupId, topicId }).catch((error: unknown) => {
-      // A coordinator of release 0.2.0 cannot tell.
+      // A coordinator of release 0.2.0 does not support the check, so assume that the group exists.
       if (isUnknownRequest(error, HAS_QUEUE_GROUP)) return true
       throw error
     })

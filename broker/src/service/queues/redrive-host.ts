@@ -1,9 +1,9 @@
 /**
  * Moves dead letters back to their queue, on the coordinator of the dead letters' group.
  *
- * A letter is never taken, so a redrive that fails uses no attempt and leaves no lock. It is removed only after its job is durable, and the
- * job's id derives from the letter's offset: a redrive that is repeated after a failover writes it once (see JobWriter for the limits).
- * Rounds for one queue run one at a time.
+ * A dead letter is never taken, so a failed redrive uses no attempt and leaves no lock. It is removed only after its
+ * job is durable. The job's id derives from the letter's offset, so a redrive that is retried after a failover writes
+ * the job once (see JobWriter for the limits). Rounds for one queue run one at a time.
  */
 
 import * as v from '@badrap/valita'
@@ -30,7 +30,7 @@ import { serveGroupChecks, withExistingGroups } from './redrive-groups.ts'
 import { layoutOf } from './topic-view.ts'
 
 export interface RedriveRound {
-  /** Without `.dead`. */
+  /** The queue's name, without the `.dead` suffix. */
   readonly queue: string
   /** `PARTITION@OFFSET` of the letters, without duplicates; empty = the oldest ones. */
   readonly ids: readonly string[]
@@ -69,9 +69,12 @@ export const REDRIVE_JOBS: PeerRequestType<RedriveRound, RedriveProgress> = {
   answer: jsonBody(v.object({ redrivenCount: v.number(), bytes: v.number(), nextId: v.union(v.string(), v.null()) })),
 }
 
-/** A round moves jobs of this size in all, or one larger job. */
+/** Maximum total size of the jobs in a round, unless a single job is larger. */
 const ROUND_BYTES_MAX = 1024 * 1024
-/** For the headers that the broker adds to a job that its queue had accepted: two of a redrive, the priority and the id. */
+/**
+ * Allowance for the headers that the broker adds to a job that its queue has already accepted: two redrive headers, the
+ * priority and the id.
+ */
 const ADDED_BYTES_MAX = 2048
 
 export class RedriveHost {
@@ -128,7 +131,7 @@ export class RedriveHost {
     }
   }
 
-  /** The first moves, for which `queue.max.records` leaves capacity. Errors: QUEUE_FULL. */
+  /** Returns the leading moves that fit within `queue.max.records`. Errors: QUEUE_FULL. */
   async #fitting(topic: TopicImage, moves: readonly Move[]): Promise<readonly Move[]> {
     const { topicDefaults } = this.#options
     const { recordCountMax } = resolveTopicConfig(topic.configs, topicDefaults)
@@ -154,7 +157,7 @@ export class RedriveHost {
   }
 }
 
-/** Without ids, letters that a worker of the dead letters holds are left to that worker. */
+/** Yields the dead letters to redrive. Without ids, it skips those that a worker of the dead-letter queue has taken. */
 async function* lettersOf(letters: Queue, { ids, count }: RedriveRound): AsyncGenerator<Delivery> {
   for (const id of ids) {
     const status = await letters.findJob(id)

@@ -1,5 +1,6 @@
 /**
- * A schedule keeps writing long after the request that created it, so each run uses the permissions and the quota of its owner.
+ * Authorizes each run of a schedule as its owner and charges the owner's quota, because a schedule keeps writing long
+ * after the request that created it.
  *
  * Schedules that were created below feature level 3 have no owner, and run without either check.
  */
@@ -53,7 +54,7 @@ export class ScheduleOwners {
     if (owner === undefined) return true
     const { access, login, audit } = this.#options
     const caller = callerOf(owner)
-    // ACLs outlive a removed user, so they alone would let its schedules run.
+    // ACLs outlive a removed user, so checking only them would let its schedules keep running.
     if (owner.isStoredUser && !login.isOff && !login.hasUser(owner.user)) {
       audit.write({
         event: 'refused',

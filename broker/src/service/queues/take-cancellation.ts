@@ -1,7 +1,9 @@
 /**
- * Ends a take that waits at the coordinator when its caller has been revoked or has gone, so that no job is handed out for it.
+ * Cancels a take that is waiting at the coordinator when its caller loses access or disconnects, so that no job is
+ * delivered to it.
  *
- * Best effort: a job may be handed out first, and the coordinator may be of an older release. The caller then gives the job back.
+ * Best effort: a job may be delivered first, and the coordinator may run an older release. The caller then releases the
+ * job.
  */
 import { randomUUID } from 'node:crypto'
 import * as v from '@badrap/valita'
@@ -29,13 +31,16 @@ export interface TakeSender {
 
 export interface TakeCaller {
   readonly groupId: string
-  /** Aborted when the client has gone. */
+  /** Aborted when the client disconnects. */
   readonly signal: AbortSignal
   /** Each of them also ends the wait. */
   readonly interruptions: readonly Interruption[]
 }
 
-/** On the broker that serves the client. @param take sends the request with this id; empty = it cannot be cancelled. */
+/**
+ * Runs a take from the broker that serves the client.
+ * @param take sends the request with this id; empty = it cannot be cancelled.
+ */
 export async function cancellableTake<Jobs>(
   { coordinators, image }: TakeSender,
   { groupId, signal, interruptions }: TakeCaller,
@@ -67,11 +72,11 @@ interface PendingTake {
   readonly brokerId: number
 }
 
-/** On the coordinator. */
+/** The takes that are waiting at this coordinator. */
 export class PendingTakes {
   readonly #pending = new Set<PendingTake>()
   readonly #byId = new Map<string, PendingTake>()
-  /** A cancellation can overtake its take while both are retried. Oldest first. */
+  /** Cancelled ids, oldest first. Kept because a cancellation can overtake its take while both are retried. */
   readonly #cancelledIds = new Set<string>()
   readonly #cluster: Pick<ClusterView, 'liveness' | 'onChange'>
   readonly #stopWatching: () => void
@@ -88,7 +93,7 @@ export class PendingTakes {
     })
   }
 
-  /** @param take ends its wait when the controller is aborted, which it may be from the start. */
+  /** @param take ends its wait when the AbortController is aborted, which may already have happened. */
   async run<Jobs>(
     takeId: string | undefined,
     { brokerId }: Pick<PeerIdentity, 'brokerId'>,
@@ -97,7 +102,7 @@ export class PendingTakes {
     const pending = { end: new AbortController(), brokerId }
     this.#pending.add(pending)
     if (takeId) {
-      // A retry has the same id, and the response to the earlier request would be lost.
+      // A retry has the same id. End the earlier request, because its response would be lost.
       this.#byId.get(takeId)?.end.abort()
       this.#byId.set(takeId, pending)
       if (this.#cancelledIds.has(takeId)) pending.end.abort()
@@ -114,7 +119,7 @@ export class PendingTakes {
     this.#stopWatching()
   }
 
-  /** A broker that is down cannot cancel its takes, and cannot deliver their jobs. */
+  /** Ends the takes of brokers that are down, which can neither cancel them nor deliver their jobs. */
   #endOrphans(): void {
     if (this.#pending.size === 0) return
     const liveness = this.#cluster.liveness()

@@ -5,7 +5,7 @@ import type { PartitionPlace } from './leader-queries.ts'
 import { orThrow, type PartitionSearchOptions } from './partition-search.ts'
 
 export interface ActivityQuery extends PartitionPlace {
-  /** Rising, ms since 1970. */
+  /** Ascending timestamps, ms since 1970. */
   readonly times: readonly number[]
 }
 
@@ -14,7 +14,7 @@ export interface PartitionActivity {
   readonly visibleEnd: number
   /** The timestamp of the first batch; null if there are no records. */
   readonly firstMs: number | null
-  /** For each time the first offset at which the log has reached it. */
+  /** For each timestamp, the first offset at or after it. */
   readonly offsets: readonly number[]
 }
 

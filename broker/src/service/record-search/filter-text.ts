@@ -38,7 +38,7 @@ const CONDITION = /([^\s"=<>!]*)(!=|<=|>=|=|<|>)/y
 const WORD = /[^\s"]+/y
 const NAME = /^[\p{L}\p{N}_$@:.-]+$/u
 const NAMES_MAX = 20
-const IN_QUOTES = 'put it into quotes if it is a text to find'
+const IN_QUOTES = 'enclose it in quotes to search for it as text'
 
 /** Errors: INVALID_REQUEST. */
 export function parseFilter(text: string): Term[] {
@@ -81,7 +81,7 @@ function subjectOf(name: string, whole: string): Subject {
   return { kind: 'field', name: path }
 }
 
-/** A text in quotes, or all up to the next space. */
+/** Reads a quoted string, or everything up to the next space. */
 function contentAt(
   text: string,
   at: number,

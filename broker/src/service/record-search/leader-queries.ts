@@ -7,7 +7,7 @@ import { LEADERLESS, type LeaderErrors } from '../leader-errors.ts'
 export interface LeaderQueriesOptions {
   readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
   readonly errors: Pick<LeaderErrors, 'otherLeaderOf'>
-  /** The error for the client. */
+  /** Converts an error for the client. */
   readonly errorOf: (error: unknown) => StratalogError
   /** Throws LEADER_NOT_AVAILABLE until the partitions are open. */
   readonly assertStarted: () => void
@@ -75,6 +75,6 @@ export class LeaderQueries {
 }
 
 function olderLeader(leaderId: number, { topic, partition }: PartitionPlace, cause: StratalogError): StratalogError {
-  const text = `broker ${leaderId} leads ${topic}-${partition} and runs an older release, which cannot answer this`
+  const text = `broker ${leaderId} leads ${topic}-${partition} and runs an older release, which does not support this query`
   return new StratalogError('INVALID_REQUEST', text, { cause, hint: 'Upgrade that broker.', topic, partition })
 }

@@ -71,7 +71,7 @@ export class LiveRecords {
     this.#isMatch = recordTest(this.#terms)
   }
 
-  /** Finds the ends of all partitions: records from then on are shown. Errors: those of reading the topic. */
+  /** Finds the end offsets of all partitions. Only later records are shown. Errors: those of reading the topic. */
   async begin(): Promise<void> {
     // A partition that has no leader now will start at this time.
     const sinceMs = this.#options.nowMs()
@@ -117,7 +117,7 @@ export class LiveRecords {
     const end = (): void => look.abort()
     signal.addEventListener('abort', end, { once: true })
     const queries = this.#partitions().map((partition) => {
-      // A partition that was added since is new from its beginning on.
+      // A partition that was added in the meantime is read from its start.
       const position = this.#positions.get(partition) ?? at({ anchor: 'earliest' })
       return { topic: this.#topic, partition, topicId: ANY_ID, ...position }
     })
@@ -127,7 +127,7 @@ export class LiveRecords {
       const context = { connection, principal, clientId, deadlineMs, signal: look.signal }
       return await this.#options.fetch(context, { queries, limits, maxWaitMs, isReplay: false })
     } catch (error) {
-      // Over a quota, or without memory for the moment.
+      // The client is over its quota, or fetch memory is temporarily exhausted.
       if (!isStratalogError(error) || !error.retriable || maxWaitMs === 0) throw error
       await pause(RETRY_MS)
       return []

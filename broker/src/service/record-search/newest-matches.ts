@@ -5,7 +5,7 @@ import { type FoundRecord, type SearchLimits, sizeOf } from './search-progress.t
 
 interface Kept extends FoundRecord {
   readonly bytes: number
-  /** Records before it that were looked at. */
+  /** The number of records scanned before this one. */
   readonly countBefore: number
 }
 
@@ -27,7 +27,7 @@ export class NewestMatches {
     this.#limits = limits
   }
 
-  /** @param record in the order of offsets. */
+  /** Examines the next record. Records must arrive in offset order. */
   look(record: LogRecord): void {
     this.#firstMs ??= record.timestamp
     if (this.#isMatch(record)) this.#keep(record)

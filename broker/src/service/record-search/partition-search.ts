@@ -19,13 +19,13 @@ import type { Findings, SearchLimits } from './search-progress.ts'
 
 export interface PartitionQuery extends PartitionPlace {
   readonly filter: string
-  /** Exclusive; null = the end of the partition, or where it first reaches `beforeMs`. */
+  /** Exclusive; null = the end of the partition, or the first offset at or after `beforeMs`. */
   readonly endOffset: number | null
   readonly beforeMs: number | null
-  /** Offsets to look at, at most. */
+  /** Maximum number of offsets to scan. */
   readonly span: number
   readonly limits: SearchLimits
-  /** How long it may wait for other readers. */
+  /** Maximum time to wait while other readers have priority. */
   readonly waitMs: number
 }
 
@@ -42,7 +42,7 @@ const TURN_RECORDS = 16
 const SPAN_GROWTH = 8
 const SPAN_MAX = 2 ** 40
 
-/** Null when other readers had to go first for all of `waitMs`. Errors: those of the partition. */
+/** Returns null if other readers had priority for all of `waitMs`. Errors: those of the partition. */
 export async function searchPartition(
   query: PartitionQuery,
   { find, registry }: PartitionSearchOptions,
@@ -139,7 +139,7 @@ async function lookAt(
   }
 }
 
-/** Whether the reader may read within the time; `read` must follow. */
+/** Resolves with whether a read is allowed within `timeoutMs`. If so, `read` must follow. */
 async function mayRead(reader: PartitionReader, timeoutMs: number): Promise<boolean> {
   const endMs = performance.now() + timeoutMs
   for (;;) {

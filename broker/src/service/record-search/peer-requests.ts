@@ -47,7 +47,7 @@ const findingsBody = headAndRecords(
     isDone: v.boolean(),
     nextSpan: v.number(),
     problem: nullable(v.object({ code: v.string(), message: v.string() })),
-    /** As in each match. */
+    /** The `valueBytes` of each match. */
     valueBytes: v.array(nullable(v.number())),
   }),
 )

@@ -1,4 +1,4 @@
-/** One record with its batch and its neighbours, as the leader of its partition knows them. */
+/** Describes one record, its batch and its neighbouring offsets, on the partition's leader. */
 import { StratalogError } from '@stratalog/proto'
 import { type BatchHeader, iterateBatches, type LogRecord } from '@stratalog/proto/records'
 import type { PartitionReader } from '../fetch/partition-reader.ts'
@@ -33,14 +33,17 @@ export interface RecordFacts extends FoundRecord {
 export const VALUE_BYTES_MAX: number = 1024 * 1024
 const WAIT_MS = 2_000
 
-/** A record among others. */
+/** The requested record and the offsets of its neighbours. */
 interface Place {
   found: FoundRecord | null
   previousOffset: number | null
   nextOffset: number | null
 }
 
-/** Errors: RESOURCE_NOT_FOUND, OFFSET_OUT_OF_RANGE, CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE; those of the partition. */
+/**
+ * Errors: RESOURCE_NOT_FOUND, OFFSET_OUT_OF_RANGE, CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE; those of the
+ * partition.
+ */
 export async function describeRecord(wanted: RecordPlace, options: PartitionSearchOptions): Promise<RecordFacts> {
   const { topic, partition, offset } = wanted
   const topicId = Buffer.from(wanted.topicId, 'hex')
@@ -60,7 +63,7 @@ export async function describeRecord(wanted: RecordPlace, options: PartitionSear
   }
 }
 
-/** Looks through the next batch; null when there is none. */
+/** Scans the next batch; returns null if there is none. */
 async function readBatch(reader: PartitionReader, offset: number, place: Place): Promise<BatchHeader | null> {
   const bytes = reader.hasMore ? await reader.read(1) : null
   if (bytes === null) return null
@@ -101,7 +104,7 @@ function factsOf(header: BatchHeader): BatchFacts {
 function noRecord({ topic, partition, offset }: RecordPlace, nextOffset: number | null): StratalogError {
   const next = nextOffset === null ? 'none follows' : `the next record is at ${nextOffset}`
   const text = `${topic}-${partition} has no record at offset ${offset}: ${next}`
-  const hint = 'Compaction may have removed it, or the offset belongs to an entry of the log itself.'
+  const hint = 'Compaction may have removed it, or the offset belongs to a control entry.'
   const metadata = { offset: String(offset), ...(nextOffset === null ? {} : { nextOffset: String(nextOffset) }) }
   return new StratalogError('RESOURCE_NOT_FOUND', text, { topic, partition, hint, metadata })
 }

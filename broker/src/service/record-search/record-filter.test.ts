@@ -93,7 +93,7 @@ test('every term must match', () => {
   for (const filter of missed) assert.equal(matches(filter, ORDER), false, filter)
 })
 
-test('a value that is no JSON has no fields, and bytes do no harm', () => {
+test('a value that is not JSON has no fields, and binary data causes no error', () => {
   for (const value of ['{"a": 1', '"a"', 'a=1', '', '[', Buffer.from([0x7b, 0xff, 0x7d]), null]) {
     assert.equal(matches('a=*', { value }), false, String(value))
     assert.equal(matches('a=1 0=1', { value }), false, String(value))
@@ -110,7 +110,7 @@ test('only partitions that can match are searched', () => {
   )
 })
 
-test('what makes no sense is refused with what to write', () => {
+test('an invalid filter is rejected with a hint', () => {
   for (const [filter, text] of [
     ['=5', /no name before it/],
     ['http://x/?a=5', /not a valid field name.*quotes/],

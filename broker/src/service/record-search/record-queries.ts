@@ -28,7 +28,10 @@ export interface PartialActivity extends TopicActivity {
 /** Maximum timestamp lookups per response across all partitions, because each may read from disk. */
 const TIMES_MAX = 4_000
 const LEADERS_AT_ONCE = 8
-/** Queries of one kind that a leader runs concurrently, for all clients and brokers. Each holds batches in memory while it examines them. */
+/**
+ * Queries of one kind that a leader runs concurrently, for all clients and brokers. Each holds batches in memory while
+ * it examines them.
+ */
 const CONCURRENT_QUERIES_MAX = 4
 
 export class RecordQueries {
@@ -66,7 +69,10 @@ export class RecordQueries {
     return orThrow(await this.#describe({ topic: name, topicId: topic.topicId, partition, offset }))
   }
 
-  /** @param partCount there are fewer for topics with many partitions. Errors: UNKNOWN_TOPIC_OR_PARTITION. */
+  /**
+   * @param partCount the number of histogram buckets; reduced for topics with many partitions. Errors:
+   * UNKNOWN_TOPIC_OR_PARTITION.
+   */
   async activity(name: string, partCount: number): Promise<PartialActivity> {
     const topic = this.#topic(name)
     const ends = await this.#activities(topic, [])

@@ -28,7 +28,10 @@ export interface TailRequest {
   readonly topic: string
   /** A filter, as in a search. */
   readonly filter: string
-  /** For all partitions, or by partition; one that is missing begins at its start, as new ones do. */
+  /**
+   * One position for all partitions, or one per partition. Omitted and newly added partitions are read from their
+   * start.
+   */
   readonly from: TailPosition | ReadonlyMap<number, TailPosition>
   /** Whether to keep following at the end of the log. */
   readonly isEndless: boolean
@@ -80,7 +83,7 @@ export class RecordTail {
     return this.#positions
   }
 
-  /** Finds the positions. Errors: those of reading the topic there. */
+  /** Resolves the start positions. Errors: those of reading the topic at these positions. */
   async begin(): Promise<void> {
     const { from, isEndless } = this.#request
     const partitions = this.#partitions()
@@ -196,7 +199,7 @@ export class RecordTail {
       return { answers: await this.#options.fetch(context, request), release }
     } catch (error) {
       release()
-      // Over a quota, or without memory for the moment.
+      // The client is over its quota, or fetch memory is temporarily exhausted.
       if (!isStratalogError(error) || !error.retriable || limits === ONE_RECORD) throw error
       return { answers: [], release }
     }

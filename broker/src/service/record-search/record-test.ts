@@ -24,7 +24,7 @@ export function mayHaveMatches(terms: readonly Term[], partition: number): boole
   })
 }
 
-/** For the records of a partition that {@link mayHaveMatches}. */
+/** Compiles the terms into a predicate. Partition terms are ignored, so check {@link mayHaveMatches} first. */
 export function recordTest(terms: readonly Term[]): (record: LogRecord) => boolean {
   const costOf = (term: Term): number => ORDER.indexOf(term.kind === 'text' ? 'text' : term.subject.kind)
   const tests = [...terms].sort((a, b) => costOf(a) - costOf(b)).map(testOf)
@@ -49,7 +49,7 @@ class SearchedRecord {
     return this.#valueText
   }
 
-  /** Whether the value is JSON; what `jsonMembers` and `jsonItems` take must be. */
+  /** Whether the value is valid JSON, which `jsonMembers` and `jsonItems` require. */
   get isJson(): boolean {
     this.#isJson ??= isUtf8(this.record.value ?? EMPTY) && isJson(this.valueText)
     return this.#isJson
@@ -78,7 +78,7 @@ function testOf(term: Term): Test {
       const lastName = name.split('.').at(-1)!
       return (searched) => {
         const { valueText } = searched
-        // An escaped name may be written with other letters; a number is that of an item.
+        // A name with escapes may be spelled differently in the text, and a numeric name may be an array index.
         const mayHaveName = valueText.includes(lastName) || valueText.includes('\\u') || /^\d+$/.test(lastName)
         return mayHaveName && searched.isJson && isMet(term, jsonCandidates(valueText, name))
       }

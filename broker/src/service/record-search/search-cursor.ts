@@ -16,7 +16,7 @@ export interface SearchPlace {
   readonly positions: ReadonlyMap<number, SearchPosition>
 }
 
-/** Codes of the positions that are no offsets; offsets come after them. */
+/** The positions that are not offsets, encoded as their index. Offsets are encoded as the numbers after them. */
 const CODES = ['end', 'done'] as const
 const SUBJECT_BYTES = 4
 
@@ -50,7 +50,7 @@ function markOf({ topicId, filter, beforeMs }: SearchSubject): Buffer {
   return mark
 }
 
-/** Seven bits a byte, the lowest first. */
+/** Encodes seven bits per byte, least significant first. */
 function varint(number: number): number[] {
   const bytes: number[] = []
   for (let rest = number; ; rest = Math.floor(rest / 128)) {
@@ -59,7 +59,7 @@ function varint(number: number): number[] {
   }
 }
 
-/** Null when the last is cut short or too large. */
+/** Returns null if the last varint is truncated or too large. */
 function varintsIn(bytes: Uint8Array): number[] | null {
   const numbers: number[] = []
   let number = 0

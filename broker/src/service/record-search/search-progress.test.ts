@@ -100,7 +100,7 @@ test('each match is found once, whatever the limits and the order of times', () 
   )
 })
 
-test('with time for it, all answers together are in the order of time', () => {
+test('with enough time, the concatenated responses are in timestamp order', () => {
   const log = fc
     .array(fc.integer({ min: 0, max: 1000 }), { maxLength: 20 })
     .map((times) => times.toSorted((a, b) => a - b))
@@ -117,7 +117,7 @@ test('with time for it, all answers together are in the order of time', () => {
   )
 })
 
-test('a partition that cannot be searched now is tried again, and one that never can is left out', () => {
+test('a partition is retried after a retriable error, and skipped after any other', () => {
   const positions = new Map<number, SearchPosition>([
     [0, 'end'],
     [1, 7],

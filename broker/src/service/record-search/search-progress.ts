@@ -13,7 +13,7 @@ import type { StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 
 export interface FoundRecord {
-  /** Its value may be cut. */
+  /** Its value may be truncated. */
   readonly record: LogRecord
   /** The size of the whole value; null if it is not truncated. */
   readonly valueBytes: number | null
@@ -25,17 +25,17 @@ export interface Match extends FoundRecord {
 
 /** The result of scanning the records before `endOffset`. */
 export interface Findings {
-  /** The newest first. */
+  /** Sorted newest first. */
   readonly matches: readonly FoundRecord[]
-  /** All records from here to where the look began were looked at. */
+  /** The start of the scanned range. All records from here to the scan's `endOffset` were examined. */
   readonly startOffset: number
   readonly recordCount: number
   readonly readBytes: number
-  /** Time of the oldest of them; null if there was none. */
+  /** The timestamp of the oldest scanned record; null if there was none. */
   readonly oldestMs: number | null
-  /** No record is left before them. */
+  /** Whether no record precedes the scanned range. */
   readonly isDone: boolean
-  /** How many offsets to look at next. */
+  /** The number of offsets to scan next. */
   readonly nextSpan: number
   /** The error of an unreadable batch that was skipped. */
   readonly problem: StratalogError | null
@@ -60,16 +60,19 @@ export interface SearchLimits {
 interface PartitionState {
   readonly partition: number
   position: SearchPosition
-  /** Every record before the position is of this time or older, as far as times follow offsets. */
+  /** Every record before the position has this timestamp or an older one, if timestamps increase with offsets. */
   reachedMs: number
   span: number
   isBusy: boolean
-  /** Nothing more is to be looked at in this request. */
+  /** Whether this request has finished scanning the partition. */
   isPaused: boolean
 }
 
 interface PlacedMatch extends Match {
-  /** Its time, or that of the match before it in its partition if that is older: sorted by it, a partition keeps its order. */
+  /**
+   * The sort key: the lower of its timestamp and that of the previous match in its partition, so that sorting preserves
+   * each partition's order.
+   */
   readonly placeMs: number
 }
 
@@ -115,7 +118,7 @@ export class SearchProgress {
     const { matches, startOffset, recordCount, oldestMs, isDone, nextSpan, problem } = findings
     state.isBusy = false
     this.#hasSearched = true
-    // A newer match of the partition was dropped in the meantime: these come after it, in the next request.
+    // A newer match of this partition was dropped in the meantime. These matches must follow it, in the next request.
     if (state.isPaused) return
     state.position = isDone ? 'done' : startOffset
     state.isPaused = isDone
@@ -134,7 +137,7 @@ export class SearchProgress {
     this.#keepNewest()
   }
 
-  /** The partition cannot be searched now. */
+  /** Records that the partition cannot be searched now. */
   fail(partition: number, error: StratalogError): void {
     const state = this.#partitions.get(partition)!
     state.isBusy = false
@@ -143,12 +146,12 @@ export class SearchProgress {
     this.#problems.push(error)
   }
 
-  /** The partition was not looked at after all. */
+  /** Releases a partition that was selected but not scanned. */
   release(partition: number): void {
     this.#partitions.get(partition)!.isBusy = false
   }
 
-  /** Whether any partition could be looked at. */
+  /** Whether any partition was scanned. */
   get hasSearched(): boolean {
     return this.#hasSearched
   }
@@ -161,7 +164,7 @@ export class SearchProgress {
     return this.#problems
   }
 
-  /** The newest first; records of one partition in the order of their offsets. */
+  /** Sorted newest first. The records of one partition are in descending offset order. */
   get matches(): readonly Match[] {
     return this.#found
   }
@@ -174,7 +177,7 @@ export class SearchProgress {
     return [...this.#partitions.values()].every(({ position }) => position === 'done')
   }
 
-  /** All records after this time were looked at, as far as times follow offsets; null if there is no such time. */
+  /** All records after this time were scanned, if timestamps increase with offsets; null if there is no such time. */
   get reachedMs(): number | null {
     const open = [...this.#partitions.values()].filter(({ position }) => position !== 'done')
     const reachedMs = open.length === 0 ? this.#oldestMs : Math.max(...open.map((state) => state.reachedMs))
@@ -197,7 +200,7 @@ export class SearchProgress {
     if (end === -1) return
     const dropped = this.#found.splice(end)
     this.#hasDropped = true
-    // From the oldest on, so that the newest of each partition counts.
+    // Iterate oldest first, so that each partition resumes at its newest dropped match.
     for (const { partition, record, placeMs } of dropped.reverse()) {
       const state = this.#partitions.get(partition)!
       state.position = record.offset + 1

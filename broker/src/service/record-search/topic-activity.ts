@@ -9,7 +9,7 @@ export interface TopicActivity {
   readonly counts: readonly number[]
 }
 
-/** The times between the parts. */
+/** The boundaries between the histogram's buckets. */
 export function timesBetween(startAtMs: number, endAtMs: number, partCount: number): number[] {
   const partMs = (endAtMs - startAtMs) / partCount
   return Array.from({ length: partCount - 1 }, (_, i) => Math.round(startAtMs + (i + 1) * partMs))

@@ -17,18 +17,18 @@ export interface SearchRequest {
   readonly filter: string
   /** The cursor from the previous response; null for the first request. */
   readonly cursor: string | null
-  /** Begins where each partition first reaches this time; null = at their ends. */
+  /** The search starts at each partition's first offset at or after this time; null = at the partition's end. */
   readonly beforeMs: number | null
   readonly limit: number
 }
 
 export interface SearchAnswer {
   readonly matches: readonly Match[]
-  /** Records that were looked at. */
+  /** The number of records scanned. */
   readonly recordCount: number
-  /** All records after this time were looked at; null if there is no such time. */
+  /** All records after this time were scanned; null if there is no such time. */
   readonly reachedMs: number | null
-  /** Null when nothing is left to be looked at. */
+  /** Null when nothing is left to scan. */
   readonly cursor: string | null
   /** Errors of partitions that were not, or only partly, searched. */
   readonly problems: readonly StratalogError[]
@@ -48,12 +48,12 @@ const PARTITIONS_MAX = 1_500
 export class TopicSearch {
   readonly #look: (query: PartitionQuery, waitMs: number) => Promise<Findings | StratalogError | null>
 
-  /** @param look asks the leader of a partition. */
+  /** @param look scans a partition on its leader. */
   constructor(look: (query: PartitionQuery, waitMs: number) => Promise<Findings | StratalogError | null>) {
     this.#look = look
   }
 
-  /** Errors: INVALID_REQUEST; that of a partition if none could be searched. */
+  /** Errors: INVALID_REQUEST; the first partition error if no partition could be searched. */
   async search(topic: TopicImage, request: SearchRequest, signal: AbortSignal): Promise<SearchAnswer> {
     const { filter, beforeMs, limit } = request
     const subject = { topicId: topic.topicId, filter, beforeMs }

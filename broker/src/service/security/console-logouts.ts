@@ -1,8 +1,8 @@
 /**
  * The console sessions that were ended by a logout and have not expired. They are kept in memory only.
  *
- * A logout is sent to all brokers. A broker that missed it, because it was down or unreachable, fetches the others' lists when it verifies
- * a session: before the first one, and then in the background every {@link REFRESH_MS}.
+ * A logout is sent to all brokers. A broker that missed it, because it was down or unreachable, fetches the others'
+ * lists when it verifies a session: before the first one, and then in the background every {@link REFRESH_MS}.
  */
 import * as v from '@badrap/valita'
 import { isStratalogError } from '@stratalog/proto'
@@ -20,7 +20,10 @@ export interface SessionId {
 const SESSION_ID: v.Type<SessionId> = v.object({ user: v.string(), id: v.string(), expiresAtMs: v.number() })
 const TIMEOUT_MS = 2_000
 const REFRESH_MS = 30_000
-/** When a user has this many logouts, the user's sessions that expire before all of them end too, so no logout is forgotten. */
+/**
+ * Maximum logouts kept per user. At the limit, sessions that expire before all kept logouts also count as ended, so
+ * that no logout is lost.
+ */
 export const USER_LOGOUTS_MAX = 100
 
 const END_SESSION: PeerRequestType<SessionId, null> = {

@@ -1,8 +1,8 @@
 /**
  * Sessions of the console, which are valid at every broker of the cluster without being stored.
  *
- * A session token is signed with a key derived from the cluster's secret and the user's credential. Both are replicated, so any broker can
- * verify it, and it becomes invalid when the password changes or the user is removed.
+ * A session token is signed with a key derived from the cluster's secret and the user's credential. Both are
+ * replicated, so any broker can verify it, and it becomes invalid when the password changes or the user is removed.
  */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import * as v from '@badrap/valita'
@@ -39,7 +39,10 @@ export class ConsoleSessions {
     this.#logouts = new ConsoleLogouts(options, () => options.login.reauthorizer.recheck())
   }
 
-  /** @param credential the one that the user's password matched. @param endsAtMs null for the longest lifetime. */
+  /**
+   * @param credential the credential that the user's password matched.
+   * @param endsAtMs null for the maximum lifetime.
+   */
   issue(credential: Credential, endsAtMs: number | null): { readonly token: string; readonly lifetimeMs: number } {
     const { user, mechanism } = credential
     const nowMs = this.#options.clock.nowMs()
@@ -73,7 +76,7 @@ export class ConsoleSessions {
     const claims = claimsOf(payload)
     if (claims === null || this.#options.login.isOff) return null
     const credential = this.#options.image().security.credentials.get(credentialKey(claims))
-    // Also computed for an unknown user, so that the time does not reveal which users exist.
+    // Also computed for an unknown user, so that timing does not reveal which users exist.
     const expected = Buffer.from(this.#sign(payload, credential))
     const given = Buffer.from(signature)
     const isSigned = given.length === expected.length && timingSafeEqual(given, expected)

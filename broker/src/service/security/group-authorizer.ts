@@ -84,7 +84,7 @@ export class GroupAuthorizer {
     return name === undefined ? null : access.refusal(context, 'read', 'topic', name)
   }
 
-  /** Whether the caller may see the topic; one that was deleted has no name to hide. */
+  /** Whether the caller may see the topic. True for a deleted topic, which has no name to hide. */
   isVisible(context: RequestContext, { topicId }: Pick<TopicName, 'topicId'>): boolean {
     const { access, coordinator } = this.#options
     if (!access.isEnforced) return true

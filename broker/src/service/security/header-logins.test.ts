@@ -41,7 +41,7 @@ test('a header is checked once for a connection, until the user changes', async 
   await assert.rejects(async () => await sessionOf(header), refused(/Invalid username or password/))
 })
 
-test('a wrong header fails, whatever else the connection has', async () => {
+test('an invalid header fails, even if the connection has other credentials', async () => {
   const certificatePrincipal = { kind: 'User', name: 'certified' } as const
   const { sessionOf } = await start({ auth: 'optional' }, { certificatePrincipal })
   assert.equal((await sessionOf(null)).principal.name, 'certified')
@@ -59,7 +59,7 @@ test('a wrong header fails, whatever else the connection has', async () => {
   }
 })
 
-test('without a header: refused where a login is required, ANONYMOUS where it is not', async () => {
+test('a call without a header is rejected if authentication is required, and ANONYMOUS otherwise', async () => {
   const strict = await start()
   await assert.rejects(async () => await strict.sessionOf(null), refused(/requires authentication/))
   for (const auth of ['optional', 'off'] as const) {
@@ -77,7 +77,7 @@ test('passwords are accepted over TLS, or from the same host', async () => {
   assert.equal((await encrypted.sessionOf(header)).principal.name, 'alice')
 })
 
-test('a remembered token is rejected once its key is withdrawn', async (t) => {
+test('a cached token is rejected once its key is revoked', async (t) => {
   let issuer = new TokenIssuer()
   const rules = { issuer: 'https://issuer.example', audiences: ['stratalog'], userClaim: 'sub', clockSkewMs: 1000 }
   const tokens = { ...rules, refreshMs: 20, readKeys: async () => issuer.keys }

@@ -20,7 +20,7 @@ interface Remembered {
   /** A promise while verification is in progress. */
   session: Session | Promise<Session>
   untilMs: number
-  /** A token is verified again after the keys have changed: its key may have been withdrawn. */
+  /** A token is verified again after the keys change, because its key may have been revoked. */
   readonly tokenKeysVersion: object | null
 }
 

@@ -85,7 +85,7 @@ export class LoginApi {
     return this.#options.rules.auth === 'off'
   }
 
-  /** Changes when the keys of access tokens do. */
+  /** Changes whenever the keys that verify access tokens change. */
   get tokenKeysVersion(): object | null {
     return this.#tokens?.version ?? null
   }
@@ -148,7 +148,10 @@ export class LoginApi {
     return this.#newSession({ principal, mechanism, endsAtMs: renewedEndMs(), credential, renewedEndMs })
   }
 
-  /** Continues the session of an earlier login, which was audited then. @param isLoggedOut ends the session when it returns true. */
+  /**
+   * Continues the session of an earlier login, which was audited then.
+   * @param isLoggedOut ends the session when it returns true.
+   */
   resume({ user, mechanism, expiresAtMs, credential }: Login, isLoggedOut: () => boolean): Session {
     const principal = principalOf({ user, credential })
     return this.#newSession({ principal, mechanism, endsAtMs: expiresAtMs, credential, isLoggedOut })

@@ -24,7 +24,7 @@ function start() {
 
 const made = async (): Promise<string> => 'made'
 
-test('a call waits until its client is within the quota, if it has the time', async () => {
+test('a call waits until its client is within the quota, if its deadline allows', async () => {
   const { clock, quotas, context } = start()
   quotas.set('producer_byte_rate', EVERYBODY, 1_000)
   quotas.written.spend(context, 15_000)
@@ -47,7 +47,7 @@ test('a call waits until its client is within the quota, if it has the time', as
   await assert.rejects(quotas.whenWithin(quotas.written, context), { code: 'THROTTLING_QUOTA_EXCEEDED' })
 })
 
-test('changes over the quota are refused where clients know the error, and else made before the client waits', async () => {
+test('changes over the quota are rejected if the client supports the error, and otherwise applied and throttled', async () => {
   const { quotas, kafka, throttled, context, clock } = start()
   const knowing = kafka(true)
   assert.equal(await quotas.change(knowing, 1e6, made), 'made', 'there is no quota')
@@ -75,7 +75,7 @@ test('a change that fails does not count', async () => {
   }
 })
 
-test('new connections of an address wait, and too many are refused without making the wait longer', async () => {
+test('new connections from an address are delayed, and excess ones are refused without extending the delay', async () => {
   const { quotas, clock } = start()
   assert.equal(quotas.connectionWaitMs('10.0.0.1'), 0)
   quotas.set('connection_creation_rate', { address: '10.0.0.1' }, 1)

@@ -16,7 +16,7 @@ export interface QuotasOptions {
   readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs' | 'schedule'>
 }
 
-/** Bounded because throttled calls are held in memory. */
+/** Maximum time that a call waits for its quota. Bounded because throttled calls are held in memory. */
 const CALL_WAIT_MS_MAX = 30_000
 /** Maximum delay for a new connection. Clients time out after 10 s. */
 const CONNECTION_WAIT_MS_MAX = 5_000
@@ -61,8 +61,8 @@ export class Quotas {
   }
 
   /**
-   * For calls with one response that write records: waits for the quota, then counts their bytes. The waiting request is charged to its
-   * connection's memory. Errors: THROTTLING_QUOTA_EXCEEDED, OVERLOADED, CANCELLED.
+   * For unary calls that write records: waits for the quota, then charges their bytes. The waiting request is charged
+   * to its connection's memory. Errors: THROTTLING_QUOTA_EXCEEDED, OVERLOADED, CANCELLED.
    * @param sizeOf is called only if a quota exists.
    */
   async admitWrite(context: RequestContext, sizeOf: () => number): Promise<void> {
@@ -81,9 +81,9 @@ export class Quotas {
   }
 
   /**
-   * For calls with one response that return records: waits for the quota, reads, and counts the result.
+   * For unary calls that return records: waits for the quota, reads, and charges the result.
    * Errors: THROTTLING_QUOTA_EXCEEDED, CANCELLED; those of `read`.
-   * @param read receives the size at which its response should end; Infinity without a quota.
+   * @param read receives the size limit of its response; Infinity without a quota.
    */
   async meterRead<Result>(
     context: RequestContext,

@@ -18,7 +18,7 @@ import type { Session } from './session.ts'
 
 export type Identity = Pick<RequestContext, 'principal' | 'connection'>
 
-/** Returns the error that this client must get, or null. Called for every call, so it must be cheap. */
+/** Returns the error with which to reject this client, or null. Called for every call, so it must be cheap. */
 export type Veto = (identity: Identity) => StratalogError | null
 
 type WatchedSession = Pick<Session, 'isOver' | 'endsAtMs'>
@@ -35,7 +35,10 @@ export interface ReauthorizerOptions {
   readonly logger: Pick<EventLog, 'warn'>
 }
 
-/** Expiry times are dates and timers are monotonic: this bounds the delay after the system time has jumped. */
+/**
+ * Bounds the delay of an expiry after the system clock jumps, because expiry times are wall-clock times and timers are
+ * monotonic.
+ */
 const EXPIRY_CHECK_MS_MAX = 1_000
 
 export class Reauthorizer {
@@ -86,7 +89,10 @@ export class Reauthorizer {
     return (this.#renewable.get(connection)?.size ?? 0) > 0
   }
 
-  /** Moves the connection's open calls with this key to a session that lasts longer. A call whose session is over stays revoked. */
+  /**
+   * Moves the connection's open calls with this key to a session that lasts longer. A call whose session is over stays
+   * revoked.
+   */
   renew(connection: ClientConnection, renewalKey: string, session: WatchedSession): void {
     if (session.isOver) return
     for (const call of this.#renewable.get(connection) ?? []) {
@@ -95,7 +101,10 @@ export class Reauthorizer {
     }
   }
 
-  /** Lets another component refuse clients. It applies to new calls immediately, and to open ones at the next {@link recheck}. */
+  /**
+   * Lets another component refuse clients. It applies to new calls immediately, and to open ones at the next
+   * {@link recheck}.
+   */
   addVeto(veto: Veto): void {
     this.#vetoes.push(veto)
   }
@@ -125,7 +134,10 @@ export class Reauthorizer {
     return null
   }
 
-  /** A listener that fails must not keep the other calls open, nor stop the metadata from being applied. */
+  /**
+   * Catches errors, because a failing listener must not keep the other calls open or stop the metadata from being
+   * applied.
+   */
   #recheck(authorization: CallAuthorization): void {
     try {
       authorization.recheck()

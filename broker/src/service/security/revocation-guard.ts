@@ -1,5 +1,5 @@
 /**
- * Refuses a change of the revoked certificates that would lock out its caller or cost a quorum.
+ * Rejects a change to the revoked certificates that would lock out its caller or break a quorum.
  *
  * A revocation that splits the controllers could not be undone, because undoing it needs their quorum.
  */
@@ -60,7 +60,7 @@ export class RevocationGuard {
     if (revokedIds.includes(this.#options.brokerId)) throw ownBrokerError(this.#options.brokerId)
   }
 
-  /** By broker id, of the brokers that respond; null for one without a certificate. */
+  /** The certificates of the brokers that respond, by broker id; null for a broker without one. */
   async #certificatesOfLiveBrokers({ brokers }: MetadataImage): Promise<Map<number, CertificateIdentity | null>> {
     const responses = await Promise.all(
       Array.from(brokers.keys(), async (brokerId) => {
@@ -72,7 +72,7 @@ export class RevocationGuard {
   }
 }
 
-/** The controller checks this too, but one of release 0.2.0 would only report an unknown setting. */
+/** The controller checks this too, but a controller of release 0.2.0 would only report an unknown setting. */
 function assertLevel({ featureLevel }: MetadataImage): void {
   if (featureGate(() => featureLevel).allows('revoked-certificates')) return
   const { what, level } = FEATURES['revoked-certificates']
@@ -80,7 +80,9 @@ function assertLevel({ featureLevel }: MetadataImage): void {
   throw new StratalogError('INVALID_REQUEST', `${text}: see \`stratalog cluster upgrade\``)
 }
 
-/** The controllers must keep their majority. So must the partitions, except those of a broker that was drained for this. */
+/**
+ * Checks that the controllers and all partitions keep their majority, except for the partitions of a drained broker.
+ */
 function assertQuorums(image: MetadataImage, revokedIds: readonly number[], liveIds: ReadonlySet<number>): void {
   const { controllers, brokers } = image
   const remains = ({ brokerId }: ReplicaId): boolean => liveIds.has(brokerId) && !revokedIds.includes(brokerId)
@@ -105,7 +107,10 @@ function ownCertificateError(): StratalogError {
   })
 }
 
-/** This broker would be disconnected before it could confirm the change. Clients repeat a call at another broker after NOT_CONTROLLER. */
+/**
+ * This broker would be disconnected before it could confirm the change. Clients retry at another broker after
+ * NOT_CONTROLLER.
+ */
 function ownBrokerError(brokerId: number): StratalogError {
   return new StratalogError('NOT_CONTROLLER', `broker ${brokerId} cannot revoke its own certificate`, {
     hint: 'Send the request to another broker.',

@@ -13,9 +13,12 @@ export interface SessionFacts {
   readonly endsAtMs: number | null
   /** The credential that authenticated the user. The session ends when it changes. */
   readonly credential: Credential | null
-  /** Only console sessions have a logout. */
+  /** Set only for console sessions, which can be logged out. */
   readonly isLoggedOut?: () => boolean
-  /** `endsAtMs` of a session that begins now with the same credentials. Absent where that would be no later. */
+  /**
+   * Returns the `endsAtMs` of a session that would start now with the same credentials. Absent if that would be no
+   * later.
+   */
   readonly renewedEndMs?: () => number
 }
 
@@ -43,8 +46,9 @@ export class Session {
   }
 
   /**
-   * The session of a request that has just presented these credentials. Sessions are cached, so without this a request that arrives just
-   * before `connections.max.reauth.ms` has passed would be revoked although its credentials are valid.
+   * The session of a request that has just presented these credentials. Sessions are cached, so without this a request
+   * that arrives just before `connections.max.reauth.ms` has passed would be revoked although its credentials are
+   * valid.
    */
   forRequest(): Session {
     const { renewedEndMs } = this.#facts
@@ -62,7 +66,10 @@ export class Session {
     return (this.endsAtMs !== null && this.#clock.nowMs() >= this.endsAtMs) || this.isRevoked
   }
 
-  /** Whether its password was changed, its user removed, or it was logged out. Unlike an expiry, a client cannot anticipate that. */
+  /**
+   * Whether its password was changed, its user removed, or it was logged out. Unlike an expiry, a client cannot
+   * anticipate that.
+   */
   get isRevoked(): boolean {
     if (this.#isLoggedOut?.()) return true
     if (this.credential === null) return false

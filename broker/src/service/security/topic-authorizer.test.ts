@@ -16,7 +16,7 @@ function open() {
   return { acls, rights, ask }
 }
 
-test('a topic is asked for once, and again after a change of the ACLs', () => {
+test('a topic is authorized once, and again after an ACL change', () => {
   const { acls, rights } = open()
   acls.allow('read', 'orders')
   for (let i = 0; i < 3; i++) {
@@ -29,7 +29,7 @@ test('a topic is asked for once, and again after a change of the ACLs', () => {
   assert.equal(rights.refusal('orders')?.code, 'TOPIC_AUTHORIZATION_FAILED')
 })
 
-test('answers keep the order of the queries, those of refused topics among them', async () => {
+test('results are in query order, including those of denied topics', async () => {
   const { acls, ask } = open()
   acls.allow('read', 'a', 'c')
   assert.deepEqual(await ask('c', 'a'), ['c', 'a'])
@@ -37,7 +37,7 @@ test('answers keep the order of the queries, those of refused topics among them'
   assert.deepEqual(await ask(), [])
 })
 
-test('a right that is taken away while the answer is made counts', async () => {
+test('a permission that is revoked while the response is prepared takes effect', async () => {
   const { acls, ask } = open()
   acls.allow('read', 'a', 'b')
   const answers = ask('a', 'b')

@@ -51,7 +51,10 @@ export class TopicAuthorizer {
     return refusal
   }
 
-  /** Happens when the caller loses its permission on one of these topics, or its whole call is revoked. */
+  /**
+   * An interruption that fires when the caller loses its permission on one of these topics, or its whole call is
+   * revoked.
+   */
   interruption(queries: readonly TopicQuery[]): Interruption {
     return interruptionOf(this.#context, () => queries.some(({ topic }) => this.refusal(topic) !== null))
   }

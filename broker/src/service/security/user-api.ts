@@ -135,7 +135,10 @@ export class UserApi {
   }
 }
 
-/** The salted password is as secret as the password. As in Kafka, it may have any length. Errors: UNACCEPTABLE_CREDENTIAL. */
+/**
+ * The salted password is as secret as the password. As in Kafka, it may have any length. Errors:
+ * UNACCEPTABLE_CREDENTIAL.
+ */
 export function verifierOfSalted(
   mechanism: ScramMechanism,
   saltedPassword: Buffer,

@@ -97,7 +97,9 @@ export class GroupSettings {
     return await coordinators.ask(groupId, GROUP_SETTINGS, { groupId })
   }
 
-  /** As {@link of}, sorted by name, and empty for a group that cannot have settings. Errors: those of the coordinator. */
+  /**
+   * As {@link of}, sorted by name, and empty for a group that cannot have settings. Errors: those of the coordinator.
+   */
   async overrides(groupId: string): Promise<Texts> {
     // The empty group id is valid for offsets only.
     if (groupId === '') return {}

@@ -1,4 +1,4 @@
-/** Reads the batches of a partition that hold certain records, and none of those between. */
+/** Reads the batches of a partition that contain the given offsets, and skips the batches in between. */
 import { baseOffsetOf, lastOffsetOf, sizeOf } from '@stratalog/proto/records'
 import type { RecordReads } from '../../partition/kafka-read-path.ts'
 import type { ReadCharge } from '../../runtime/read-charge.ts'
@@ -7,7 +7,7 @@ export interface JobBatches {
   /** Whole batches, ascending. */
   readonly chunks: readonly Buffer[]
   readonly sizeBytes: number
-  /** Records from here on were not read, because the bytes or the memory were used up. */
+  /** Records from this offset on were not read, because the byte limit was reached or memory was refused. */
   readonly endOffset: number
   /** Offsets below `endOffset` that are in no batch, because retention or compaction has removed them. */
   readonly removed: readonly number[]
@@ -19,12 +19,13 @@ export interface BatchLimit {
   readonly isFirst: boolean
 }
 
-/** From a file: most batches are smaller. */
+/** The size of one read from a file. Most batches are smaller. */
 const READ_BYTES = 256 * 1024
 
 /**
  * @param offsets ascending.
- * @param newCharge accounts for one read: the batches that are kept hold its whole buffer. Errors: those of {@link RecordReads.read}.
+ * @param newCharge creates the memory charge of one read, whose whole buffer is retained by the batches that are kept.
+ * Errors: those of {@link RecordReads.read}.
  */
 export async function readJobBatches(
   records: Pick<RecordReads, 'read' | 'range'>,

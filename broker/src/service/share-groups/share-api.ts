@@ -51,7 +51,7 @@ export interface NamedTopic {
   readonly topicId: string
 }
 
-/** The topic whose offsets were changed, or why they were not. */
+/** The topic whose offsets were changed, or the error that prevented it. */
 export type OffsetChange = AssignedTopic | StratalogError
 
 const COUNT_MAX = 1000
@@ -123,7 +123,10 @@ export class ShareApi {
     ])
   }
 
-  /** On the group's coordinator. One result per topic: see {@link ShareHost.alterOffsets}. Errors: those that concern the group. */
+  /**
+   * On the group's coordinator. One result per topic: see {@link ShareHost.alterOffsets}. Errors: those that concern
+   * the group.
+   */
   async alterOffsets(
     context: RequestContext,
     groupId: string,
@@ -188,7 +191,7 @@ export class ShareApi {
     this.#options.host.close()
   }
 
-  /** On the clock of the locks. */
+  /** The current time on the monotonic clock that locks use. */
   nowMs(): number {
     return this.#options.clock.monotonicMs()
   }
@@ -239,7 +242,7 @@ export class ShareApi {
     )
   }
 
-  /** One for each result: null, LOCK_LOST. Errors: those of the coordinator. */
+  /** Returns null or LOCK_LOST for each result. Errors: those of the coordinator. */
   async settle(
     context: RequestContext,
     groupId: string,
@@ -251,7 +254,10 @@ export class ShareApi {
     return await coordinators.ask(groupId, SETTLE_JOBS, { queue, groupId, results, mayDeadLetter })
   }
 
-  /** The batches with these records, as far as memory is admitted for them without waiting. Errors: those of the partition, with its leader. */
+  /**
+   * Reads the batches that contain these records, as long as memory is available without waiting. Errors: those of the
+   * partition, with its leader.
+   */
   async read(
     { connection }: RequestContext,
     { topic, partition, offsets, ...limit }: ShareRead,
@@ -272,7 +278,11 @@ export class ShareApi {
     }
   }
 
-  /** Waits for the memory that a {@link read} was refused. @param untilMs on the clock of {@link nowMs}. @returns whether it was admitted. */
+  /**
+   * Waits for the memory that a {@link read} was refused.
+   * @param untilMs on the clock of {@link nowMs}.
+   * @returns whether it was admitted.
+   */
   async waitForMemory({ signal }: RequestContext, reservation: Reservation, untilMs: number): Promise<boolean> {
     return await reservation.wait(Math.max(MEMORY_WAIT_MS_MIN, untilMs - this.nowMs()), signal)
   }

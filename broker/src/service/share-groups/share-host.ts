@@ -41,7 +41,7 @@ export interface DescribedShareGroup {
 }
 
 export interface HeartbeatResult {
-  /** Null when it has left. */
+  /** Null if the member has left. */
   readonly member: ShareMember | null
   readonly heartbeatIntervalMs: number
   readonly sessionTimeoutMs: number
@@ -50,14 +50,14 @@ export interface HeartbeatResult {
 export interface TopicProgress {
   /** 32 hexadecimal digits. */
   readonly topicId: string
-  /** Empty if the group has not begun with the topic. */
+  /** Empty if the group has not started on the topic. */
   readonly partitions: readonly PartitionProgress[]
 }
 
 interface ShareGroup {
   readonly active: ActiveCoordinator
   readonly members: ShareMembers
-  /** Topics whose jobs the group has begun with, by id. */
+  /** The ids of the topics on which the group has started. */
   readonly begun: Set<string>
   /** Names of topics that a member subscribed to before they existed. */
   readonly awaited: Set<string>
@@ -133,7 +133,7 @@ export class ShareHost {
     return assigned
   }
 
-  /** Errors: INVALID_GROUP_ID; GROUP_ID_NOT_FOUND for one that does not work on queues; those of the coordinator. */
+  /** Errors: INVALID_GROUP_ID; GROUP_ID_NOT_FOUND for a group that is not a queue group; those of the coordinator. */
   async describe(groupId: string): Promise<DescribedShareGroup> {
     const invalid = checkGroupId(groupId)
     if (invalid !== null) throw invalid
@@ -148,7 +148,8 @@ export class ShareHost {
   }
 
   /**
-   * The group's progress in existing topics; it has none unless it works on queues. @param names null = all that it works on.
+   * The group's progress in existing topics. Only queue groups have any.
+   * @param names null = all topics that it consumes.
    * Errors: those of the coordinator and of {@link QueueHost.open}.
    */
   async offsets(groupId: string, names: readonly string[] | null): Promise<ReadonlyMap<string, TopicProgress>> {
@@ -167,8 +168,8 @@ export class ShareHost {
   }
 
   /**
-   * Checks that the offsets of a group may be changed. Errors: INVALID_GROUP_ID; GROUP_NOT_EMPTY; GROUP_ID_NOT_FOUND for a consumer group,
-   * and with `mustExist` for an unknown one; those of the coordinator.
+   * Checks that the offsets of a group may be changed. Errors: INVALID_GROUP_ID; GROUP_NOT_EMPTY; GROUP_ID_NOT_FOUND
+   * for a consumer group, and with `mustExist` for an unknown one; those of the coordinator.
    */
   async assertInactive(groupId: string, mustExist: boolean): Promise<void> {
     await (mustExist ? this.describe(groupId) : this.#assertNoConsumerGroup(groupId))
@@ -176,8 +177,9 @@ export class ShareHost {
   }
 
   /**
-   * Sets where the group continues in a topic, and creates the group if necessary.
-   * @param starts offsets by partition. One beyond the end means the end, a negative one means none, and unknown partitions are ignored.
+   * Sets the group's start offsets in a topic, and creates the group if necessary.
+   * @param starts offsets by partition. An offset beyond the end selects the end, a negative one means none, and
+   * unknown partitions are ignored.
    * Errors: GROUP_NOT_EMPTY, UNKNOWN_TOPIC_OR_PARTITION; those of the coordinator.
    */
   async alterOffsets(name: QueueName, starts: ReadonlyMap<number, number>): Promise<AssignedTopic> {
@@ -192,7 +194,9 @@ export class ShareHost {
     return { ...topic, partitionCount: progress.length }
   }
 
-  /** Errors: as of {@link alterOffsets}; UNKNOWN_TOPIC_OR_PARTITION also for a topic in which the group has no offsets. */
+  /**
+   * Errors: as for {@link alterOffsets}; UNKNOWN_TOPIC_OR_PARTITION also for a topic in which the group has no offsets.
+   */
   async deleteOffsets(name: QueueName): Promise<AssignedTopic> {
     const topic = this.#topicOf(name.queue)
     if (!(await this.#topicIdsOf(name.groupId)).includes(topic.topicId)) {
@@ -203,7 +207,7 @@ export class ShareHost {
     return topic
   }
 
-  /** 0 for one that another broker coordinates. */
+  /** 0 for a group that another broker coordinates. */
   memberCount(groupId: string): number {
     return this.#groups.get(groupId)?.members.size ?? 0
   }
@@ -233,7 +237,7 @@ export class ShareHost {
     throw new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', undefined, { topic: name })
   }
 
-  /** Empty for a group that does not work on queues. */
+  /** Empty for a group that is not a queue group. */
   async #topicIdsOf(groupId: string): Promise<readonly string[]> {
     return await this.#options.coordinator.read(groupId, (shard) => {
       const topicIds = shard.queues.topicIds(groupId)
@@ -288,7 +292,10 @@ export class ShareHost {
     }
   }
 
-  /** May return more than `count` records if several topics receive some at the same time. @param end ends the wait of all queues. */
+  /**
+   * May return more than `count` records if several topics receive some at the same time.
+   * @param end ends the wait of all queues.
+   */
   async #take(
     { groupId, topics: asked, deadLettersDenied = [], count, waitMs }: TakeShared,
     end: AbortController,
@@ -319,7 +326,7 @@ export class ShareHost {
       }
     }
     let cancelGathering: (() => void) | null = null
-    // The topics take turns, so that one with many records does not hide the others.
+    // Rotate the first topic, so that a busy topic does not starve the others.
     for (let step = 0, first = this.#turn++; step < queues.length && left > 0 && queues.length > 1; step++) {
       await takeAt((first + step) % queues.length, 0)
       if (left < count) cancelGathering ??= this.#options.clock.schedule(GATHER_MS, () => end.abort())
@@ -348,7 +355,7 @@ interface TakeOfQueue extends Pick<TakeShared, 'count' | 'waitMs'> {
   readonly mayDeadLetter: () => boolean
 }
 
-/** @param end ends the wait, and is aborted when the queue ends. Errors: that with which the queue ends. */
+/** @param end ends the wait, and is aborted when the queue closes. Errors: the error with which the queue closes. */
 async function takeFrom(
   queue: Queue,
   { partitions, lockMs, count, waitMs, mayDeadLetter }: TakeOfQueue,

@@ -5,12 +5,14 @@ import { jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
 export interface TakeShared {
   readonly groupId: string
   readonly topics: readonly { readonly queue: string; readonly partitions: readonly number[] }[]
-  /** Those of the topics for which the member is not authorized to write dead letters. Release 0.2.0 neither sends nor reads it. */
+  /**
+   * The topics for which the member is not authorized to write dead letters. Release 0.2.0 neither sends nor reads it.
+   */
   readonly deadLettersDenied?: readonly string[] | undefined
   /** See take-cancellation.ts. */
   readonly takeId?: string | undefined
   readonly count: number
-  /** On top of the request's timeout. */
+  /** The maximum wait for records, which is added to the request's timeout. */
   readonly waitMs: number
 }
 
@@ -22,7 +24,7 @@ export interface JobRun {
   readonly lastOffset: number
   /** Identifies the delivery; 1 for the first. */
   readonly attempt: number
-  /** `attempt` without the times that the jobs were given back unsent. Release 0.2.0 neither sends nor reads it. */
+  /** `attempt`, excluding the times that the jobs were released unsent. Release 0.2.0 neither sends nor reads it. */
   readonly deliveryCount?: number | undefined
 }
 

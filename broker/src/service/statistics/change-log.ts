@@ -49,7 +49,7 @@ export class ChangeLog {
     this.#options = options
   }
 
-  /** The newest first. Errors: CLUSTER_AUTHORIZATION_FAILED; those of the log. */
+  /** Lists changes, newest first. Errors: CLUSTER_AUTHORIZATION_FAILED; those of the log. */
   async list(context: RequestContext, limit: number): Promise<readonly ClusterChange[]> {
     const { access, events, clock } = this.#options
     access.assertOnCluster(context, 'describe')

@@ -24,14 +24,14 @@ export class RecentChanges {
   readonly #changes: ClusterChange[] = []
   #counted: CountedChange | null = null
 
-  /** The oldest first. */
+  /** Oldest first. */
   get all(): readonly ClusterChange[] {
     return this.#changes
   }
 
   add(change: ClusterChange): void {
     const last = this.#changes.at(-1)
-    // One password is two credentials.
+    // Drop duplicates, because setting one password writes two credentials.
     if (last?.text === change.text && last.user === change.user && last.atMs === change.atMs) return
     this.#counted = null
     this.#push(change)

@@ -18,7 +18,7 @@ const GATHER_MS = 200
 export class ClusterEvents {
   readonly recent: RecentChanges = new RecentChanges()
   readonly #options: ClusterEventsOptions
-  /** Brokers that were up when this one looked last. */
+  /** Brokers that were up at the last check. */
   #up: ReadonlySet<number> = new Set()
   /** Brokers that have been reported as lost. */
   readonly #lost = new Set<number>()

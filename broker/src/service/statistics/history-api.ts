@@ -10,7 +10,7 @@ import { NAMED_MINUTES_MAX } from './history-recorder.ts'
 
 export interface HistoryQuery {
   readonly minutes: number
-  /** At most one of these; without any it is the whole cluster. */
+  /** At most one of these three is set. With none, the query covers the whole cluster. */
   readonly brokerId?: number | undefined
   readonly topic?: string | undefined
   readonly group?: string | undefined
@@ -45,7 +45,7 @@ export class HistoryApi {
     const { access, lookup, image, history } = this.#options
     const { minutes, brokerId, topic, group } = query
     if ([brokerId, topic, group].filter((each) => each !== undefined).length > 1) {
-      throw invalidField('topic', 'the history is that of a broker, a topic or a group: name one of them')
+      throw invalidField('topic', 'specify at most one of broker, topic and group')
     }
     if (topic !== undefined) {
       access.assert(context, 'describe', 'topic', topic)
@@ -63,7 +63,7 @@ export class HistoryApi {
     return history.ofBrokers(minutes, brokerId ?? null)
   }
 
-  /** The last hour of each that the caller may see. Errors: INVALID_REQUEST for too many. */
+  /** The last hour of each topic and group that the caller may see. Errors: INVALID_REQUEST for too many names. */
   async trends(context: RequestContext, topics: readonly string[], groups: readonly string[]): Promise<Trends> {
     const { access, history } = this.#options
     for (const [field, names] of Object.entries({ topics, groups })) {

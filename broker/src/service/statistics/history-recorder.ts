@@ -31,7 +31,7 @@ export interface HistoryRecorderOptions
   readonly groups: { own(): Promise<readonly GroupProgress[]> }
 }
 
-/** Columns of a broker's minutes, and the first of a topic's. */
+/** The first columns of both a broker's and a topic's rows. */
 export const RECORDS_IN = 0
 export const BYTES_IN = 1
 export const BYTES_OUT = 2
@@ -78,7 +78,7 @@ export class HistoryRecorder {
     return this.#brokers
   }
 
-  /** Starts to count. */
+  /** Starts recording. */
   begin(): void {
     const { clock } = this.#options
     // Timers may fire a millisecond or two early. A broker that starts in the last seconds of a minute begins with the

@@ -93,7 +93,7 @@ test('the cluster is the sum of its brokers, and its lag that of the slowest gro
   }
 })
 
-test('the minutes of a broker outlive it, and a restarted one learns them from the others', async () => {
+test('the history of a broker survives its loss, and is restored from its peers after a restart', async () => {
   const world = new World()
   const [one, two] = [world.start(1), world.start(2)]
   // The first minute has begun ten seconds ago.

@@ -22,7 +22,7 @@ import {
 import type { MinuteRing, MinuteRow } from './minute-ring.ts'
 import { type MinutesQuery, NAMED_MINUTES, rounded } from './peer-requests.ts'
 
-/** One a minute, the oldest first; null where unknown. */
+/** One value per minute, oldest first; null where unknown. */
 export type Values = readonly (number | null)[]
 
 export interface MinuteHistory {
@@ -48,7 +48,7 @@ export interface HistoryOptions {
 
 type Kind = MinutesQuery['kind']
 
-/** Minutes by name, then minute; as a broker knows them. */
+/** One broker's rows, indexed by name, then minute. */
 type NamedRows = readonly (readonly MinuteRow[])[]
 
 export class History {
@@ -63,7 +63,7 @@ export class History {
     return this.#end() * MINUTE_MS
   }
 
-  /** @param brokerId null: of the whole cluster. */
+  /** @param brokerId null = the whole cluster. */
   ofBrokers(minuteCount: number, brokerId: number | null): MinuteHistory {
     const { recorder } = this.#options
     const rings = brokerId === null ? [...recorder.brokers.values()] : [recorder.brokers.get(brokerId)]
@@ -84,7 +84,7 @@ export class History {
     }
   }
 
-  /** In the order of the names. The last hour at most. */
+  /** Returns one history per name, in order. Each covers at most the last hour. */
   async ofTopics(names: readonly string[], minuteCount: number): Promise<readonly MinuteHistory[]> {
     return await this.#ofNamed('topics', names, minuteCount, (rowsOf, minutes) => {
       const traffic = (column: number): Values =>
@@ -112,7 +112,7 @@ export class History {
     }))
   }
 
-  /** @param read gets what each broker knows of a minute, by its place among the minutes. */
+  /** @param read receives a function that returns each broker's row for a minute, given the minute's index. */
   async #ofNamed(
     kind: Kind,
     names: readonly string[],

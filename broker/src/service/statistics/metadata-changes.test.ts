@@ -21,7 +21,7 @@ const ALTERED: MetadataRecord = {
   unset: [],
 }
 
-test('each change is reported with its user, old and new values, and where to look', () => {
+test('each change is reported with its user, old and new values, and resource', () => {
   const changes = new MetadataChanges(EMPTY_IMAGE)
   changes.apply([CREATED], { atMs: 1, user: 'mara' })
   changes.apply([ALTERED], { atMs: 2, user: null })
@@ -42,7 +42,7 @@ test('each change is reported with its user, old and new values, and where to lo
   ])
 })
 
-test('what was before the first record that is read has its present name, and no old value', () => {
+test('a topic created before the first record read has its current name and no old value', () => {
   const now = replay(EMPTY_IMAGE, [CREATED, ALTERED])
   const changes = new MetadataChanges(now)
   changes.apply([ALTERED], { atMs: 2, user: null })

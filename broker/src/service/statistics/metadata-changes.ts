@@ -1,7 +1,7 @@
 /**
  * Derives human-readable changes from metadata log records. Pure: its state comes only from the records so far.
  *
- * Only the current state is known for anything before the first record, so an old value may be missing.
+ * If the log is not read from its start, only the current state is known, so a change may lack its old value.
  */
 import type { MetadataRecord, RecordOf } from '../../metadata/metadata-records.ts'
 import { type Acl, isSecurityRecord, type QuotaEntity, type SecurityRecord } from '../../metadata/security-image.ts'
@@ -25,7 +25,7 @@ export interface KnownBefore {
 }
 
 interface Origin {
-  /** Null before the first release that writes it: such records only change what is known. */
+  /** Null for records of releases that wrote no timestamp. Such records update the state, but are not listed. */
   readonly atMs: number | null
   readonly user: string | null
 }
@@ -37,7 +37,7 @@ export class MetadataChanges {
   readonly #topics = new Map<string, KnownTopic>()
   readonly #acls = new Map<string, Acl>()
   #before: KnownBefore
-  /** Whether `#before` is as it was before the records that come now, and not as it is at their end. */
+  /** Whether `#before` is the state before the next records, rather than the state at the end of the log. */
   #isExact = false
 
   /** @param now the state at the end of the log, for names that no remaining record contains. */
@@ -45,7 +45,7 @@ export class MetadataChanges {
     this.#before = now
   }
 
-  /** All records so far are in `image`, which replaces what was learnt from them. */
+  /** Replaces the state derived from the records so far with `image`, which includes all of them. */
   reached(image: KnownBefore): void {
     this.#before = image
     this.#isExact = true
@@ -53,7 +53,7 @@ export class MetadataChanges {
     this.#acls.clear()
   }
 
-  /** The records of one command. */
+  /** Applies the records of one command. */
   apply(records: readonly MetadataRecord[], { atMs, user }: Origin): void {
     for (const record of records) {
       const told = isSecurityRecord(record) ? this.#security(record) : this.#tell(record, { atMs, user })

@@ -4,7 +4,7 @@ import * as fc from '@stratalog/test-support/fast-check'
 import { MinuteRing } from './minute-ring.ts'
 import { MinuteRings } from './minute-rings.ts'
 
-test('property: a ring knows the values of its last minutes, and of no others', () => {
+test('property: a ring holds the values of its last minutes only', () => {
   const steps = fc.array(fc.record({ step: fc.integer({ min: -3, max: 12 }), value: fc.integer({ min: 0, max: 999 }) }))
   fc.assert(
     fc.property(steps, (script) => {
@@ -27,7 +27,7 @@ test('property: a ring knows the values of its last minutes, and of no others', 
   )
 })
 
-test('a ring travels as bytes, and completes another one without replacing what that knows', () => {
+test('a decoded ring fills the gaps of another without replacing its values', () => {
   const [own, other] = [new MinuteRing(2, 4), new MinuteRing(2, 4)]
   for (const minute of [10, 11, 12]) other.put(minute, [minute, null])
   own.put(12, [0.5, 7])
@@ -43,7 +43,7 @@ test('a ring travels as bytes, and completes another one without replacing what 
 
 const options = { idle: [0], length: 3, countMax: 2 }
 
-test('rings are made for what is active, begin with idle minutes, and go after an idle round', () => {
+test('rings are created on activity, start with idle minutes, and are dropped after a full idle length', () => {
   const rings = new MinuteRings(options)
   const read = (name: string, from: number) => [0, 1, 2].map((place) => rings.row(name, from + place)[0])
   rings.put(10, new Map())
@@ -58,7 +58,7 @@ test('rings are made for what is active, begin with idle minutes, and go after a
   assert.deepEqual(read('a', 14), [null, null, 0], 'minute 15 was not recorded')
 })
 
-test('beyond the limit the busiest have rings, and what others did is unknown', () => {
+test('beyond the limit only the busiest names have rings, and the history of the others is unknown', () => {
   const rings = new MinuteRings(options)
   rings.put(
     1,

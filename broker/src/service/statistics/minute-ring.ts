@@ -1,12 +1,12 @@
 /**
- * The last minutes of some values, one row a minute, in a fixed amount of memory.
+ * A fixed-size ring buffer of recent values, with one row per minute.
  *
- * Minutes count from 1970. Invariant: the ring holds the minutes from `end - length` to `end`, and all values of a minute that was left out
- * are unknown.
+ * Minutes count from 1970. Invariant: the ring holds the minutes from `end - length` to `end`, and all values of a
+ * minute that was skipped are unknown.
  */
 import { invariant } from '@stratalog/proto'
 
-/** Null is unknown. */
+/** Null = unknown. */
 export type MinuteRow = readonly (number | null)[]
 
 export class MinuteRing {
@@ -16,7 +16,7 @@ export class MinuteRing {
   readonly #values: Float32Array
   #end = 0
 
-  /** @param width values of a row. @param length minutes. */
+  /** @param width the number of values per row. @param length the number of minutes. */
   constructor(width: number, length: number) {
     this.width = width
     this.length = length
@@ -28,7 +28,7 @@ export class MinuteRing {
     return this.#end
   }
 
-  /** Sets the values of a minute, also of an earlier one. Minutes that are too old are left out. */
+  /** Sets the values of a minute, which may be an earlier one. A minute that is too old for the ring is ignored. */
   put(minute: number, row: MinuteRow): void {
     invariant(row.length === this.width, 'a row has a value for each column')
     if (minute < this.#end - this.length) return
@@ -37,14 +37,14 @@ export class MinuteRing {
     for (const [column, value] of row.entries()) this.#values[at + column] = value ?? Number.NaN
   }
 
-  /** Takes over what another ring of the same minutes knows and this one does not. */
+  /** Copies from `other` the minutes for which this ring has no values. */
   complete(other: MinuteRing): void {
     for (let minute = Math.max(0, other.end - other.length); minute < other.end; minute++) {
       if (!this.isKnown(minute) && other.isKnown(minute)) this.put(minute, other.row(minute))
     }
   }
 
-  /** Whether there is any value of the minute. */
+  /** Whether any value of the minute is known. */
   isKnown(minute: number): boolean {
     return this.row(minute).some((value) => value !== null)
   }
@@ -70,7 +70,7 @@ export class MinuteRing {
     return { fromMinute: from, rows }
   }
 
-  /** Another ring with the rows of {@link encode}; rows beyond its length are left out. */
+  /** Creates a ring from the output of {@link encode}. Rows that exceed its length are dropped. */
   decode(fromMinute: number, rows: Buffer): MinuteRing {
     const ring = new MinuteRing(this.width, this.length)
     const rowBytes = this.width * 4

@@ -5,9 +5,9 @@
 import { MinuteRing, type MinuteRow } from './minute-ring.ts'
 
 export interface MinuteRingsOptions {
-  /** The row of something without a ring. */
+  /** The row reported for a name that has no ring. */
   readonly idle: MinuteRow
-  /** Minutes. */
+  /** The number of minutes in each ring. */
   readonly length: number
   readonly countMax: number
 }
@@ -15,7 +15,7 @@ export interface MinuteRingsOptions {
 export class MinuteRings {
   readonly #options: MinuteRingsOptions
   readonly #rings = new Map<string, MinuteRing>()
-  /** The first minute from which on whatever has no ring was idle. */
+  /** From this minute on, every name without a ring is known to have been idle. */
   #idleFrom = Number.POSITIVE_INFINITY
   #end = 0
 
@@ -39,7 +39,7 @@ export class MinuteRings {
     return minute >= this.#idleFrom && minute < this.#end ? idle : idle.map(() => null)
   }
 
-  /** @param rows of everything that was active in the minute, which follows the last one. */
+  /** Records the minute after the last recorded one. @param rows one row for each name that was active in it. */
   put(minute: number, rows: ReadonlyMap<string, MinuteRow>): void {
     const { idle, length } = this.#options
     // Minutes that were not recorded are unknown.

@@ -32,7 +32,7 @@ const VALID_MS = 2_000
 export class OwnStatistics {
   readonly rates: TrafficRates
   readonly #options: OwnStatisticsOptions
-  /** Forgotten after some seconds. */
+  /** Cached for {@link VALID_MS}. */
   #figures: BrokerFigures | null = null
 
   constructor(options: OwnStatisticsOptions) {
@@ -58,7 +58,7 @@ export class OwnStatistics {
     const mark = this.rates.baseline(nowMs)
     const topics: TopicRow[] = []
     let sum: TopicSum | null = null
-    // The partitions of a topic follow one another.
+    // The registry lists the partitions of a topic consecutively.
     for (const partition of this.#options.registry.all()) {
       if (sum?.topic !== partition.topic) {
         if (sum?.isEmpty === false) topics.push(sum.row())

@@ -32,7 +32,7 @@ export type TopicRow = readonly [
 export interface BrokerFigures {
   /** Client traffic, excluding internal topics. */
   readonly rates: RateRow
-  /** Those that it leads a partition of, or that clients use there. */
+  /** The topics of which the broker leads a partition, or for which it serves client traffic. */
   readonly topics: readonly TopicRow[]
 }
 
@@ -59,11 +59,11 @@ export const PARTITION_RATES: PeerRequestType<{ readonly topicId: string }, read
 }
 
 export interface LeaderLog extends LogDetails {
-  /** Since when it has led the partition, ms since 1970. */
+  /** The time at which the broker became the leader, ms since 1970. */
   readonly leaderSinceMs: number
 }
 
-/** To a partition's leader: its log. */
+/** Requests the details of a partition's log from its leader. */
 export const LEADER_LOG: PeerRequestType<{ readonly topicId: string; readonly partition: number }, LeaderLog> = {
   kind: 'leader-log',
   timeoutMs: 5000,
@@ -81,7 +81,7 @@ export const LEADER_LOG: PeerRequestType<{ readonly topicId: string; readonly pa
 
 export interface RetentionQuery {
   readonly topicId: string
-  /** Settings of the topic as they would be. */
+  /** The proposed settings of the topic. */
   readonly configs: Readonly<Record<string, string>>
 }
 
@@ -93,7 +93,7 @@ export const EXPIRING_BYTES: PeerRequestType<RetentionQuery, number> = {
   answer: jsonBody(count),
 }
 
-/** Minutes of a broker, as MinuteRing.encode gives them. */
+/** A broker's per-minute history, as encoded by MinuteRing.encode. */
 export interface EncodedMinutes {
   readonly brokerId: number
   readonly fromMinute: number

@@ -69,7 +69,7 @@ export class Statistics {
     this.own = new OwnStatistics(options)
   }
 
-  /** The figures of any topic, some seconds old. */
+  /** Returns a function that looks up the statistics of a topic. They may be a few seconds old. */
   async topics(): Promise<(topicId: string, partitionCount: number) => TopicFigures> {
     const { topics, isComplete } = await this.#gather()
     return (topicId, partitionCount) => {

@@ -1,4 +1,4 @@
-/** Sums up what a broker's partitions of one topic do. */
+/** Sums the traffic, size and health of one topic's partitions on a broker. */
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { Partition } from '../../partition/partition.ts'
 import { rounded, type TopicRow } from './peer-requests.ts'
@@ -7,7 +7,7 @@ import type { Rates } from './traffic-rates.ts'
 export class TopicSum {
   readonly topic: string
   readonly #topicId: Buffer
-  /** Replicas that its partitions should have. */
+  /** The number of replicas that each partition should have. */
   readonly #replicationFactor: number
   #leaderCount = 0
   #logBytes = 0

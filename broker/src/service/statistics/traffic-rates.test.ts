@@ -21,7 +21,7 @@ test('rates are those since the newest mark that is old enough', () => {
   assert.deepEqual(rates.since('recent', traffic, 70_000), { recordsIn: 1, bytesIn: 10, bytesOut: 0 })
 })
 
-test('a partition that never had traffic keeps no marks, and one that opened since counts from nothing', () => {
+test('a partition without traffic keeps no marks, and a newly opened one counts from zero', () => {
   const rates = new TrafficRates(0)
   const total = new BrokerTraffic()
   const [idle, late] = [new PartitionTraffic(total), new PartitionTraffic(total)]

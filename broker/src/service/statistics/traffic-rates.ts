@@ -17,7 +17,7 @@ export interface Rates {
   readonly bytesOut: number
 }
 
-/** Which mark of the counters. */
+/** Selects one of the two snapshots of the counters. */
 export type Mark = 'minute' | 'recent'
 
 export const NO_TRAFFIC: Rates = { recordsIn: 0, bytesIn: 0, bytesOut: 0 }
@@ -33,12 +33,12 @@ export class TrafficRates {
   /** Monotonic times. */
   readonly #markedMs: Record<Mark, number>
 
-  /** @param nowMs of the monotonic clock, at which all counters are 0. */
+  /** @param nowMs the monotonic time at which all counters are 0. */
   constructor(nowMs: number) {
     this.#markedMs = { minute: nowMs, recent: nowMs }
   }
 
-  /** The newer mark, unless it is too new. */
+  /** The newer mark, unless it is too recent to give a stable rate. */
   baseline(nowMs: number): Mark {
     const { minute, recent } = this.#markedMs
     const [newer, older] = minute > recent ? (['minute', 'recent'] as const) : (['recent', 'minute'] as const)
@@ -62,7 +62,7 @@ export class TrafficRates {
     return nowMs - Math.max(this.#markedMs.minute, this.#markedMs.recent) >= RECENT_MS
   }
 
-  /** @param all the counters. */
+  /** Sets the mark to the current values of all counters. */
   renew(mark: Mark, all: Iterable<MarkedCounts>, nowMs: number): void {
     const at = PLACES[mark]
     for (const counts of all) {

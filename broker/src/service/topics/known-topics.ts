@@ -1,4 +1,4 @@
-/** Waits for the metadata when a request names topics that are unknown here: another broker may have created them a moment ago. */
+/** Catches up on metadata if a request names unknown topics, because another broker may just have created them. */
 import { StratalogError } from '@stratalog/proto'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import { findTopic, type TopicName } from '../groups/group-topics.ts'

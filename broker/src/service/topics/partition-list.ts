@@ -19,7 +19,7 @@ export interface ListedPartition extends PartitionDetails {
 export interface InspectedPartition extends ListedPartition {
   /** By broker: the offset up to which its replica is flushed to disk. */
   readonly flushedEndOffsets: Readonly<Record<string, number>>
-  /** The oldest first. */
+  /** Oldest first. */
   readonly leaders: ReadonlyArray<Leadership & { readonly sinceAtMs: number | null }>
   readonly segments: readonly SegmentDetails[]
   /** Null if the leader does not respond. */

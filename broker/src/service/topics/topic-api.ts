@@ -29,9 +29,9 @@ import { refusalById } from './topic-names.ts'
 
 export interface CreateTopic {
   readonly name: string
-  /** Null = the broker's default, or as assigned. */
+  /** Null = the broker's default, or derived from `assignments`. */
   readonly partitionCount: number | null
-  /** Null = the broker's default, or as assigned. */
+  /** Null = the broker's default, or derived from `assignments`. */
   readonly replicationFactor: number | null
   readonly configs: Readonly<Record<string, string>>
   /** Without it the controller places the replicas. */
@@ -62,7 +62,7 @@ export interface DeleteTopic extends Pick<CreateTopic, 'name' | 'validateOnly' |
 export interface TopicFilter {
   /** Names; empty = all topics. */
   readonly topics: readonly string[]
-  /** Whether "all" includes the system's own topics. */
+  /** Whether "all" includes internal topics. */
   readonly includeInternal: boolean
   /** The partitions to describe; empty = all. */
   readonly partitions?: readonly number[]
@@ -71,7 +71,7 @@ export interface TopicFilter {
 export interface TopicDescription {
   readonly name: string
   readonly topicId: Buffer
-  /** Why the topic cannot be described; the other fields are empty then. */
+  /** The error that prevented describing the topic. If it is set, the other fields are empty. */
   readonly error: StratalogError | null
   readonly partitions: readonly PartitionDescription[]
   /** The topic's own overrides. Without DescribeConfigs, only the setting that producers need. */
@@ -84,12 +84,12 @@ export interface TopicDescription {
 export interface PartitionDescription {
   readonly partition: number
   readonly leader: LeaderEndpoint
-  /** Brokers that hold it, the preferred leader first. */
+  /** The brokers that hold a replica, preferred leader first. */
   readonly replicas: number[]
   readonly liveReplicas: number[]
   /** The target replicas of the move in progress; empty if there is none. */
   readonly targetReplicas: number[]
-  /** Why no broker serves it. */
+  /** The reason why no broker serves the partition; otherwise null. */
   readonly error: StratalogError | null
   readonly logStartOffset: number
   readonly visibleEnd: number
@@ -119,7 +119,7 @@ export interface TopicApiOptions {
   readonly deadLetterAccess: Pick<DeadLetterAccess, 'assertConfigurable'>
   readonly clock: Clock
   readonly defaultPartitionCount: Live<number>
-  /** 0 = by the number of brokers. */
+  /** 0 = derived from the number of brokers. */
   readonly defaultReplicationFactor: Live<number>
   /** Topic defaults from the broker's settings. */
   readonly topicDefaults: TopicDefaults
@@ -132,7 +132,9 @@ const DEFAULT_REPLICATION_FACTOR_MAX = 3
 /** Maximum time that a response waits for the leaders of new partitions; longer than an election takes. */
 const LEADERS_TIMEOUT_MS = 5000
 const LEADERSHIP_CHECK_MS = 1000
-/** Describing them for one watcher then takes a tenth of the time at most. */
+/**
+ * Limits the notification rate, so that describing the partitions for one watcher takes at most a tenth of the time.
+ */
 const PARTITIONS_TOLD_PER_MS = 40
 
 export class TopicApi {
@@ -196,7 +198,10 @@ export class TopicApi {
     return this.#describeTopic(context, topic)
   }
 
-  /** Errors: UNKNOWN_TOPIC_ID when the topic has another id by now; TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION. */
+  /**
+   * Errors: UNKNOWN_TOPIC_ID if the topic now has a different id; TOPIC_AUTHORIZATION_FAILED,
+   * UNKNOWN_TOPIC_OR_PARTITION.
+   */
   async delete(context: RequestContext, request: DeleteTopic): Promise<{ readonly topicId: Buffer }> {
     const { controller, quotas } = this.#options
     const { name, commandId, validateOnly } = request
@@ -205,7 +210,7 @@ export class TopicApi {
     const known = controller().image.topicsByName.get(name)
     // A controller of release 0.1.0 does not compare ids.
     if (known !== undefined && expectedId !== undefined && known.topicId !== expectedId) {
-      throw new StratalogError('UNKNOWN_TOPIC_ID', `topic ${name} has another id by now`, { topic: name })
+      throw new StratalogError('UNKNOWN_TOPIC_ID', `topic ${name} now has a different id`, { topic: name })
     }
     const remove = () =>
       this.#changeAs(context, () => controller().deleteTopic(name, commandId, expectedId, validateOnly))
@@ -301,8 +306,9 @@ export class TopicApi {
   }
 
   /**
-   * Calls `onChange` once for all changes of one turn of the event loop, and less often in a cluster with thousands of partitions,
-   * where a description takes long. @returns how to stop it.
+   * Calls `onChange` once for all changes of one turn of the event loop, and less often in a cluster with thousands of
+   * partitions, where a description is expensive.
+   * @returns a function that stops watching.
    */
   watch(onChange: () => void): () => void {
     if (this.#watchers.size === 0) {
@@ -339,7 +345,10 @@ export class TopicApi {
     return count / PARTITIONS_TOLD_PER_MS
   }
 
-  /** Polls, as partitions report a new leader by the same event as every commit: work for each watcher would slow commits. */
+  /**
+   * Polls for leader changes. Partitions report them with the same event as every commit, so a listener for each
+   * watcher would slow commits.
+   */
   #checkLeadership(): void {
     let leadership = 0
     for (const partition of this.#options.registry.all()) {
@@ -355,7 +364,7 @@ export class TopicApi {
     return this.#options.controller().changeAs(userOf(context), change)
   }
 
-  /** As this broker knows it now: 0 for a topic that it does not know. */
+  /** The partition count in this broker's metadata; 0 for an unknown topic. */
   #partitionCount(name: string): number {
     return this.#options.controller().image.topicsByName.get(name)?.partitions.length ?? 0
   }
@@ -437,7 +446,7 @@ export class TopicApi {
     }
   }
 
-  /** Null while another broker leads the partition: then it does not matter that this one does not serve it. */
+  /** Null while another broker leads the partition, because this broker then need not serve it. */
   #servingError({ leaderId }: PartitionLeader, replica: Partition | StratalogError): StratalogError | null {
     const { brokerId, errors } = this.#options
     if (leaderId !== null && leaderId !== brokerId) return null

@@ -19,13 +19,13 @@ import type { TopicLookup } from './topic-lookup.ts'
 export type TopicOrder = 'name' | 'partitions' | 'rate' | 'size' | 'retention' | 'lag'
 
 export interface TopicQuery {
-  /** The name must contain each of its words, whatever their case. */
+  /** Space-separated words that the name must all contain, case-insensitively. */
   readonly words: string
   readonly order: TopicOrder
-  /** Topics that are left out before the first. */
+  /** The number of topics to skip. */
   readonly offset: number
   readonly limit: number
-  /** Whether the system's own topics are among them. */
+  /** Whether to include internal topics. */
   readonly includeInternal: boolean
 }
 
@@ -51,7 +51,7 @@ export interface ListedTopic extends TopicFigures {
 }
 
 export interface TopicPage {
-  /** Topics that the caller may see. */
+  /** The number of topics that the caller may see. */
   readonly total: number
   /** The number of those that match the search. */
   readonly matching: number
@@ -73,7 +73,7 @@ interface KnownTopic extends Pick<TopicImage, 'name' | 'topicId' | 'configs'> {
   readonly partitions: ReadonlyArray<{ readonly replicas: readonly unknown[] }>
 }
 
-/** A topic's place in any order but that by name; null comes last. */
+/** A topic's sort key for any order except by name; null sorts last. */
 type SortKey = (topic: ListedTopic) => number | null
 
 const SORT_KEYS: Readonly<Record<Exclude<TopicOrder, 'name'>, SortKey>> = {
@@ -92,7 +92,7 @@ export class TopicList {
     this.#options = options
   }
 
-  /** Topics that the caller may not describe are left out. All orders but that by name begin with the most. */
+  /** Omits topics that the caller may not describe. All orders are descending, except the order by name. */
   async list(context: RequestContext, query: TopicQuery): Promise<TopicPage> {
     const { access, image } = this.#options
     const { words, order, offset, limit, includeInternal } = query
@@ -153,7 +153,7 @@ export class TopicList {
     }
   }
 
-  /** By topic, those groups that the caller may see. */
+  /** The groups that the caller may see, by topic. */
   async #readers(context: RequestContext): Promise<ReadonlyMap<string, readonly TopicReader[]>> {
     const { groups } = await this.#options.groups.listProgress(context)
     const nowMs = this.#options.clock.nowMs()
@@ -177,7 +177,7 @@ export class TopicList {
   }
 }
 
-/** The most first; equal ones stay in their order. */
+/** A stable sort in descending order. */
 export function sorted<Item>(items: readonly Item[], keyOf: (item: Item) => number | null): readonly Item[] {
   const keyed = items.map((item) => ({ item, key: keyOf(item) ?? Number.NEGATIVE_INFINITY }))
   return keyed.sort((a, b) => (a.key === b.key ? 0 : b.key - a.key)).map(({ item }) => item)

@@ -22,7 +22,7 @@ import { refusalById } from './topic-names.ts'
 
 export interface LocatedPartition extends PartitionLeader {
   readonly partition: number
-  /** Brokers that hold it, the preferred leader first. */
+  /** The brokers that hold a replica, preferred leader first. */
   readonly replicas: readonly number[]
   readonly liveReplicas: readonly number[]
 }
@@ -38,7 +38,7 @@ export interface LocatedTopic {
 /** A topic by its name, or by its id of 32 hexadecimal digits. */
 export type TopicReference = { readonly name: string } | { readonly topicId: string }
 
-/** As metadata.proto has it. */
+/** A client's wait for a new leader; see metadata.proto. */
 export interface LeaderWait {
   readonly topic: string
   readonly partition: number
@@ -86,7 +86,7 @@ export class TopicLocator {
     this.#options = options
   }
 
-  /** All brokers by id, as this one knows them now. */
+  /** All brokers in this broker's metadata, sorted by id. */
   members(context: RequestContext): ClusterMembers {
     const { brokerId, cluster, addresses } = this.#options
     const liveness = cluster.liveness()
@@ -99,7 +99,7 @@ export class TopicLocator {
     }
   }
 
-  /** All topics by name that the caller may describe, the system's own too. */
+  /** All topics that the caller may describe, including internal ones, sorted by name. */
   all(context: RequestContext): LocatedTopic[] {
     const { access, cluster } = this.#options
     const liveness = cluster.liveness()
@@ -109,7 +109,7 @@ export class TopicLocator {
   }
 
   /**
-   * In the order of the references. Errors of a topic: TOPIC_AUTHORIZATION_FAILED, whether it exists or not;
+   * Returns one result per reference, in order. Per-topic errors: TOPIC_AUTHORIZATION_FAILED, whether it exists or not;
    * UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, INVALID_TOPIC; those of its creation.
    * @param mayCreate whether the client wants topics that do not exist to be created.
    */
@@ -182,7 +182,7 @@ export class TopicLocator {
     }
   }
 
-  /** @param references that the caller may describe. @returns why topics could not be created, by name. */
+  /** @param references the topics that the caller may describe. @returns the creation errors, by topic name. */
   async #createMissing(
     context: RequestContext,
     references: readonly TopicReference[],
@@ -235,7 +235,7 @@ export class TopicLocator {
       const fields = { topic: name, partitions: partitions.length, replicationFactor, clientId, clientAddress }
       logger.info(fields, 'created a topic at its first use')
     } catch (error) {
-      // Another broker, or a person, was faster.
+      // Another broker or client has created the topic in the meantime.
       if (!isStratalogError(error) || error.code !== 'TOPIC_ALREADY_EXISTS') throw error
     }
   }

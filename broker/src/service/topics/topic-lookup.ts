@@ -1,4 +1,4 @@
-/** Finds topics by name, also those that were created through another broker a moment ago. */
+/** Looks up topics, including those that were just created through another broker. */
 import { StratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { findPartition, findTopic } from '../../controller/commands.ts'

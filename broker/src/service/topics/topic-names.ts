@@ -1,4 +1,4 @@
-/** The names of topics, for clients that know them by their ids. */
+/** Resolves topic ids to names, for clients that identify topics by id. */
 import { StratalogError } from '@stratalog/proto'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { AccessControl } from '../../security/access-control.ts'
@@ -29,7 +29,10 @@ export class TopicNames {
     return refusalById(this.#access, context, operation, { name, topicId }) ?? name
   }
 
-  /** For the broker's own cleanup; the client may no longer be allowed to see it. Null for an unknown id. */
+  /**
+   * Resolves an id without authorization, for the broker's own cleanup after a client has lost access. Null for an
+   * unknown id.
+   */
   unchecked(topicId: string): string | null {
     return this.#image().topicsById.get(topicId)?.name ?? null
   }

@@ -25,9 +25,9 @@ export interface TopicSetting {
   readonly type: TopicConfigKey['type']['kind']
   /** Null for none. */
   readonly unit: 'ms' | 'bytes' | null
-  /** In words. */
+  /** A description of the allowed values. */
   readonly allowed: string
-  /** Empty unless it is a choice. */
+  /** The allowed values of an enumeration; empty for other types. */
   readonly choices: readonly string[]
 }
 
@@ -59,7 +59,10 @@ export class TopicSettings {
     this.#options = options
   }
 
-  /** Those that were set on the topic first. Errors: TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION. */
+  /**
+   * Lists all settings, starting with the topic's overrides. Errors: TOPIC_AUTHORIZATION_FAILED,
+   * UNKNOWN_TOPIC_OR_PARTITION.
+   */
   async describe(context: RequestContext, name: string): Promise<readonly TopicSetting[]> {
     const { access, lookup, topicDefaults } = this.#options
     access.assert(context, 'describe-configs', 'topic', name)
@@ -75,7 +78,7 @@ export class TopicSettings {
     const configs = new Map([...topic.configs, ...normalizeTopicConfigs(set)])
     for (const key of unset) configs.delete(key)
     const concernsRetention = [...Object.keys(set), ...unset].some((key) => RETENTION_SETTINGS.has(key))
-    // Before the change: retention may begin right after it.
+    // Estimate before the change, because retention may start right after it.
     const deletedBytes = concernsRetention ? await statistics.expiringBytes(topic, configs) : 0
     await topics.alterConfig(context, change)
     return { settings: settingsOf(configs, topicDefaults), deletedBytes }

@@ -59,7 +59,7 @@ class Bench {
   }
 }
 
-test('a coordinator whose metadata are behind waits for the partition instead of taking it for deleted', async () => {
+test('a coordinator with stale metadata waits for the partition instead of treating it as deleted', async () => {
   const bench = await Bench.withoutTopic()
   await bench.clock.advance(59_000)
   assert.deepEqual([bench.asked, bench.isConfirmed], [[], false])
@@ -69,13 +69,13 @@ test('a coordinator whose metadata are behind waits for the partition instead of
   assert.deepEqual([bench.asked, bench.isConfirmed], [[3], true])
 })
 
-test('a partition whose topic was deleted owes nothing any more', async () => {
+test('a marker for a deleted topic counts as written', async () => {
   const bench = await Bench.withoutTopic()
   await bench.clock.advance(63_000)
   assert.deepEqual([bench.asked, bench.isConfirmed], [[], true])
 })
 
-test('the marker of a commit is sent until it arrives, wherever the partition is led then', async () => {
+test('a commit marker is retried at the current leader until it is written', async () => {
   const bench = new Bench()
   bench.isAnswering = false
   await bench.commit()

@@ -116,7 +116,7 @@ export const TRANSLATE_TRANSACTIONS: PeerRequestType<readonly Translating[], Res
 }
 
 export interface Markers {
-  /** Term of the coordinator. */
+  /** The coordinator's term. */
   readonly coordinatorEpoch: number
   readonly markers: readonly Marker[]
 }

@@ -7,7 +7,7 @@ import { TRANSACTION_EPOCH_MAX } from '@stratalog/proto/records'
 import { takenOver, unknownTransaction } from '../../coordinator/transactions/refusals.ts'
 import type { TransactionId } from '../../coordinator/transactions/transaction-types.ts'
 
-/** UNKNOWN_PRODUCER_ID, PRODUCER_FENCED, or null if the coordinator has to decide. */
+/** Returns UNKNOWN_PRODUCER_ID or PRODUCER_FENCED, or null if the coordinator has to decide. */
 export function identityFault(transactionalId: string, transaction: TransactionId): StratalogError | null {
   const { producerId, producerEpoch } = transaction
   if (!Number.isSafeInteger(producerId) || producerId < 0) return unknownTransaction(transaction)

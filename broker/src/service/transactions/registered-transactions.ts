@@ -53,7 +53,9 @@ export class RegisteredTransactions {
     return this.#options.topic.fault === null
   }
 
-  /** Errors: TRANSACTIONAL_ID_AUTHORIZATION_FAILED, INVALID_REQUEST below the feature level, COORDINATOR_NOT_AVAILABLE. */
+  /**
+   * Errors: TRANSACTIONAL_ID_AUTHORIZATION_FAILED, INVALID_REQUEST below the feature level, COORDINATOR_NOT_AVAILABLE.
+   */
   async findCoordinator(context: RequestContext, transactionalId: string): Promise<LeaderEndpoint> {
     const { access, topic, places, addresses } = this.#options
     access.assert(context, 'describe', 'transactional-id', transactionalId)
@@ -112,7 +114,10 @@ export class RegisteredTransactions {
     if (topic.fault !== null) throw topic.fault
   }
 
-  /** To be called before offsets of the group are staged, and after {@link assertUsable}. Errors: those of joining. */
+  /**
+   * Must be called after {@link assertUsable}, and before the group's offsets are staged. Errors: those of
+   * {@link Joins.join}.
+   */
   async joinGroup(transactionalId: string, transaction: TransactionId, groupId: string): Promise<void> {
     accepted(await this.#options.joins.join(transactionalId, transaction, { kind: 'group', groupId }))
   }

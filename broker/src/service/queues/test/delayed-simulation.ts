@@ -1,6 +1,6 @@
 /**
- * Delayed jobs under faults, from one seed: the coordinator changes, the topic is re-created, and appends to the queue fail before or after
- * they are written, or break. One seed in three runs at feature level 2.
+ * Delayed jobs under faults, from one seed: the coordinator changes, the topic is re-created, and appends to the queue
+ * fail before or after they are written, or break. One seed in three runs at feature level 2.
  *
  * - A job whose `add` was acknowledged is in the queue exactly once, and not before its time, however often its request was repeated.
  * - Jobs with the same due time enter the queue in the order of their requests.
@@ -136,7 +136,9 @@ export class DelayedSimulation {
     this.#send(added, jobs, this.#random.below(4) === 0 ? '' : `request ${first}`)
   }
 
-  /** A request with an id is repeated until it is acknowledged, and sometimes after that, as if its response were lost. */
+  /**
+   * A request with an id is repeated until it is acknowledged, and sometimes after that, as if its response were lost.
+   */
   #send(added: readonly SimJob[], jobs: readonly NewDelayedJob[], requestId: string): void {
     const repeat = (): void => {
       if (requestId === '') return

@@ -54,7 +54,7 @@ async function openQueue(options: Partial<QueueOptions> = {}): Promise<OpenQueue
   return { cluster, clock, replica, queue, worker }
 }
 
-test('a `done` that is repeated is answered when the first one is stored', async () => {
+test('a repeated `done` is acknowledged only when the original is stored', async () => {
   const { cluster, queue, worker } = await openQueue()
   const [delivery] = await queue.take(worker, 1, 1000, new AbortController().signal)
   cluster.holdsCommits = true
@@ -111,7 +111,7 @@ test('the log does not grow while a job is released again and again', async () =
 })
 
 // rabbitmq-server#8495
-test('a job waits for room among the dead letters, and holds up no other', async () => {
+test('a job waits while the dead-letter topic is full, without blocking other jobs', async () => {
   const deadLettered: string[] = []
   const warnings: string[] = []
   let isFull = true
