@@ -16,13 +16,13 @@ function encode(...all: CommittedOffsets[]): Buffer {
   return encodeCommittedOffsets(all.map(encodeCommittedOffsetsLine))
 }
 
-test('what is written is read back', () => {
+test('committed offsets round-trip', () => {
   assert.deepEqual(decodeCommittedOffsets(encode()), [])
   assert.deepEqual(decodeCommittedOffsets(encode(ORDERS, LARGEST)), [ORDERS, LARGEST])
   assert.equal(String(encode(ORDERS)), '0\n1\norders 6f1d2c3b4a5968778695a4b3c2d1e0f0 3 1000 52000\n')
 })
 
-test('a file that is cut anywhere, of zeros, or not ours is none', () => {
+test('a truncated, zeroed or foreign file decodes to null', () => {
   const whole = encode(ORDERS, LARGEST)
   for (let length = 0; length < whole.length; length++) {
     assert.equal(decodeCommittedOffsets(whole.subarray(0, length)), null, `${length} bytes`)

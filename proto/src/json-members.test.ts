@@ -23,7 +23,7 @@ test('values keep their digits, order, repetitions, escapes and white space', ()
   assert.deepEqual(texts('{ }'), [])
 })
 
-test('items of lists likewise', () => {
+test('array items keep their source text', () => {
   assert.deepEqual(jsonItems(' [ 1.10 ,"a,]", {"x":[ 1 ]},[],null]'), ['1.10', '"a,]"', '{"x":[ 1 ]}', '[]', 'null'])
   assert.deepEqual(jsonItems('[ ]'), [])
 })

@@ -37,7 +37,7 @@ class Sender {
   }
 }
 
-test('lines of every rate and delay are kept busy, and nothing waits long', () => {
+test('links of every rate and delay stay busy, and no message queues for long', () => {
   for (const bytesPerMs of [37, 300, 1_250, 12_500]) {
     for (const roundTripMs of [1, 50, 200, 600]) {
       const sender = new Sender()
@@ -61,7 +61,7 @@ test('a fast network is never held up', () => {
   assert.ok(sender.rate.boundBytes > 100 * 1024 * 1024)
 })
 
-test('a line that becomes slower, then faster, is followed', () => {
+test('the estimate follows a link that slows down and then speeds up', () => {
   const sender = new Sender()
   sender.run({ bytesPerMs: 1_250, roundTripMs: 50 }, 10_000, 64 * 1024)
   sender.run({ bytesPerMs: 37, roundTripMs: 50 }, 120_000, 64 * 1024)
@@ -70,7 +70,7 @@ test('a line that becomes slower, then faster, is followed', () => {
   assert.ok(sender.rate.boundBytes > 1_250 * 900, `${sender.rate.boundBytes}`)
 })
 
-test('a sender that has little to say does not take the line for slow', () => {
+test('a mostly idle sender does not mistake the link for a slow one', () => {
   const rate = new LineRate()
   for (let nowMs = 0; nowMs < 100; nowMs += 10) rate.delivered(rate.sent(1_000_000, nowMs), nowMs + 5)
   const bound = rate.boundBytes

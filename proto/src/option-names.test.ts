@@ -9,7 +9,7 @@ interface Options {
 
 const NAMES: OptionNames<Options> = { lingerMs: true, acks: true }
 
-test('an option that does not exist is refused with the nearest name and with all that there are', () => {
+test('an unknown option is rejected with the closest name and all valid ones', () => {
   const check = (given: object): void => checkOptions('make', given, NAMES, { servers: 'use acks' })
   assert.throws(() => check({ linger: 5 }), {
     code: 'INVALID_CONFIG',
@@ -23,14 +23,14 @@ test('an option that does not exist is refused with the nearest name and with al
   assert.throws(() => check({ toString: 5 }), { code: 'INVALID_CONFIG' })
 })
 
-test('undefined counts as not given, and what is no object of options is refused', () => {
+test('undefined counts as omitted, and options that are not an object are rejected', () => {
   checkOptions('make', { acks: 'all', linger: undefined }, NAMES)
   for (const given of [null, 'all', 5, ['acks']]) {
     assert.throws(() => checkOptions('make', given as object, NAMES), { code: 'INVALID_CONFIG' })
   }
 })
 
-test('a text where a list belongs is refused, and not taken apart into its characters', () => {
+test('a string in place of a list is rejected, not split into characters', () => {
   const names: OptionNames<{ readonly topics?: readonly string[]; readonly address?: string | readonly string[] }> = {
     topics: 'list',
     address: true,
@@ -47,7 +47,7 @@ test('a text where a list belongs is refused, and not taken apart into its chara
   checkOptions('read', { topics: undefined }, names)
 })
 
-test('the compiler holds the names equal to the type', () => {
+test('the compiler checks the names against the options type', () => {
   // @ts-expect-error a name is missing
   const missing: OptionNames<Options> = { lingerMs: true }
   // @ts-expect-error a name too many

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { shortText } from './short-text.ts'
 
-test('what fits stays as it is', () => {
+test('a short text is unchanged', () => {
   assert.equal(shortText('a'.repeat(60), 60), 'a'.repeat(60))
 })
 
-test('of a longer text the beginning and the end stay, and the cut says how much is missing', () => {
+test('a long text keeps its start and end, with a note of the omitted length', () => {
   const text = `name ${'a'.repeat(70_000)} is too long`
   const short = shortText(text, 100)
   assert.ok(short.length <= 100)

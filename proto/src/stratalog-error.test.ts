@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { CorruptMessageError } from './record-batch/corrupt-message-error.ts'
 import { isStratalogError, StratalogError } from './stratalog-error.ts'
 
-test('an error of another copy of the package is known as one', async () => {
+test('an error from another copy of the package is recognised', async () => {
   const copy = (await import(
     `${import.meta.resolve('./stratalog-error.ts')}?copy`
   )) as typeof import('./stratalog-error.ts')

@@ -1,4 +1,4 @@
-/** Packs the packages as `npm publish` would, installs them in a folder elsewhere and runs a service there. */
+/** Packs the packages as `npm publish` would, installs them outside the checkout and runs a service there. */
 import assert from 'node:assert/strict'
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -19,7 +19,7 @@ before(async () => {
 
 after(() => installation.remove())
 
-test('a service elsewhere compiles and runs with the installed package', async (t) => {
+test('a service outside the checkout compiles and runs with the installed package', async (t) => {
   if (skip) return t.skip(skip)
   const compilerOptions = {
     strict: true,
@@ -57,7 +57,7 @@ test('the libraries load as packages of their own', async (t) => {
   await run(process.execPath, ['--input-type=module', '--eval', script], app)
 })
 
-test('files that the installed code names are there', async (t) => {
+test('the files that the installed code references exist', async (t) => {
   if (skip) return t.skip(skip)
   const installed = join(app, 'node_modules', 'stratalog', 'dist')
   const files = new Set(await readdir(installed, { recursive: true }))

@@ -51,7 +51,7 @@ test('the root has what the console is built with, in the same versions', () => 
   }
 })
 
-test('packages name each other by the version of all', () => {
+test('packages depend on each other at the shared version', () => {
   for (const manifest of installed) {
     assert.equal(manifest.version, root.version, manifest.name)
     const all = { ...manifest.dependencies, ...manifest.devDependencies, ...manifest.optionalDependencies }
@@ -68,7 +68,7 @@ test('packages that are packed by themselves carry the licence', () => {
   }
 })
 
-test('the root offers what the package in deploy/ offers', () => {
+test('the root package has the same exports as the package in deploy/', () => {
   const built = (path: string | undefined): string => String(path).replace('./dist/', './dist/deploy/src/')
   const wanted = Object.entries(manifestOf('deploy').exports)
     .filter(([entry]) => entry !== './fuzzing')

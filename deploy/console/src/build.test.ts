@@ -38,7 +38,7 @@ test('scripts and styles keep to their budgets', () => {
   assertBudget(lazy, LAZY)
 })
 
-test('no other host is named, and nothing makes markup from strings', () => {
+test('the bundle references no other host and builds no markup from strings', () => {
   for (const path of [join(out, 'index.html'), ...assets.filter((path) => !path.endsWith('.gz'))]) {
     const text = readFileSync(path, 'utf8').replace(NAMESPACES, '')
     assert.doesNotMatch(text, /https?:\/\/\w/, path)

@@ -91,7 +91,7 @@ async function startStuckConsumer(): Promise<void> {
   run.catch(() => undefined)
 }
 
-test('every page has its answer, and everybody can read it', { skip }, async (t) => {
+test('every page shows its data and passes the accessibility checks', { skip }, async (t) => {
   const pages: readonly (readonly [name: string, path: string, text: string | RegExp])[] = [
     ['overview', '/', 'Everything is healthy'],
     ['topics', '/topics', 'orders'],
@@ -114,7 +114,7 @@ test('every page has its answer, and everybody can read it', { skip }, async (t)
   }
 })
 
-test('a filter is part of the address, and going back finds it again', { skip }, async () => {
+test('a filter is stored in the URL and restored by back navigation', { skip }, async () => {
   const { page } = visitor
   await visitor.open('/topics', 'orders')
   await page.keyboard.press('/')
@@ -136,7 +136,7 @@ test('a filter is part of the address, and going back finds it again', { skip },
   visitor.assertNoFaults('navigation')
 })
 
-test('records are searched on the broker, and say how much was searched', { skip }, async () => {
+test('the broker searches records, and the page shows how many were searched', { skip }, async () => {
   const { page } = visitor
   await visitor.open(
     `/topics/${TOPIC}?view=text&q=${encodeURIComponent('depot.city=Lyon amount>100')}`,
@@ -147,7 +147,7 @@ test('records are searched on the broker, and say how much was searched', { skip
   visitor.assertNoFaults('search')
 })
 
-test('new records come by themselves while the list is live', { skip }, async () => {
+test('new records appear while the list is live', { skip }, async () => {
   const { page } = visitor
   await visitor.open('/topics/orders', 'No records yet')
   const connected = page.waitForResponse(/\/live/)
@@ -180,7 +180,7 @@ test('a topic is created and deleted after a preview, and its name must be typed
   visitor.assertNoFaults('deletion', /short\.lived/)
 })
 
-test('a consumer that hangs leads to its record', { skip }, async () => {
+test('a stuck consumer links to its record', { skip }, async () => {
   const { page } = visitor
   await startStuckConsumer()
   await visitor.open(`/groups/${GROUP}`, `Stuck on partition 1 of ${TOPIC}`)
@@ -192,7 +192,7 @@ test('a consumer that hangs leads to its record', { skip }, async () => {
   await visitor.check('groups-with-members')
 })
 
-test('a full disk is one problem until there is room again', { skip: noDisk ?? false }, async () => {
+test('a full disk is reported as one problem until space is freed', { skip: noDisk ?? false }, async () => {
   const makeRoom = brokers.fillDisk(2)
   await visitor.open('/', 'The disk of broker 2 is full')
   await visitor.check('full-disk')
@@ -202,7 +202,9 @@ test('a full disk is one problem until there is room again', { skip: noDisk ?? f
   await waitFor<Cluster>('cluster', ({ problems }) => problems.every(({ kind }) => kind !== 'disk-full'))
 })
 
-test('a killed broker is one problem, and the console says when it is cut off itself', { skip }, async () => {
+test('a killed broker is reported as one problem, and the console shows when it is disconnected', {
+  skip,
+}, async () => {
   const { page } = visitor
   await brokers.kill(3)
   await visitor.open('/', 'Broker 3 is unreachable')

@@ -29,7 +29,7 @@ async function statusAfterTwo(signal: 'SIGINT' | 'SIGTERM'): Promise<number> {
   return (await ended)[0]
 }
 
-test('a second Ctrl-C ends a command at once, a second SIGTERM lets it stop in order', async () => {
+test('a second Ctrl-C exits immediately, but a second SIGTERM lets the graceful shutdown continue', async () => {
   assert.equal(await statusAfterTwo('SIGTERM'), 3)
   assert.equal(await statusAfterTwo('SIGINT'), 130)
 })

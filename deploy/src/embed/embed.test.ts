@@ -88,7 +88,7 @@ test('groups, replays and errors are those of any broker', async () => {
   assert.equal(recordCount, count)
 })
 
-test('what producers had not sent yet is in the folder when it is opened again', async () => {
+test('buffered records are flushed on close, and are present after reopening the directory', async () => {
   using folder = new TemporaryFolder()
   const options = { folder: folder.path, topics: ['orders'] }
   const broker = await embed(options)
@@ -124,7 +124,7 @@ test('a program that waits for a job stays alive, and exits once everything is c
   assert.equal(output, 'later\n')
 })
 
-test('other programs reach it only at the port that was asked for', async () => {
+test('other programs can connect only on the requested port', async () => {
   await using broker = await embed({ port: 0, topics: ['orders'] })
   assert.match(String(broker.address), /^127\.0\.0\.1:\d+$/)
   await using producer = createProducer({ bootstrap: broker.address! })
@@ -132,7 +132,7 @@ test('other programs reach it only at the port that was asked for', async () => 
   assert.deepEqual(await valuesOf(broker, 'orders'), ['from afar'])
 })
 
-test('memory is bounded: done jobs make room, and a full broker takes no more records', async () => {
+test('memory is bounded: finished jobs free space, and a full broker rejects records', async () => {
   await using broker = await embed({ memoryBytesMax: 16 * MIB, topics: ['orders'] })
   await using jobs = createQueue<string>(broker, 'pages')
   const page = 'x'.repeat(MIB / 4)

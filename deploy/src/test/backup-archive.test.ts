@@ -56,7 +56,7 @@ test('format 1: files, records, offsets, groups, users and ACLs', async () => {
   ])
 })
 
-test('a folder that is no backup, or of another cluster, is left as it is', async () => {
+test('a directory that is not a backup, or belongs to another cluster, is left unchanged', async () => {
   using folder = new TemporaryFolder()
   cpSync(ARCHIVE, folder.join('other'), { recursive: true })
   const cases: readonly (readonly [string[], number, RegExp])[] = [

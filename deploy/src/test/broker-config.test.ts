@@ -21,7 +21,7 @@ async function succeed(...args: string[]): Promise<string> {
   return stdout.toString()
 }
 
-test('settings are shown with their origin, changed and given back', async () => {
+test('settings are shown with their source, changed and reverted', async () => {
   assert.match(await succeed('1', '--changed'), /^group\.max\.size +40 +its start +can change$/m)
   assert.match(await succeed(), /no cluster-wide dynamic settings/)
   assert.match(await succeed('--set', 'group.max.size=50', '--dry-run'), /all brokers can have group\.max\.size=50/)
@@ -36,7 +36,7 @@ test('settings are shown with their origin, changed and given back', async () =>
   assert.match(await succeed('1'), /^group\.max\.size +50 +all brokers/m)
 })
 
-test('what cannot be changed is refused with the reason', async () => {
+test('invalid changes are rejected with the reason', async () => {
   for (const [args, status, text] of [
     [['1', '--set', 'listen=0.0.0.0:1'], 2, /listen cannot be changed while a broker runs/],
     [['1', '--set', 'group.max.size=0'], 2, /it must be 1 to 100000/],

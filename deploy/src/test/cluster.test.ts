@@ -21,7 +21,7 @@ async function json(...args: string[]): Promise<ReturnType<typeof JSON.parse>> {
   return JSON.parse(String(stdout))
 }
 
-test('brokers are listed for people and for scripts', async () => {
+test('brokers are listed as a table and as JSON', async () => {
   const [listed] = await json('broker', 'list')
   assert.equal(listed.brokerId, 1)
   assert.equal(listed.pid, process.pid)
@@ -64,7 +64,7 @@ test('the quorum of a cluster of one is its broker', async () => {
   assert.match(String((await command('cluster', 'quorum')).stdout), /^leader: +broker 1$/m)
 })
 
-test('what cannot be done is refused with a reason', async () => {
+test('impossible operations are rejected with a reason', async () => {
   const moved = await command('partition', 'move', 'watched', '0', '--to', '9')
   assert.notEqual(moved.status, 0)
   assert.match(moved.stderr, /^error: [A-Z_]+: .*\nhint: /)
@@ -80,7 +80,7 @@ test('what cannot be done is refused with a reason', async () => {
   assert.equal((await command('broker', 'nonsense')).status, 2)
 })
 
-test('a broker that is down makes the command end with status 5', async () => {
+test('the CLI exits with status 5 if the broker is down', async () => {
   const away = await startTestBroker()
   const { bootstrap } = away
   await away[Symbol.asyncDispose]()

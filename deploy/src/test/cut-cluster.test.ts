@@ -39,7 +39,7 @@ test('writes continue when the leader is cut off, and when it is stopped; nothin
   assert.deepEqual(values, acknowledged)
 })
 
-test('a client that doubts a leader hears of the next one at the election', async () => {
+test('a client that suspects a leader learns of the next one at the election', async () => {
   await using cluster = await startTestCluster({ topics: ['orders'] })
   await using client = createClient({ bootstrap: cluster.bootstrap })
   const [known] = (await client.metadata.topic('orders')).partitions
@@ -55,7 +55,7 @@ test('a client that doubts a leader hears of the next one at the election', asyn
   assert.ok(found!.leaderEpoch > known!.leaderEpoch)
 })
 
-test('a job that is to be put in a month comes when a month has passed, also with the next coordinator', async () => {
+test('a job delayed by a month is delivered after a month, also after a coordinator change', async () => {
   const monthMs = 30 * 24 * 3_600_000
   await using cluster = await startTestCluster()
   await using queue = createQueue<string>({ bootstrap: cluster.bootstrap }, 'reminders')

@@ -12,7 +12,7 @@ import { TemporaryFolder } from './temporary-folder.ts'
 const MAIN = fileURLToPath(new URL('../main.ts', import.meta.url))
 const skip = process.platform !== 'linux' && 'needs /dev/full'
 
-test('a broker serves although neither its output nor its log can be written, and stops in order', {
+test('a broker serves and stops gracefully although its output and log cannot be written', {
   skip,
 }, async (t) => {
   using folder = new TemporaryFolder()
@@ -33,7 +33,7 @@ test('a broker serves although neither its output nor its log can be written, an
   assert.deepEqual(await ended, [0, null])
 })
 
-test('a result that cannot be written is a failure, said in one line and a hint', { skip }, async () => {
+test('a result that cannot be written is reported with a one-line error and a hint', { skip }, async () => {
   const full = openSync('/dev/full', 'w')
   const args = ['--conditions=typescript-source', MAIN, 'broker', '--print-config']
   const command = spawn(process.execPath, args, { stdio: ['ignore', full, 'pipe'] })

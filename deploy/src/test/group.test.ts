@@ -159,7 +159,7 @@ test('two members share the partitions, hand them over, and leave at once', asyn
   assert.equal((await json('group', 'lag', 'share')).total.lagRecords, 0)
 })
 
-test('what did not reach the reader of the output comes again', async () => {
+test('records that did not reach the reader of the output are redelivered', async () => {
   await fill('cut', 1, 20_000)
   const args = ['--conditions=typescript-source', new URL('../main.ts', import.meta.url).pathname]
   const env = { ...process.env, STRATALOG_BOOTSTRAP: broker.bootstrap }
@@ -178,7 +178,7 @@ test('what did not reach the reader of the output comes again', async () => {
   assert.equal(rest.at(-1), '0:19999')
 })
 
-test('groups are listed by state, for people and for scripts', async () => {
+test('groups are listed by state, as a table and as JSON', async () => {
   await fill('listed', 1, 1)
   await read('listed', '--group', 'listed-1')
   const listed = await json('group', 'list', '--state', 'empty')
@@ -191,7 +191,7 @@ test('groups are listed by state, for people and for scripts', async () => {
   assert.deepEqual(await json('group', 'list', '--state', 'reconciling'), [])
 })
 
-test('a seek shows first, asks, and moves all or nothing', async () => {
+test('a seek shows a preview, requires confirmation, and moves all offsets or none', async () => {
   await fill('sought', 2, 100)
   await read('sought', '--group', 'seek')
   const moves = async (...args: string[]): Promise<unknown[]> => {
@@ -341,7 +341,7 @@ test('partitions of a live member are reported and left to it', async () => {
   first.child.kill('SIGKILL')
 })
 
-test('offsets and groups are forgotten', async () => {
+test('offsets and groups are deleted', async () => {
   await fill('forgotten', 2, 3)
   await read('forgotten', '--group', 'forget')
   const unasked = await command('group', 'delete-offsets', 'forget', '--topic', 'forgotten:1')
@@ -354,7 +354,7 @@ test('offsets and groups are forgotten', async () => {
   assert.equal((await command('group', 'delete', 'forget', '--yes')).status, 3)
 })
 
-test('a group that is not there has status 3, and the nearest name', async () => {
+test('an unknown group gives status 3 and suggests the closest name', async () => {
   await fill('near', 1, 1)
   await read('near', '--group', 'nearby-readers')
   for (const args of [
@@ -411,7 +411,7 @@ test('consume reports a committed offset beyond the end of the log', async () =>
   assert.match(stderr, /OFFSET_OUT_OF_RANGE/)
 })
 
-test('what was deleted before a group read it sets off no alarm', async () => {
+test('records deleted before a group read them do not trigger a lag failure', async () => {
   await fill('deleted', 1, 10)
   await read('deleted', '--group', 'behind', '--count', '2')
   assert.equal((await command('group', 'lag', 'behind', '--max-records', '0')).status, 6)

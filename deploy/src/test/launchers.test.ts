@@ -77,7 +77,7 @@ async function stopped({ port, log }: Started): Promise<void> {
   }
 }
 
-test('a broker stops in order when the shell that stands in for the command is ended', { skip }, async () => {
+test('a broker stops gracefully when its shim script is terminated', { skip }, async () => {
   using folder = new TemporaryFolder()
   // As pnpm writes it for a program without a script's first line: the shell stays, and passes no signal on.
   using started = await start(folder, 'node_modules/.bin/stratalog', '"$@" 2>"$LOG"\nexit $?')
@@ -86,7 +86,7 @@ test('a broker stops in order when the shell that stands in for the command is e
   await stopped(started)
 })
 
-test('a broker outlives a script that starts it and ends, and a hang-up', { skip }, async () => {
+test('a broker survives the exit of the script that started it, and SIGHUP', { skip }, async () => {
   using folder = new TemporaryFolder()
   const script = 'nohup "$@" 2>"$LOG" </dev/null & echo $! >"$LOG.pid"; read -r line'
   using started = await start(folder, 'start.sh', script)

@@ -81,7 +81,7 @@ test('keys from a separator or a field, and templates', async () => {
   assert.equal(lines, '0|a|1|1\n1|b|2: 3|4\n2|7|{"id":7, "x":1}|15\n')
 })
 
-test('every way to say where to begin and where to end', async () => {
+test('every form of --from and --until', async () => {
   await createTopic('ranges')
   const input = Array.from({ length: 10 }, (_, index) =>
     JSON.stringify({ value: `v${index}`, timestamp: 1000 + index }),
@@ -103,7 +103,7 @@ test('every way to say where to begin and where to end', async () => {
   assert.match(beyond.stderr, /OFFSET_OUT_OF_RANGE: offset 11 of ranges-0 does not exist: it holds 0 to 10/)
 })
 
-test('following prints what comes, ends at a count, and tells its place when interrupted', async () => {
+test('--follow prints new records, stops at --count, and reports its offsets when interrupted', async () => {
   await createTopic('follow')
   const follower = startCommand(['consume', 'follow', '--follow'], { bootstrap: broker.bootstrap })
   let stderr = ''
@@ -162,7 +162,7 @@ test('several files are one input, and a failure reports where to resume', async
   assert.match(beyond.stderr, /USAGE: --skip-lines is 9, and .*a\.jsonl has 3 lines/)
 })
 
-test('a reader that has seen enough ends the command quietly', async () => {
+test('the command exits quietly when its output is closed', async () => {
   await createTopic('pipe')
   await output(['produce', 'pipe'], { input: 'x'.repeat(100).concat('\n').repeat(50_000) })
   const child = startCommand(['consume', 'pipe', '--quiet'], { bootstrap: broker.bootstrap })
@@ -176,7 +176,7 @@ test('a reader that has seen enough ends the command quietly', async () => {
   assert.equal(stderr, '')
 })
 
-test('what cannot be sent is said with its line, and what came before was sent', async () => {
+test('an invalid record is reported with its line, and earlier records are sent', async () => {
   await createTopic('refused')
   const bad = await command(['produce', 'refused', '--format', 'jsonl'], { input: '{"value":"ok"}\n{"value":\n' })
   assert.equal(bad.status, 1)
@@ -208,7 +208,7 @@ test('timestamps in another unit are stored as sent, with one warning', async ()
   assert.match(JSON.parse(json.stderr.split('\n')[0]!).warning.hint, /microseconds/)
 })
 
-test('what is not there has status 3: topic, partition, file', async () => {
+test('a missing topic, partition or file gives status 3', async () => {
   await createTopic('there')
   for (const args of [
     ['produce', 'nowhere'],
@@ -238,7 +238,7 @@ test('all codecs, and JSON summaries', async () => {
   }
 })
 
-test('without acknowledgements everything still goes out before the end', async () => {
+test('without acknowledgements all records are still sent before the exit', async () => {
   await createTopic('unanswered')
   await output(['produce', 'unanswered', '--acks', 'none'], { input: 'one\ntwo\n' })
   const deadlineMs = performance.now() + 60_000
@@ -256,7 +256,7 @@ test('without acknowledgements a rejected record fails the command, which does n
   assert.match(stderr, /MESSAGE_TOO_LARGE.*nothing is sent/s)
 })
 
-test('segment dump and verify read what the broker wrote, and see damage', async () => {
+test('segment dump and verify read what the broker wrote, and detect corruption', async () => {
   await createTopic('inspected')
   await output(['produce', 'inspected', '--key-separator', ':'], { input: 'k:first\nk:second\n' })
   const folder = join(broker.dataDir, 'topics', 'inspected-0')

@@ -46,7 +46,7 @@ test('put reads files, encodings and keys as produce does, in input order', LIMI
   assert.deepEqual(jobs, ['a Müller', 'b 2', 'a 3'])
 })
 
-test('an invalid line ends put after the jobs before it, and the error tells where to continue', LIMITED, async () => {
+test('an invalid line stops put after the earlier jobs, and the error reports where to resume', LIMITED, async () => {
   const { status, stderr } = await cli.run('put partial --format jsonl', '{"value":1}\n{"value":2}\n{"value":null}\n')
   assert.equal(status, 1)
   assert.match(stderr, /line 3 has the value null; everything up to line 2 is acknowledged\n.*--skip-lines 2/)

@@ -101,7 +101,7 @@ describe('stratalog replay', () => {
     )
   }
 
-  it('prints the plan, saves it, and reads what a saved one says', async () => {
+  it('prints a plan, saves it, and runs a saved one', async () => {
     const plan = folder.join('plan.json')
     const table = await ok(['replay', 'orders', '--dry-run', '--splits', '9', '--save-plan', plan])
     assert.match(table, /^TOPIC +PARTITION +START +END/)
@@ -153,7 +153,7 @@ describe('stratalog replay', () => {
     assert.match(csv, /^number,price,odd,note\n\d+,[\d.]+,(true|false),/)
   })
 
-  it('writes files from the cluster and from the folder alike, and never over others', async () => {
+  it('writes the same files from the cluster and from a data directory, and never overwrites files', async () => {
     const [cluster, fromFolder, plan] = [out(), out(), folder.join('both.json')]
     await ok(['replay', 'orders', '--splits', '8', '--dry-run', '--save-plan', plan])
     for (const [dir, args] of [
@@ -270,7 +270,7 @@ describe('stratalog replay', () => {
     await fails([...args, '--no-place'], 1, /SERIALIZATION_FAILED: mixed-0 at offset 1: field n/)
   })
 
-  it('no field is hidden by a folder, and one stray byte changes one value', async () => {
+  it('no field is hidden by a directory name, and one stray byte affects only one value', async () => {
     await ok(['topic', 'create', 'stock', '--partitions', '1'])
     await ok(['produce', 'stock', '--quiet'], '{"part":"A-100","topic":"screws"}\n')
     const dir = out()
@@ -286,7 +286,7 @@ describe('stratalog replay', () => {
     assert.match(stderr, /value: 1 that are not UTF-8 .* offset 50 of lines-0/)
   })
 
-  it('damage stops it with place and file, or is passed over and reported', async () => {
+  it('corruption stops it with the position and file, or is skipped and reported', async () => {
     const copy = folder.join('copy')
     cpSync(folder.join('data'), copy, { recursive: true })
     const path = damage(copy, 'orders')
@@ -308,7 +308,7 @@ describe('stratalog replay', () => {
     assert.match(text, /no record at \d+ of orders-0 .*corrupt/)
   })
 
-  it('what was deleted since the plan ends it with what is left, or is reported', async () => {
+  it('records deleted since planning fail it with the remaining range, or are skipped and reported', async () => {
     const topic = 'trimmed'
     await ok(['topic', 'create', topic, '--partitions', '1'])
     await ok(['produce', topic, '--quiet'], 'one\ntwo\nthree\nfour\n')
@@ -324,7 +324,7 @@ describe('stratalog replay', () => {
     assert.deepEqual(gaps, [['deleted', 0, 2]])
   })
 
-  it('Ctrl-C ends it in order, and a second process is kept out while it runs', async () => {
+  it('Ctrl-C stops it gracefully, and a second process is locked out while it runs', async () => {
     const dir = out()
     const args = ['replay', 'orders', '--splits', '30', '--out', dir, '--rate-limit', '20kb']
     const child = startCommand(args, { bootstrap: broker.address })
@@ -346,7 +346,7 @@ describe('stratalog replay', () => {
     assert.deepEqual(numbersIn([...filesOf(dir).values()].join('')), EVERY)
   })
 
-  it('bounds that hold nothing, or contradict each other, and topics that are not there', async () => {
+  it('empty or contradictory bounds, and unknown topics', async () => {
     assert.equal(await ok(['replay', 'orders', '--from', 'latest', '--quiet']), '')
     assert.equal(await ok(['replay', 'orders', '--to', '@5', '--quiet']), '')
     assert.equal(await ok(['replay', 'orders', '--from', '@2033-01-01', '--quiet']), '')

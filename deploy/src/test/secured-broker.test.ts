@@ -222,7 +222,7 @@ test('certificates and authorities change under load, and no connection notices'
   assert.deepEqual([streams.ends, kafka.socket.destroyed], [[], false])
 })
 
-test('no password, token or key is in what the broker has said', async () => {
+test("the broker's output contains no password, token or key", async () => {
   const { security } = admin.admin
   for (const auth of [WRONG, { token: `${token}x` }, { token: new TokenIssuer().tokenFor('service') }]) {
     await assert.rejects(connect(auth).admin.describeCluster(), (error) => {

@@ -129,7 +129,7 @@ test('a new address reaches every settings file and profile, and edits by hand a
   assert.equal(settingsOf(`${dir}/broker-2/broker.toml`).get('advertised'), 'new:9092')
 })
 
-test('what no certificate can be made for is refused before anything is written', async () => {
+test('invalid certificate subjects are rejected before anything is written', async () => {
   using folder = new TemporaryFolder()
   const dir = folder.join('made')
   const wrong: [string[], RegExp][] = [

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
 
-test('it has the topics that were asked for, also after a restart', async () => {
+test('it has the requested topics, also after a restart', async () => {
   const topics = ['orders', { name: 'readings', partitionCount: 4, configs: { 'retention.ms': '60000' } }]
   await using broker = await startTestBroker({ topics })
   await broker.restart()
@@ -14,7 +14,7 @@ test('it has the topics that were asked for, also after a restart', async () => 
   assert.equal(readings?.configs['retention.ms'], '60000')
 })
 
-test('a topic that cannot be is refused by name', async () => {
+test('an invalid topic is rejected by name', async () => {
   await assert.rejects(startTestBroker({ topics: ['no/name'] }), { code: 'INVALID_TOPIC', message: /no\/name/ })
   const configs = { 'retention.ms': 'long' }
   await assert.rejects(startTestBroker({ topics: [{ name: 'a', configs }] }), { message: /retention\.ms/ })

@@ -88,7 +88,7 @@ test('a dry run changes nothing', async () => {
   assert.equal((await command('topic', 'describe', 'never')).status, 3)
 })
 
-test('what the broker refuses has status 2 and its reason', async () => {
+test('a request that the broker rejects gives status 2 and the reason', async () => {
   const badName = await command('topic', 'create', 'no spaces')
   assert.equal(badName.status, 2)
   assert.match(badName.stderr, /^error: INVALID_TOPIC: /)

@@ -44,7 +44,7 @@ test('the launcher runs the same command', async () => {
   await assert.rejects(promisify(execFile)(process.execPath, [launcher, 'nonsense'], { env }), { code: 2 })
 })
 
-test('wrong usage has status 2 and says what would be right', async () => {
+test('a usage error gives status 2 and a hint', async () => {
   const wrong: [string[], RegExp][] = [
     [[], /USAGE: no command given/],
     [['topics'], /USAGE: unknown command 'topics' \(Did you mean topic\?\)/],
@@ -102,7 +102,7 @@ test('wrong usage has status 2 and says what would be right', async () => {
   }
 })
 
-test('no broker has status 5, in JSON too', async () => {
+test('an unreachable cluster gives status 5, also with JSON output', async () => {
   const plain = await runProcess(['topic', 'list', '--timeout', '2000'], { bootstrap: NOWHERE })
   assert.equal(plain.status, 5)
   assert.match(plain.stderr, /^error: BROKER_NOT_AVAILABLE: .*127\.0\.0\.1:1/)
@@ -114,7 +114,7 @@ test('no broker has status 5, in JSON too', async () => {
   assert.equal(error.exitStatus, 5)
 })
 
-test('a broker that cannot start says why: configuration, folder, port', async () => {
+test('a broker that cannot start reports the cause: configuration, directory or port', async () => {
   using folder = new TemporaryFolder()
   const start = (...args: string[]) => runProcess(['broker', '--listen', '127.0.0.1:0', ...args])
   const unknown = await start('--data', folder.join('a'), '--set', 'open.file.max=3')
@@ -132,7 +132,7 @@ test('a broker that cannot start says why: configuration, folder, port', async (
   assert.match(taken.stderr, new RegExp(`error: PORT_IN_USE: .*${port}`))
 })
 
-test('a local cluster without a majority that can start says why, and ends', { timeout: 60_000 }, async () => {
+test('a local cluster whose majority cannot start reports the cause and exits', { timeout: 60_000 }, async () => {
   using folder = new TemporaryFolder()
   for (const name of ['broker-2', 'broker-3']) {
     mkdirSync(folder.join(name))

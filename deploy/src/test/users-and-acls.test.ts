@@ -19,7 +19,7 @@ async function json(...args: string[]): Promise<ReturnType<typeof JSON.parse>> {
   return JSON.parse(String(stdout))
 }
 
-test('a user comes with a password from standard input, gets another one, and goes', async () => {
+test('a user is added with a password from standard input, given a new one, and removed', async () => {
   const added = await command(['user', 'add', 'alice'], 'secret\n')
   assert.deepEqual([added.status, String(added.stdout)], [0, 'added user alice\n'], added.stderr)
   const repeated = await command(['user', 'add', 'alice'], 'other\n')
@@ -34,7 +34,7 @@ test('a user comes with a password from standard input, gets another one, and go
   assert.deepEqual(await json('user', 'list'), [])
 })
 
-test('what is no password is refused, and so is one in the arguments', async () => {
+test('an invalid password is rejected, as is one in the arguments', async () => {
   for (const input of ['', '\n', 'two\nlines\n', Buffer.from('\ufeffsecret', 'utf16le'), Buffer.from([0x70, 0xfc])]) {
     const { status, stderr } = await command(['user', 'add', 'bob'], input)
     assert.ok(status === 1 || status === 2, `${JSON.stringify(String(input))} is taken`)
@@ -46,7 +46,7 @@ test('what is no password is refused, and so is one in the arguments', async () 
   assert.deepEqual(await json('user', 'list'), [])
 })
 
-test('ACLs are added by shortcuts, found by what they touch, and removed by name', async () => {
+test('ACLs are added with shortcuts, listed by resource, and removed by name', async () => {
   const producer = await json('acl', 'add', '--allow', 'shop', '--producer', '--topic', 'orders')
   assert.deepEqual(
     producer.acls.map(({ operation }: { operation: string }) => operation),
@@ -77,7 +77,7 @@ test('ACLs are added by shortcuts, found by what they touch, and removed by name
   assert.deepEqual(await usersOf(), [])
 })
 
-test('options of acl add that leave something open are refused', async () => {
+test('incomplete options of acl add are rejected', async () => {
   for (const [args, text] of [
     ['--topic t --operation read', /no user given/],
     ['--allow a --operation read', /no resource given/],

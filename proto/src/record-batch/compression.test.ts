@@ -37,7 +37,7 @@ for (const [name, codec] of implementations) {
   describe(name, { skip: codec === null && missingTool(name) }, () => {
     if (codec === null) return
 
-    test('what was compressed comes back, both ways', async () => {
+    test('data round-trips, synchronously and asynchronously', async () => {
       await fc.assert(
         fc.asyncProperty(content, async (input) => {
           assert.ok(codec.decompressSync(codec.compressSync(input, undefined), LIMIT).equals(input))
@@ -140,11 +140,11 @@ test('snappy without the xerial header is read as one raw block', () => {
   }
 })
 
-test('on a Node without zstd its use is refused with what helps', () => {
+test('on a Node without zstd its use fails with a hint', () => {
   assert.throws(() => nodeZstd({}), { code: 'UNSUPPORTED_COMPRESSION_TYPE', hint: /Node 22\.15/ })
 })
 
-test('a small input that expands far is read all the same', async () => {
+test('a small input with a large output is decompressed', async () => {
   const input = Buffer.alloc(1_000_000, 'far')
   for (const codec of [gzipCodec, zstdCodec]) {
     const compressed = codec.compressSync(input, undefined)
@@ -194,7 +194,7 @@ for (const [name, codec] of implementations.filter(([name]) => name.startsWith('
   })
 }
 
-test('the codecs by name, both forms; none hands the input through', async () => {
+test('codecs are selected by name in both forms, and none returns the input', async () => {
   const input = Buffer.from('abc'.repeat(1000))
   const names: CompressionName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
   for (const name of names) {

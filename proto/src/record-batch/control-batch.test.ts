@@ -14,7 +14,7 @@ import { decodeBatchSync } from './decode.ts'
 
 const ids = fc.array(fc.nat(2 ** 31 - 1), { maxLength: 200 })
 
-test('leader changes come back', () => {
+test('leader changes round-trip', () => {
   fc.assert(
     fc.property(fc.nat(2 ** 31 - 1), ids, ids, (leaderId, voterIds, grantingVoterIds) => {
       const change = { leaderId, voterIds, grantingVoterIds }
@@ -24,7 +24,7 @@ test('leader changes come back', () => {
   )
 })
 
-test('voter sets come back, joint ones with all that Raft needs', () => {
+test('voter sets round-trip, including joint configurations', () => {
   const context = fc.option(fc.uint8Array().map((bytes) => Buffer.from(bytes)))
   fc.assert(
     fc.property(
@@ -42,7 +42,7 @@ test('voter sets come back, joint ones with all that Raft needs', () => {
   )
 })
 
-test('deletions of records come back, and those that contradict themselves are refused', () => {
+test('record deletions round-trip, and inconsistent ones are rejected', () => {
   const offset = fc.nat(Number.MAX_SAFE_INTEGER)
   fc.assert(
     fc.property(offset, offset, (one, other) => {
@@ -79,7 +79,7 @@ test('the batch is a control batch of one record at the time given', () => {
   assert.equal(reader.header.maxTimestamp, 1234)
 })
 
-test('types of others are named by number', () => {
+test('other control record types are identified by number', () => {
   assert.deepEqual(decodeControlRecord({ key: Buffer.from('00000003', 'hex'), value: null }), {
     kind: 'other',
     type: 3,

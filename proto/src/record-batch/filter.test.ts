@@ -34,7 +34,7 @@ const recordArbitrary = fc.record({
   timestamp: fc.integer({ min: -1, max: 2 ** 45 }),
 })
 
-test('the records that stay are what they were, and so is the place of the batch', () => {
+test('the remaining records and the offsets of the batch are unchanged', () => {
   fc.assert(
     fc.property(
       fc.array(fc.tuple(recordArbitrary, fc.boolean()), { minLength: 1, maxLength: 12 }),
@@ -95,7 +95,7 @@ for (const codec of CODECS) {
   })
 }
 
-test('the timestamp of the append stays with the records that have it', () => {
+test('the append timestamp is kept for the remaining records', () => {
   const batch = build([
     { key: 'a', value: '1', timestamp: 5 },
     { key: 'b', value: '2', timestamp: 6 },

@@ -44,7 +44,7 @@ test('the single-field readers agree with the whole header, anywhere in a buffer
   }
 })
 
-test('only the header needs to be there', () => {
+test('reading a header needs only its own bytes', () => {
   const buffer = sample({})
   const head = buffer.subarray(0, PREFIX_BYTES + 61)
   assert.deepEqual(readBatchHeader(head, PREFIX_BYTES), readBatchHeader(buffer, PREFIX_BYTES))

@@ -1,4 +1,4 @@
-/** Bytes from an enemy: whatever they are, the codec answers with its own errors, soon, within its limits. */
+/** For any malicious input, the codec fails quickly with its own errors and stays within its limits. */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
@@ -55,7 +55,7 @@ test('every single flipped bit of a batch is noticed, but for the stamps outside
   }
 })
 
-test('a header count that its bytes cannot hold is refused when headers are asked for', () => {
+test('an impossible header count is rejected when the headers are read', () => {
   const builder = new RecordBatchBuilder()
   builder.append({ value: 'v', headers: [{ key: 'k', value: 'v' }] })
   const batch = builder.buildSync()

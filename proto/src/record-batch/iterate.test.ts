@@ -4,7 +4,7 @@ import { iterateBatches } from './iterate.ts'
 import { RecordBatchBuilder } from './record-batch-builder.ts'
 import { stampBatch } from './stamp.ts'
 
-test('batches come in order with their positions, within the range asked for', () => {
+test('batches are yielded in order with their positions, within the requested range', () => {
   const buffer = batches(3)
   const found = [...iterateBatches(buffer)]
   assert.deepEqual(
@@ -18,7 +18,7 @@ test('batches come in order with their positions, within the range asked for', (
   assert.deepEqual([...iterateBatches(Buffer.alloc(0))], [])
 })
 
-test('a cut last batch is damage, or the end of a chunk if so asked', () => {
+test('a truncated last batch is an error, or ends the iteration if requested', () => {
   const buffer = batches(2)
   for (let end = buffer.length / 2 + 1; end < buffer.length; end++) {
     const chunk = buffer.subarray(0, end)
@@ -27,7 +27,7 @@ test('a cut last batch is damage, or the end of a chunk if so asked', () => {
   }
 })
 
-test('a damaged length stops the walk at its batch', () => {
+test('a corrupt length stops the iteration at its batch', () => {
   const buffer = batches(2)
   buffer.writeInt32BE(-5, buffer.length / 2 + 8)
   const walk = iterateBatches(buffer, { partialTail: 'stop' })

@@ -54,7 +54,7 @@ describe('round trip', () => {
   }
 })
 
-test('the header says what was asked for', () => {
+test('the header reflects the build options', () => {
   const builder = new RecordBatchBuilder({ codec: 'lz4' })
   builder.append({ value: 'a', timestamp: 50 })
   builder.append({ value: 'b', timestamp: 70 })
@@ -156,7 +156,7 @@ test('a builder continues in the slabs that it is given, and takes a compressed 
   assert.equal(asked.length, 3)
 })
 
-test('use out of turn stops at once', () => {
+test('calls in the wrong order fail immediately', () => {
   const builder = new RecordBatchBuilder()
   assert.throws(() => builder.buildSync(), InvariantError)
   builder.append({ value: 'x' })

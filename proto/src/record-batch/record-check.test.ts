@@ -18,7 +18,7 @@ function checked(batch: Buffer, needsKeys = false): RecordCheck {
   return check
 }
 
-test('sound records pass, and their greatest timestamp is known', () => {
+test('valid records pass, and their largest timestamp is reported', () => {
   const check = checked(batchOf(['a', null, 'c']))
   assert.deepEqual([check.fault, check.maxTimestamp], [null, 1_000])
 })
@@ -37,7 +37,7 @@ test('headers are read too', () => {
   assert.deepEqual(checked(batch).fault, { kind: 'unreadable', recordIndex: 1, reason: 'header key is null' })
 })
 
-test('bytes behind the last record are a fault behind it', () => {
+test('trailing bytes are reported as a fault after the last record', () => {
   const batch = batchOf(['a', 'b'])
   batch.writeInt32BE(1, 57)
   assert.deepEqual(checked(batch).fault, { kind: 'unreadable', recordIndex: 1, reason: 'bytes after the last record' })

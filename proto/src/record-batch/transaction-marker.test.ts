@@ -10,7 +10,7 @@ import { stampBatch } from './stamp.ts'
 import { abortedTransactionIn, encodeTransactionMarker, transactionMarkerIn } from './transaction-marker.ts'
 import { validateBatch } from './validate.ts'
 
-test('markers come back, and are control batches of their producer', () => {
+test('markers round-trip, and are control batches of their producer', () => {
   fc.assert(
     fc.property(
       fc.nat(Number.MAX_SAFE_INTEGER),
@@ -39,7 +39,7 @@ test('the key and the first bytes of the value are those of Kafka', () => {
   assert.equal(record.value!.subarray(0, 6).toString('hex'), '000000000003')
 })
 
-test('only markers that end records abort any', () => {
+test('only a marker that ends a transaction with records reports an abort', () => {
   const marker = {
     producerId: 5,
     producerEpoch: 2,

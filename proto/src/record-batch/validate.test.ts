@@ -8,7 +8,7 @@ import { validateBatch } from './validate.ts'
 
 const LIMITS = { maxBatchBytes: 10_000 } as const
 
-test('a sound batch passes and its header is the answer', () => {
+test('a valid batch passes and its header is returned', () => {
   assert.equal(validateBatch(sample(), LIMITS).recordCount, 3)
   assert.equal(validateBatch(sample('zstd'), { ...LIMITS, deep: true }).codec, 'zstd')
 })
@@ -20,7 +20,7 @@ test('the limit is inclusive, and has an error of its own', () => {
   assert.throws(() => validateBatch(batch, { maxBatchBytes: batch.length - 1 }), expected)
 })
 
-describe('damage is CORRUPT_MESSAGE', () => {
+describe('corruption is CORRUPT_MESSAGE', () => {
   const corrupt = (name: string, damage: (batch: Buffer) => Buffer, reason: RegExp, deep = false): void => {
     test(name, () => {
       assert.throws(() => validateBatch(damage(sample()), { ...LIMITS, deep }), { code: 'CORRUPT_MESSAGE', reason })

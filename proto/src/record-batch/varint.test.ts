@@ -38,7 +38,7 @@ test('varints have the bytes that Kafka ByteUtils writes', () => {
   assert.equal(written(writeUnsignedVarint, 2 ** 32 - 1), 'ffffffff0f')
 })
 
-test('every int32 and safe integer comes back, in as many bytes as promised', () => {
+test('every int32 and safe integer round-trips, in the predicted number of bytes', () => {
   fc.assert(
     fc.property(fc.integer(), (value) => {
       assert.equal(reader(written(writeVarint, value)).readVarint(), value)

@@ -54,7 +54,7 @@ test('responses arrive whole, however the network cuts them', () => {
   }
 })
 
-test('sizes that cannot be are refused before memory is taken for them', () => {
+test('impossible sizes are rejected before memory is allocated for them', () => {
   const refused = { code: 'CORRUPT_MESSAGE', message: /part of \d+ bytes/ }
   const reader = (): DataFrameReader => new DataFrameReader(BATCH_BYTES_MAX, () => assert.fail('no response'))
   assert.throws(() => reader().push(Buffer.from([0xff, 0, 0, 0])), refused)

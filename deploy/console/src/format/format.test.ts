@@ -56,7 +56,7 @@ test('times have their day if it is not today', () => {
   assert.equal(longTime(NOW - 400 * 86_400_000, NOW, 'UTC'), '10 Dec 2025 03:19:08.214')
 })
 
-test('times are understood as people type them', () => {
+test('times are parsed from user input', () => {
   const read = (text: string): string | null => {
     const ms = parseTime(text, NOW, 'UTC')
     return ms === null ? null : new Date(ms).toISOString()
@@ -69,7 +69,7 @@ test('times are understood as people type them', () => {
   for (const wrong of ['', 'yesterday', '2027-13-01', '25:00', '14.1.2027']) assert.equal(read(wrong), null, wrong)
 })
 
-test('characters that hide something become visible', () => {
+test('invisible characters are escaped', () => {
   assert.equal(visibleText('a\u0000b\nc\u202ed\u200be'), 'a␀b␊c⟨202E⟩d⟨200B⟩e')
   assert.equal(visibleLines('a\u0007b\n\tc'), 'a␇b\n\tc')
   assert.equal(visibleText('Malmö 日本'), 'Malmö 日本')

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { withoutUnit, withUnit } from './setting-values.ts'
 
-test('values with a unit lead back to what is stored', () => {
+test('values with a unit round-trip to the stored value', () => {
   const values = [
     ['ms', '1209600000', '14 d'],
     ['ms', '5400000', '90 min'],
@@ -16,7 +16,7 @@ test('values with a unit lead back to what is stored', () => {
   assert.equal(withoutUnit('1.5 H', 'ms'), '5400000')
 })
 
-test('what has no unit stays as it is', () => {
+test('a value without a unit is unchanged', () => {
   assert.equal(withUnit('-1', 'ms'), null)
   assert.equal(withUnit('compact', null), null)
   assert.equal(withUnit('0', 'bytes'), null)

@@ -4,7 +4,7 @@ import { addressAt, readPlace } from './place.ts'
 
 const ROOT = new URL('https://host.example/below/a/proxy/')
 
-test('addresses lead back to what they were made of', () => {
+test('URLs round-trip through building and parsing', () => {
   const names = ['payments.settled', 'a/b', 'a b?c#d', '100 %', '日本']
   for (const name of names) {
     const address = addressAt(ROOT, ['groups', name], { q: 'key=a b', sort: '', p: 0 })
@@ -22,6 +22,6 @@ test('addresses lead back to what they were made of', () => {
   assert.equal(addressAt(ROOT, []), '/below/a/proxy/')
 })
 
-test('an address that is not well encoded is that of no page', () => {
+test('a malformed URL matches no page', () => {
   assert.deepEqual(readPlace(new URL('topics/%E0%A4%A', ROOT), ROOT).path, ['?'])
 })

@@ -11,7 +11,7 @@ function topic(name: string, change: Partial<Topic> = {}): Topic {
   } as Topic
 }
 
-test('topics are sorted by what was chosen, then by name', () => {
+test('topics are sorted by the chosen column, then by name', () => {
   const group = { group: 'g', lagMs: 10, lagRecords: 1, isStuck: false }
   const topics = [
     topic('b', { recordsInPerSecond: null, retentionMs: null }),

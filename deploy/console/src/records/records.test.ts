@@ -63,7 +63,7 @@ test('fields that vary become columns, ids last', () => {
   assert.deepEqual(columnsOf([]), [])
 })
 
-test('a value of another type than all neighbours have is odd', () => {
+test('a field whose type differs from that of all neighbours is flagged', () => {
   const neighbours = ['{"amount":1,"note":null}', '{"amount":2,"note":"x"}'].map(fieldsOf)
   assert.deepEqual(oddFields(fieldsOf('{"amount":"41,90","note":1,"more":1}'), neighbours), [
     { path: 'amount', here: 'a string', there: 'a number' },
@@ -74,7 +74,7 @@ test('bytes are shown sixteen a row', () => {
   assert.equal(hexRows(bytesOfBase64(btoa('{"a"\n'))), `0000  7b 22 61 22 0a${' '.repeat(35)}{"a"·`)
 })
 
-test('places of records are understood as logs write them', () => {
+test('record positions are parsed in the formats that logs use', () => {
   const place = { topic: 'payments.settled', partition: 7, offset: 48_211_907 }
   for (const text of ['payments.settled 7@48211907', 'payments.settled-7@48,211,907', 'payments.settled/7@48211907']) {
     assert.deepEqual(parseTopicPlace(text), place, text)

@@ -111,7 +111,7 @@ function savedBytes(path: string): Buffer {
   )
 }
 
-test('property: a run may be killed anywhere; what the manifest names is whole, and the next run adds the rest', async () => {
+test('property: after a kill at any point the manifest references only complete files, and the next run adds the rest', async () => {
   const entries = fc.array(fc.oneof(fc.integer({ min: 1, max: 5 }), fc.constant('control' as const)), { maxLength: 6 })
   const steps = fc.array(fc.tuple(entries, fc.integer({ min: 0, max: 30 })), { minLength: 1, maxLength: 5 })
   await fc.assert(

@@ -30,6 +30,6 @@ test('the bytes leave the page cache, the others stay, and the file is the same'
   assert.ok((await readFile(path)).equals(content))
 })
 
-test('a file that is gone is no error', async () => {
+test('a deleted file is not an error', async () => {
   await assert.doesNotReject(dropPages(join(tmpdir(), `stratalog-gone-${process.pid}`), 0, MIB))
 })

@@ -24,7 +24,7 @@ const LATEST: RecordPosition = { kind: 'latest' }
 const at = (offset: number): RecordPosition => ({ kind: 'offset', offset })
 const TIME: RecordPosition = { kind: 'timestamp', timestampMs: 5 }
 
-test('every form of beginning and end', () => {
+test('every form of start and end position is resolved', () => {
   assert.deepEqual(range(EARLIEST, null), [10, 100])
   assert.deepEqual(range(LATEST, null), [100, 100])
   assert.deepEqual(range(at(50), at(60)), [50, 60])
@@ -35,7 +35,7 @@ test('every form of beginning and end', () => {
   assert.deepEqual(range(at(100), null), [100, 100])
 })
 
-test('following has no end, or one that need not exist yet', () => {
+test('with --follow there is no end offset, or one that need not exist yet', () => {
   assert.deepEqual(range(EARLIEST, null, true), [10, null])
   assert.deepEqual(range(EARLIEST, at(500), true), [10, 500])
   assert.throws(() => planQueries(request(EARLIEST, TIME, true), [0]), { code: 'USAGE' })
@@ -46,7 +46,7 @@ test('a time later than every record is the end', () => {
   assert.deepEqual(only, { partition: 0, start: 100, end: 100 })
 })
 
-test('an offset that does not exist is an error that says what does', () => {
+test('an out-of-range offset is an error that names the valid range', () => {
   for (const offset of [9, 101]) {
     assert.throws(() => range(at(offset), null), { code: 'OFFSET_OUT_OF_RANGE', message: /holds 10 to 100/ })
   }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ReadLedger } from './read-ledger.ts'
 
-test('records are counted by member, and those that come again are noticed', () => {
+test('records are counted by member, and duplicates are detected', () => {
   const ledger = new ReadLedger()
   const record = { topic: 't', key: Buffer.from('k'), value: Buffer.from('vv') }
   for (const offset of [0, 1, 3]) ledger.add('a', { ...record, partition: 0, offset })

@@ -67,7 +67,7 @@ test('limit and certificate findings include a fix', () => {
   assert.match(hostFindings([hostOf(1, { certificates })]).at(-1)!.text, /^the earliest expiry is on 2027-/)
 })
 
-test('what an older broker does not tell is unknown, with its release', () => {
+test('checks that an older broker does not support are unknown, and name its release', () => {
   const error = new StratalogError('INVALID_REQUEST')
   const [unknown] = hostFindings([hostOf(1), hostOf(2, { error })])
   assert.deepEqual([unknown!.state, unknown!.text], ['unknown', 'clock, limits and certificates: broker 2 runs 0.1.0'])

@@ -4,7 +4,7 @@ import { parseSeekTarget } from './seek-target.ts'
 
 const NOW_MS = Date.parse('2026-01-31T12:00:00Z')
 
-test('every way to say where a group goes', () => {
+test('every form of seek target is parsed', () => {
   const parse = (text: string): unknown => parseSeekTarget(text, NOW_MS)
   assert.deepEqual(parse('earliest'), 'earliest')
   assert.deepEqual(parse('latest'), 'latest')
@@ -17,7 +17,7 @@ test('every way to say where a group goes', () => {
   assert.deepEqual(parse('1d2h3m4s5ms'), { timestamp: NOW_MS - 93_784_005 })
 })
 
-test('what is no place is refused with the forms there are', () => {
+test('an invalid target is rejected with the valid forms', () => {
   for (const text of [
     '',
     'begin',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { InputLedger } from './input-ledger.ts'
 
-test('a count of records says the line of the last, over gaps and inputs', () => {
+test('a record count maps to the line of the last record, across gaps and inputs', () => {
   const ledger = new InputLedger()
   const lines: [number, number][] = [
     [0, 1],

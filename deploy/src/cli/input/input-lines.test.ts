@@ -35,7 +35,7 @@ function read(
   return { lines: found, warnings }
 }
 
-test('a marked text, and one whose encoding is named, gives the same lines in every form', () => {
+test('text with a byte order mark or an explicit encoding yields the same lines in every encoding', () => {
   const windows1252 = Buffer.from(TEXT.join('\r\n').replace('€', '\x80'), 'latin1')
   for (const chunkBytes of [1, 3, 1000]) {
     for (const [input, encoding] of [
@@ -75,7 +75,7 @@ test('without a byte order mark all bytes are kept, and a likely foreign encodin
   assert.deepEqual(read('').lines, [])
 })
 
-test('what cannot be read as text is refused with file, line and what to do', () => {
+test('undecodable input is rejected with file, line and a hint', () => {
   const latin = Buffer.from('ok\ncafé\n', 'latin1')
   const refusal = {
     code: 'INPUT_INVALID',

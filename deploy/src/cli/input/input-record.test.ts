@@ -25,7 +25,7 @@ test('a plain line is the value, byte for byte', () => {
   assert.deepEqual(read('', LINES).value, Buffer.alloc(0))
 })
 
-test('a separator cuts at its first place and may be several bytes', () => {
+test('a line is split at the first separator, which may be several bytes', () => {
   const shape = { ...LINES, keySeparator: Buffer.from('::') }
   const record = read('k::v::w', shape)
   assert.equal(String(record.key), 'k')
@@ -52,7 +52,7 @@ test('the key field may be a path, unless a top-level key has that name', () => 
   assert.throws(() => keyOf('{"user":{"id":1,"id":2}}', 'user.id'), /twice/)
 })
 
-test('jsonl spells out every part', () => {
+test('jsonl sets every field of a record', () => {
   const text = '{"key":"k","value":{"a":1},"headers":{"h":"x","n":null},"timestamp":5,"partition":2}'
   const record = read(text, JSONL)
   assert.equal(String(record.key), 'k')
@@ -81,7 +81,7 @@ test('jsonl carries arbitrary bytes, tombstones and repeated headers', () => {
   ])
 })
 
-test('JSON that becomes a key or a value is its own text', () => {
+test('JSON that becomes a key or a value keeps its source text', () => {
   for (const text of [
     '653247040368672769',
     '1.10',
@@ -106,7 +106,7 @@ test('the key may be a field of a value that consume has printed as text', () =>
   assert.throws(() => read('{"value":"{id"}', shape), /is not JSON/)
 })
 
-test('an empty line is a record only where nothing else could be', () => {
+test('an empty line is a record only in plain input without keys', () => {
   const place = { source: null, lineNumber: 1 }
   for (const shape of [JSONL, { ...LINES, keyField: 'id' }, { ...LINES, keySeparator: Buffer.from(':') }]) {
     assert.equal(readInputRecord(Buffer.alloc(0), place, shape), null)
@@ -114,7 +114,7 @@ test('an empty line is a record only where nothing else could be', () => {
   assert.equal(readInputRecord(Buffer.from(' \t\r'), place, JSONL), null)
 })
 
-test('jsonl refuses what it would have to guess', () => {
+test('jsonl rejects ambiguous input', () => {
   const refused: [string, RegExp][] = [
     ['nonsense', /line 3 is not JSON/],
     ['[]', /not a JSON object/],

@@ -23,7 +23,7 @@ test('a date and a time without a zone are both local, and are printed with thei
   }
 })
 
-test('a zone that is given counts', () => {
+test('an explicit time zone is applied', () => {
   const noon = Date.parse('2026-01-31T12:00:00.250Z')
   for (const text of [
     '2026-01-31T12:00:00.250Z',
@@ -36,7 +36,7 @@ test('a zone that is given counts', () => {
   }
 })
 
-test('what no calendar and no clock has is no moment', () => {
+test('invalid dates and times are rejected', () => {
   for (const text of [
     '',
     'soon',

@@ -13,14 +13,14 @@ test('reads every form', () => {
   })
 })
 
-test('a date needs no @, and what was meant is said with its zone', () => {
+test('a date needs no @, and the resolved time is printed with its zone', () => {
   const position = parseRecordPosition('--from', '2026-01-31T12:00:00+02:00')
   assert.deepEqual(position, { kind: 'timestamp', timestampMs: Date.parse('2026-01-31T10:00:00Z') })
   assert.match(momentMeant('--from', position) ?? '', /^--from is 2026-\d\d-\d\dT\d\d:\d\d:00(Z|[+-]\d\d:\d\d)$/)
   assert.equal(momentMeant('--from', { kind: 'earliest' }), null)
 })
 
-test('refuses what is none, naming the option and the value', () => {
+test('an invalid position is rejected with the option and the value', () => {
   for (const text of [
     '',
     'first',

@@ -14,16 +14,16 @@ function drawn(pages: readonly string[], terminal: { isTTY: boolean; rows?: numb
   return text.replaceAll('\u001b', '^')
 }
 
-test('a terminal is drawn over, and gets its cursor back', () => {
+test('a terminal is redrawn in place, and its cursor is restored', () => {
   const text = drawn(['a\nb\n', 'c\n'], { isTTY: true, rows: 24, columns: 80 })
   assert.equal(text, '^[?25l^[2J^[Ha^[K\nb^[K\n^[J^[Hc^[K\n^[J^[?25h')
 })
 
-test('what is larger than the terminal is cut off', () => {
+test('a page larger than the terminal is cropped', () => {
   const text = drawn(['1234567\n2\n3\n4\n5\n'], { isTTY: true, rows: 4, columns: 5 })
   assert.match(text, /\^\[H12345\^\[K\n2\^\[K\n\.\.\. 3\^\[K\n\^\[J/)
 })
 
-test('elsewhere pages follow each other', () => {
+test('without a terminal, pages are printed consecutively', () => {
   assert.equal(drawn(['a\n', 'b\n'], { isTTY: false }), 'a\n\nb\n')
 })

@@ -45,7 +45,7 @@ test('json shows bytes that are not text as base64', () => {
   })
 })
 
-test('templates know the letters and escapes, and keep bytes', () => {
+test('templates support placeholders and escapes, and preserve bytes', () => {
   const line = written('%t/%p@%o %k=%v %V %T %D %h %%\\t\\x41\\n', RECORD)
   const expected = [
     Buffer.from('flights/3@42 ABQ='),
@@ -57,7 +57,7 @@ test('templates know the letters and escapes, and keep bytes', () => {
   assert.throws(() => recordFormat('xml'), /invalid value "xml" for --format/)
 })
 
-test('the chunk writer keeps order over chunk borders and asks for a pause when the stream is full', async () => {
+test('the chunk writer keeps order across chunks and signals backpressure', async () => {
   const stream = new PassThrough({ highWaterMark: 1024 })
   const out = new ChunkWriter(stream)
   const big = Buffer.alloc(600_000, 7)
@@ -74,7 +74,7 @@ test('the chunk writer keeps order over chunk borders and asks for a pause when 
   assert.equal(bytes, 5 + big.length + 3)
 })
 
-test('the chunk writer waits for no stream that has drained already', { timeout: 10_000 }, async () => {
+test('the chunk writer does not wait for a stream that has already drained', { timeout: 10_000 }, async () => {
   const stream = new PassThrough({ highWaterMark: 1024 })
   stream.resume()
   const out = new ChunkWriter(stream)

@@ -15,7 +15,7 @@ function after(polls: number, explain: () => Promise<Obstacle>): PendingChange<t
   return { poll: async () => (count++ < polls ? null : DONE), explain }
 }
 
-test('a wait says what it waits for, once as long as that is the same', async () => {
+test('a wait prints its reason once until the reason changes', async () => {
   const said: string[] = []
   const obstacle = { reason: '2 partitions to be moved', hint: null }
   const result = await waitUntilDone(
@@ -45,7 +45,7 @@ test('a lasting obstacle that needs an operator fails the wait', async () => {
   assert.equal(await waitUntilDone(after(100, explain), () => undefined, PATIENT), DONE)
 })
 
-test('brokers that do not answer for a moment are no failure; when that lasts it is one', async () => {
+test('a wait tolerates briefly unresponsive brokers, but fails if that persists', async () => {
   const gone = new StratalogError('BROKER_NOT_AVAILABLE', 'connection refused')
   let pollCount = 0
   const poll = async (): Promise<typeof DONE> => {

@@ -15,7 +15,7 @@ test('every combination of users, resources, operations and addresses becomes an
   })
 })
 
-test('a process that reads and writes gets what both need, each once', () => {
+test('--producer with --consumer grants the permissions of both, without duplicates', () => {
   const acls = newAcls({
     ...{ allow: ['etl'], producer: true, consumer: true, prefix: true, cluster: true },
     ...{ topic: ['in-'], group: ['etl'], transactionalId: ['etl-'], operation: ['describe'] },

@@ -179,7 +179,7 @@ it('groups continue where they were, and users, ACLs and quotas are there', asyn
   assert.ok((await right.admin.describeCluster()).clusterId)
 })
 
-it('the same restore again changes nothing; over other records it is refused', async () => {
+it('a repeated restore changes nothing, and a restore over other records is rejected', async () => {
   await run(target, 'restore', folder, '--topic', 'mixed', '--topic', 'live')
   await using producer = createProducer(target.client)
   await producer.send({ topic: 'live', partition: 1, value: 'new' })
@@ -240,7 +240,7 @@ function copyFolders(to: string): void {
   for (const pid of pids) process.kill(pid, 'SIGCONT')
 }
 
-it('snapshots of data folders that were taken under load make a cluster with every acknowledged record', async () => {
+it('snapshots of data directories taken under load form a cluster with every acknowledged record', async () => {
   const copies = join(source.path, 'copies')
   let acknowledged: string[] = []
   await source.whileSending('live', async () => {

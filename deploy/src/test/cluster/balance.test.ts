@@ -21,7 +21,7 @@ async function fill(cluster: TestCluster): Promise<void> {
   await Promise.all(sends)
 }
 
-test('a broker that joins gets its share while records are written, and operators decide on it', async () => {
+test('a new broker receives its share of replicas under load, and operators control the balancing', async () => {
   await using cluster = await TestCluster.start()
   const balance = async (...args: string[]): Promise<BalanceDescription> => {
     const command = ['cluster', 'balance', ...args, '--output', 'json']

@@ -5,7 +5,7 @@ import { TestCluster } from './test-cluster.ts'
 
 const TOPIC = 'orders'
 
-test('the command shows a cluster of three, moves leaders, and tells what is wrong when one is gone', async () => {
+test('the CLI shows a three-broker cluster, moves leaders, and reports a broker that is down', async () => {
   await using cluster = await TestCluster.start()
   const command = (...args: string[]): Promise<CommandResult> =>
     runCommand(args, { bootstrap: cluster.brokers.bootstrap })

@@ -49,7 +49,7 @@ async function rebuilt(cluster: TestCluster, brokerId: number): Promise<void> {
   )
 }
 
-describe('brokers that come back with their disks', () => {
+describe('brokers that restart with their data', () => {
   let cluster: TestCluster
   before(async () => {
     cluster = await TestCluster.start()
@@ -96,7 +96,7 @@ describe('brokers that come back with their disks', () => {
   })
 })
 
-test('a broker whose disk was wiped comes back as another copy and is filled from the others', async () => {
+test('a broker whose disk was wiped rejoins with new replicas and catches up from the others', async () => {
   await using cluster = await TestCluster.start()
   await cluster.createTopic(TOPIC)
   await cluster.send(TOPIC, 500)
@@ -143,7 +143,7 @@ test('a stale copy of a data directory is detected', async () => {
   await cluster.checkAll(TOPIC)
 })
 
-test('damaged segments of one replica are rebuilt, wherever the damage is, and the others serve meanwhile', async () => {
+test('a replica with corruption at any position is rebuilt while the others serve', async () => {
   await using cluster = await TestCluster.start()
   await cluster.createTopic(TOPIC)
   await cluster.send(TOPIC, 2000)

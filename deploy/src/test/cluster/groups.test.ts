@@ -153,7 +153,7 @@ describe('groups of one cluster', () => {
   })
 })
 
-test('a heartbeat that waits when its coordinator is stopped or killed waits at the next one, and gets its news there', async () => {
+test('a pending heartbeat moves to the next coordinator when its own is stopped or killed, and receives its update there', async () => {
   await using cluster = await TestCluster.start(3, { 'group.heartbeat.interval.ms': '60000' })
   await cluster.createTopic(TOPIC)
   using groups = clientOf(cluster)
@@ -187,7 +187,7 @@ test('a heartbeat that waits when its coordinator is stopped or killed waits at 
   }
 })
 
-test('checkpoints let the log be trimmed, and a broker that was away below its start has all of it', async () => {
+test('checkpoints allow the log to be trimmed, and a broker that fell behind its start recovers all state', async () => {
   const settings = { 'offsets.topic.checkpoint.bytes': '65536', 'offsets.topic.partitions': '1' }
   await using cluster = await TestCluster.start(3, settings)
   await cluster.createTopic(TOPIC)
@@ -227,7 +227,7 @@ test('checkpoints let the log be trimmed, and a broker that was away below its s
   )
 })
 
-test('a topic of groups that was made by one broker alone gets its copies once others join', async () => {
+test('an offsets topic created by a single broker gains replicas when others join', async () => {
   await using cluster = await TestCluster.start(3)
   await cluster.createTopic(TOPIC)
   using groups = clientOf(cluster)

@@ -53,7 +53,7 @@ describe('replicas of one cluster', () => {
       () => 'the preferred replica does not lead',
     )
 
-  it('records deleted through any broker are gone from every copy, through kills and changes of leader', async () => {
+  it('records deleted through any broker are removed from every replica, across kills and leader changes', async () => {
     const { admin } = cluster.client
     await cluster.send(TOPIC, 600)
     const addresses = cluster.brokers.bootstrap.split(',')
@@ -97,7 +97,7 @@ describe('replicas of one cluster', () => {
     }
   })
 
-  it('every copy writes down how far it is committed, also one that was killed', async () => {
+  it('every replica checkpoints its committed offset, including one that was killed', async () => {
     await cluster.send(TOPIC, 300)
     const { visibleEnd } = (await cluster.client.admin.describePartitions({ topics: [TOPIC] }))[0]!
     const markOf = async (brokerId: number) => {

@@ -72,7 +72,7 @@ test('a broker that has joined restarts with the same settings, and a dead host 
   }
 })
 
-test('a broker whose disk is not mounted keeps out while its records are only there; else it is rebuilt, and all say so', async () => {
+test('a broker with an unmounted disk stays out while it has the only replica; otherwise it is rebuilt, and all brokers report that', async () => {
   await using cluster = await TestCluster.start()
   const { admin } = cluster.client
   await cluster.createTopic(TOPIC)

@@ -7,7 +7,7 @@ import { TestCluster } from './test-cluster.ts'
 const TOPIC = 'orders'
 const PATH = `/v1/topics/${TOPIC}`
 
-test('each record comes once and in its order, whichever broker is killed', async () => {
+test('each record is delivered once and in order, whichever broker is killed', async () => {
   await using cluster = await TestCluster.start()
   await cluster.createTopic(TOPIC)
   await cluster.healthy()

@@ -167,7 +167,7 @@ describe('groups of Kafka clients', () => {
     await cluster.healthy()
   })
 
-  it('a service moves from Kafka clients to our own: the partitions go over one process at a time', async () => {
+  it('a service migrates from Kafka clients to native clients one process at a time', async () => {
     using member = new Member(cluster, 'moving')
     assert.deepEqual(await member.join(), PARTITIONS)
     await using consumer = createConsumer(cluster.client)

@@ -93,7 +93,7 @@ describe('brokers that stay in the cluster', () => {
     await cluster.checkAll(TOPIC)
   })
 
-  it('every broker answers for the cluster and carries out its commands', async () => {
+  it('every broker describes the cluster and executes admin commands', async () => {
     const { createClient } = await import('@stratalog/client')
     for (const { brokerId, address } of cluster.brokers.brokers) {
       await using client = createClient({ bootstrap: address })

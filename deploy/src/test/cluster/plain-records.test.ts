@@ -87,7 +87,7 @@ describe('one cluster', () => {
     }
   })
 
-  it('one broker takes the records of all partitions, and each has its place', async () => {
+  it('one broker accepts records for all partitions, and returns the position of each', async () => {
     const topic = 'placed'
     await cluster.createTopic(topic)
     await cluster.healthy()
@@ -111,7 +111,7 @@ describe('one cluster', () => {
     }
   })
 
-  it('one broker gives the records of all leaders, each once, while a leader is killed', async () => {
+  it('one broker serves the records of all leaders exactly once while a leader is killed', async () => {
     await cluster.createTopic(TOPIC)
     await cluster.healthy()
     const { brokers } = cluster.brokers

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { createClient, createQueue } from '@stratalog/consumer'
 import { TestCluster } from './test-cluster.ts'
 
-test('callers get their own answers from workers at other brokers, also after a broker was killed', async () => {
+test('callers receive their own replies from workers on other brokers, also after a broker was killed', async () => {
   await using cluster = await TestCluster.start()
   const { brokers } = cluster.brokers
   const clients = brokers.map(({ address }) => createClient({ bootstrap: address }))

@@ -13,7 +13,7 @@ describe('a queue whose brokers are killed', () => {
   })
   after(() => cluster[Symbol.asyncDispose]())
 
-  it('gets each delayed job once and not before its time, and no done job comes again', async () => {
+  it('delivers each delayed job once and never early, and does not redeliver finished jobs', async () => {
     const { client } = cluster
     await using queue = createQueue<number>(client, 'reminders')
     // Due from one second on, all along the faults.

@@ -80,7 +80,7 @@ describe('one topic', () => {
     }
   })
 
-  it('the folders of brokers that are dead give the same records as the cluster did', async () => {
+  it('the data directories of dead brokers yield the same records as the cluster did', async () => {
     const source = clusterSource(cluster.client)
     const manifest = await planReplay(source, { topics: [TOPIC], splits: 6 })
     const expected = (await Promise.all(manifest.splits.map((split) => readOne(source, split)))).flat()

@@ -56,7 +56,7 @@ async function valuesInFiles(brokerId: number): Promise<Set<string>> {
   return values
 }
 
-it('an operator finds the transaction that holds up readers, and aborts it; replays of a folder leave it out', async () => {
+it('an operator finds and aborts the transaction that blocks consumers, and a replay of the data directory omits it', async () => {
   await producer.send({ topic: TOPIC, value: 'before' })
   const written = withResolvers<void>()
   const ended = withResolvers<void>()

@@ -45,7 +45,7 @@ test('each command of the page succeeds, and the program prints the record', asy
   assert.match(output, /^\d C-20 \{"amount": 500\}$/m)
 })
 
-test('the web page of the page prints what is written while it looks', async () => {
+test('the documented web page prints records as they are written', async () => {
   await using broker = await startTestBroker()
   const topics = `http://${broker.bootstrap}/v1/topics`
   await fetch(topics, { method: 'POST', body: '{"name": "orders"}' })

@@ -76,7 +76,7 @@ async function run(command: string, args: readonly string[], cwd: string): Promi
   return stdout
 }
 
-test('the commands and the Python program take what they have put', async () => {
+test('the commands and the Python program receive the jobs that they put', async () => {
   using folder = new TemporaryFolder()
   const [commands] = examplesOf(PAGE, 'sh')
   const [program] = examplesOf(PAGE, 'python')

@@ -91,13 +91,13 @@ test('a message that is cut off is refused', () => {
   })
 })
 
-test('what is left out has its default', () => {
+test('omitted fields get their defaults', () => {
   forEachSample((_schema, type, version) => {
     const bytes = write(type, version, {})
     assert.equal(write(type, version, read(type, version, bytes)).toString('hex'), bytes.toString('hex'))
   })
 })
 
-test('every item of an array takes a byte at least, on which the limits of the reader stand', () => {
+test('every array item takes at least one byte, which the limits of the reader rely on', () => {
   assert.deepEqual(schemas.flatMap(emptyItems), [])
 })

@@ -12,7 +12,7 @@ function contentOf(pieces: readonly Uint8Array[]): Buffer {
   return frame.subarray(SIZE_BYTES)
 }
 
-test('a request comes with its header, and nothing may follow it unless the reader says so', () => {
+test('a request is read with its header, and trailing bytes are rejected unless allowed', () => {
   for (const version of [0, 9]) {
     const header = { correlationId: 7, clientId: 'example' }
     const frame = contentOf(encodeRequest(Metadata, version, header, { topics: [{ name: 'orders' }] }))
@@ -47,7 +47,7 @@ test('records of a response are not copied', () => {
   assert.ok(message.responses[0]?.partitions[0]?.records?.equals(records))
 })
 
-test('versions that the message does not have, and what a version cannot say, are refused', () => {
+test('unsupported versions, and fields that a version lacks, are rejected', () => {
   const header = { correlationId: 1, clientId: null }
   assert.throws(() => encodeRequest(Metadata, 99, header, {}), /Metadata has no version 99/)
   assert.throws(() => encodeRequest(Metadata, 0, header, { topics: null }), /topics of MetadataRequest cannot be null/)

@@ -74,7 +74,7 @@ test('numbers of variable length end within 32 bits', () => {
   refuses(() => readerOf('808080808000').uvarint(), /more than 32 bits/)
 })
 
-test('a tagged field ends where it says', () => {
+test('a tagged field must match its declared length', () => {
   const reader = readerOf('02 05 0203 01 00 00', true)
   assert.equal(reader.uvarint(), 2)
   assert.equal(reader.beginTag(), 5)

@@ -99,7 +99,7 @@ test('the largest block fits, also where it hardly shrinks, and its output is no
   assert.equal(outputs[1]?.length, LZ4_BLOCK_BYTES_MAX)
 })
 
-test('a frame that is larger than the memory is left to others', () => {
+test('a frame larger than the memory falls back to other decoders', () => {
   const input = lz4Codec.compressSync(Buffer.alloc(9_000_000), undefined)
   assert.equal(wasm.expand(input, parseLz4Frame(input), 9_000_000), null)
 })
