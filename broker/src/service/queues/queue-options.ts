@@ -15,7 +15,7 @@ export interface QueueOptions
   /** Default: none. */
   readonly controls?: GroupControls
   readonly read: ReadRecords
-  /** Whether the topic is configured as a queue. Its jobs may then expire without a worker's ACLs. Default: false. */
+  /** Whether the topic is a configured queue, whose jobs expire without a worker's authorization. Default: false. */
   readonly isQueue?: () => boolean
   /** See the broker setting `queue.deliveries.durable`. Default: false. */
   readonly savesDeliveries?: boolean
