@@ -35,7 +35,7 @@ describe('iterating records', () => {
     assert.deepEqual(await offsetsOf(new RecordIterator(harness.source, {})), range(4, 10))
   })
 
-  it('gives partitions their turns, a batch at a time', async () => {
+  it('serves partitions round-robin, one batch at a time', async () => {
     const harness = new DeliveryHarness()
     const states = [harness.add(0, 4), harness.add(1, 4)]
     for (const state of states) harness.feed(state, Buffer.concat([batchOf(0, 2), batchOf(2, 2)]), 4)
@@ -61,7 +61,7 @@ describe('iterating records', () => {
     assert.deepEqual(await offsetsOf(iterator), [2, 3])
   })
 
-  it('leaves a batch at once after a seek', async () => {
+  it('abandons the current batch immediately after a seek', async () => {
     const harness = new DeliveryHarness()
     const state = harness.add(0, 9)
     harness.feed(state, batchOf(0, 5), 5)
@@ -72,7 +72,7 @@ describe('iterating records', () => {
     assert.deepEqual(await offsetsOf(iterator), [7, 8])
   })
 
-  it('answers calls that do not wait for one another in order', async () => {
+  it('resolves overlapping next() calls in order', async () => {
     const harness = new DeliveryHarness()
     const state = harness.add(0, 4)
     const iterator = new RecordIterator(harness.source, {})
@@ -102,7 +102,7 @@ describe('iterating records', () => {
     )
   })
 
-  it('lets the event loop turn while there is much in memory', async () => {
+  it('yields to the event loop while reading a large buffer', async () => {
     const harness = new DeliveryHarness()
     const state = harness.add(0, 150_000)
     for (let base = 0; base < 150_000; base += 30_000) harness.feed(state, batchOf(base, 30_000), base + 30_000)
@@ -130,7 +130,7 @@ describe('iterating records', () => {
     assert.equal((await new RecordIterator(harness.source, {}).next()).done, true)
   })
 
-  it('throws what the subscription was closed with', async () => {
+  it('throws the error that the subscription was closed with', async () => {
     const harness = new DeliveryHarness()
     harness.add(0)
     const pending = new RecordIterator(harness.source, {}).next()
@@ -140,7 +140,7 @@ describe('iterating records', () => {
 })
 
 describe('iterating batches', () => {
-  it('shows only what was asked for at the edges, and the right counts', async () => {
+  it('trims the first and last batch to the requested range, with correct counts', async () => {
     const harness = new DeliveryHarness()
     const state = harness.add(0, 8, 2)
     harness.feed(state, Buffer.concat([batchOf(0, 5), batchOf(5, 5)]), 10)
@@ -155,7 +155,7 @@ describe('iterating batches', () => {
     ])
   })
 
-  it('gives the rest of a batch that a loop over records left', async () => {
+  it('yields the rest of a batch after a record loop exits', async () => {
     const harness = new DeliveryHarness()
     const state = harness.add(0, 6)
     harness.feed(state, Buffer.concat([batchOf(0, 4), batchOf(4, 2)]), 6)
@@ -187,8 +187,8 @@ describe('a partition stream', () => {
   })
 })
 
-describe('damage', () => {
-  it('is an error that names the place, again until a seek behind it', async () => {
+describe('corruption', () => {
+  it('is an error with partition and offset, repeated until a seek past it', async () => {
     const harness = new DeliveryHarness()
     const state = harness.add(0, 9)
     const damaged = batchOf(3, 3)
@@ -205,7 +205,7 @@ describe('damage', () => {
     assert.deepEqual(await offsetsOf(new RecordIterator(harness.source, {})), [6, 7, 8])
   })
 
-  it('is fetched again once, checked by the leader', async () => {
+  it('is refetched once, with verification by the leader', async () => {
     const damaged = (offset: number): Buffer => {
       const batch = batchOf(offset, 3)
       batch[70] = batch[70]! ^ 1
@@ -230,7 +230,7 @@ describe('damage', () => {
     await assert.rejects(iterator.next(), { code: 'CORRUPT_MESSAGE' })
   })
 
-  it('of a header or a cut batch is found too, and so is a CRC that holds over records that do not parse', async () => {
+  it('is detected in a header, a truncated batch, and invalid records with a valid CRC', async () => {
     const unparsable = batchOf(0, 3)
     unparsable[RECORD_BATCH_OVERHEAD_BYTES] = 0x7f
     stampAppendTime(unparsable, 0, 1_000)
@@ -250,7 +250,7 @@ describe('damage', () => {
     await assert.rejects(new RecordIterator(harness.source, {}).next(), { code: 'CORRUPT_MESSAGE', partition: 0 })
   })
 
-  it('includes codecs that do not exist, under their own name', async () => {
+  it('includes unknown codecs, which have their own error code', async () => {
     const harness = new DeliveryHarness()
     const bytes = batchOf(0, 3)
     bytes[22] = 7
@@ -274,7 +274,7 @@ describe('deserialisers', () => {
   // Record 1 is no JSON.
   const bytes = Buffer.concat([batchOf(0, 1), batchOf(1, 1, 'none', '{'), batchOf(2, 1)])
 
-  it('fail where the value is read, naming the place', async () => {
+  it('fail when the value is read, naming partition and offset', async () => {
     const harness = new DeliveryHarness<Buffer, number>({ valueDeserializer })
     harness.feed(harness.add(0, 3), bytes, 3)
     const iterator = new RecordIterator(harness.source, {})
@@ -289,7 +289,7 @@ describe('deserialisers', () => {
     assert.equal((await iterator.next()).value?.value, 2)
   })
 
-  it('can leave records out and say so, or give the bytes', async () => {
+  it('can skip records with an event, or return the raw bytes', async () => {
     const skipping = new DeliveryHarness<Buffer, number>({ valueDeserializer, onDeserializationError: 'skip' })
     skipping.feed(skipping.add(0, 3), bytes, 3)
     assert.deepEqual(await offsetsOf(new RecordIterator(skipping.source, {})), [0, 2])
@@ -307,7 +307,7 @@ describe('deserialisers', () => {
 describe('any mix of views, codecs and seeks', () => {
   const codecs: CompressionName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
 
-  it('hands out every record once and in order', async () => {
+  it('delivers every record once and in order', async () => {
     const batch = fc.record({ count: fc.integer({ min: 1, max: 400 }), codec: fc.constantFrom(...codecs) })
     const read = fc.record({ view: fc.constantFrom('records', 'batches', 'seek'), count: fc.nat(300) })
     await fc.assert(

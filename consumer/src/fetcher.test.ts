@@ -52,7 +52,7 @@ describe('a fetcher', () => {
     await until(() => broker.openStreams === 0)
   })
 
-  it('resumes behind what it has after a lost stream, telling the epoch of its last record', async () => {
+  it('resumes after its buffered data when a stream is lost, and sends the epoch of its last record', async () => {
     const log = buildLog(Array.from({ length: 30 }, () => ({ data: 4, valueBytes: 100 })))
     await using broker = await ScriptedBroker.start([log])
     await using consumer = consumerOf(broker, { prefetchBytesMax: 2_000 })
@@ -67,7 +67,7 @@ describe('a fetcher', () => {
     assert.equal(broker.starts.at(-1)?.lastEpoch, 1)
   })
 
-  it('goes to the broker that leads, also when an error names it', async () => {
+  it('connects to the leader, including one that an error names', async () => {
     const log = buildLog([{ data: 5 }])
     await using follower = await ScriptedBroker.start([log])
     await using leader = await ScriptedBroker.start([log])
@@ -101,7 +101,7 @@ describe('a fetcher', () => {
     mute.close()
   })
 
-  it('waits for a new leader that does not know yet what is committed', async () => {
+  it('waits for a new leader that does not know the high watermark yet', async () => {
     const log = buildLog([{ data: 5 }])
     await using broker = await ScriptedBroker.start([log])
     let refusals = 0
@@ -115,7 +115,7 @@ describe('a fetcher', () => {
     )
   })
 
-  it('retries with growing waits while a partition is refused, without a storm', async () => {
+  it('retries with a growing backoff while a partition is rejected', async () => {
     const log = buildLog([{ data: 5 }])
     await using broker = await ScriptedBroker.start([log])
     let refusals = 0
@@ -130,7 +130,7 @@ describe('a fetcher', () => {
     assert.ok(broker.describeCalls <= 6, `${broker.describeCalls} metadata calls`)
   })
 
-  it('reconnects when a broker falls silent, and says so', async () => {
+  it('reconnects to a silent broker, and emits stalled', async () => {
     const log = buildLog([{ data: 5 }])
     await using broker = await ScriptedBroker.start([log])
     broker.isSilent = true
@@ -146,7 +146,7 @@ describe('a fetcher', () => {
     assert.ok(broker.streamsOpened >= 2)
   })
 
-  it('says so when a partition is refused for long, however often it is tried', async () => {
+  it('emits stalled when a partition is rejected for a long time despite retries', async () => {
     await using broker = await ScriptedBroker.start([buildLog([{ data: 5 }])])
     broker.startFault = () => new StratalogError('LEADER_NOT_AVAILABLE')
     await using consumer = consumerOf(broker, { stallTimeoutMs: 2_500 })
@@ -156,7 +156,7 @@ describe('a fetcher', () => {
     assert.equal((stalled.error.cause as StratalogError).code, 'LEADER_NOT_AVAILABLE')
   })
 
-  it('ends with the error when the topic is gone, after what was read of it', async () => {
+  it('delivers the buffered records and then fails when the topic is deleted', async () => {
     const log = buildLog([{ data: 5 }])
     await using broker = await ScriptedBroker.start([log])
     await using consumer = consumerOf(broker)
@@ -191,7 +191,7 @@ describe('a fetcher', () => {
     }
   })
 
-  it('fails a partition on an error that waiting does not mend, and tries again after a seek', async () => {
+  it('fails a partition on a non-retriable error, and retries after a seek', async () => {
     await using broker = await ScriptedBroker.start([buildLog([{ data: 5 }])])
     broker.startFault = () => new StratalogError('PARTITION_DAMAGED')
     await using consumer = consumerOf(broker)

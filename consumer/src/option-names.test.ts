@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createConsumer, folderSource, planReplay, replay } from './index.ts'
 
-test('misspelt options of reading are refused before anything is asked', async () => {
+test('misspelled read options are rejected before any request is sent', async () => {
   await using consumer = createConsumer({ bootstrap: '127.0.0.1:1' })
   const refused = { code: 'INVALID_CONFIG' }
   assert.throws(() => createConsumer({}, { groupId: 'g' } as object), { message: /consumer\.subscribe/ })
@@ -18,7 +18,7 @@ test('misspelt options of reading are refused before anything is asked', async (
   await assert.rejects(replay({ source: folderSource('/nowhere'), plan: { topics: ['t'] }, sink }), refused)
 })
 
-test('one topic as a text is refused, and not read as topics of one letter', async () => {
+test('a topic string in place of a list is rejected, not split into characters', async () => {
   await using consumer = createConsumer({ bootstrap: '127.0.0.1:1' })
   const refused = { code: 'INVALID_CONFIG', message: /^topics of \S+ is "flights"; it must be a list/ }
   const topics = 'flights' as never

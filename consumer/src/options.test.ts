@@ -19,7 +19,7 @@ describe('options of a consumer', () => {
     })
   })
 
-  it('that make no sense are refused at construction, naming option, value and range', () => {
+  it('are validated at construction; errors name the option, value and range', () => {
     const cases: [ConsumerOptions<unknown, unknown>, RegExp][] = [
       [{ prefetchBytesMax: 0 }, /prefetchBytesMax is 0/],
       [{ partitionCreditBytes: 1.5 }, /partitionCreditBytes is 1.5/],

@@ -38,7 +38,7 @@ async function plan(
 }
 
 describe('the start of a partition', () => {
-  it('is found from every kind of place', async () => {
+  it('is resolved from every kind of position', async () => {
     assert.deepEqual(await plan('earliest'), [10, null, null])
     assert.deepEqual(await plan('latest', 'end'), [100, 100, null])
     assert.deepEqual(await plan({ offset: 42 }, { offset: 50 }), [42, 50, null])
@@ -48,7 +48,7 @@ describe('the start of a partition', () => {
     assert.deepEqual(await plan({ offset: 101 }), [101, null, null])
   })
 
-  it('out of range is an error that says what was asked, what exists and why', async () => {
+  it('out of range is an error with the requested offset, the valid range and the reason', async () => {
     await assert.rejects(plan({ offset: 3 }), {
       code: 'OFFSET_OUT_OF_RANGE',
       message: 'offset 3 of t-0 is outside the valid range 10..100: those records have been deleted',
@@ -69,8 +69,8 @@ describe('the start of a partition', () => {
   })
 })
 
-describe('places', () => {
-  it('that make no sense are refused, naming the field', () => {
+describe('positions', () => {
+  it('are rejected if invalid, naming the field', () => {
     const cases: [() => unknown, RegExp][] = [
       [() => startOf(PLACE, undefined), /from is missing/],
       [() => startOf({ ...PLACE, offset: -1 }, 'earliest'), /offset of t-0 is -1/],

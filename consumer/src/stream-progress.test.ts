@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StreamProgress } from './stream-progress.ts'
 
-test('a stream is busy while data come; a partition is missed once all that could be ahead of it has come', () => {
+test('a stream is busy while data arrives; a partition is overdue once all data that could precede it has arrived', () => {
   const progress = new StreamProgress<{ receivedBytes: number }, object>()
   const [busy, idle] = [{ receivedBytes: 0 }, { receivedBytes: 0 }]
   const partition = {}

@@ -93,7 +93,7 @@ describe('credit', () => {
 })
 
 describe('ends', () => {
-  it('come by position when the tail is a control batch or a gap', () => {
+  it('are reached when the tail is a control batch or a gap', () => {
     const log = buildLog([{ data: 2 }, 'control', { gap: 3 }, 'control'])
     const state = newState({ prefetchBytesMax: 10_000 })
     const partition = addPartition(state, { endOffset: 7 })
@@ -109,7 +109,7 @@ describe('ends', () => {
     assert.equal(state.drain(SESSION), null, 'the leader has ended the handle itself')
   })
 
-  it('are there at once for an empty range, without asking anyone', () => {
+  it('are reached immediately for an empty range, without a request', () => {
     const state = newState({ prefetchBytesMax: 10_000 })
     const partition = addPartition(state, { endOffset: 0 })
     assert.equal(partition.phase, 'complete')
@@ -159,7 +159,7 @@ describe('seek, failure and reset', () => {
     assert.equal(sum(commands, 'starts') + sum(commands, 'stops'), 0)
   })
 
-  it('delivers a failure behind what is buffered, and a seek ends it', () => {
+  it('delivers a failure after the buffered records, and a seek clears it', () => {
     const log = buildLog([{ data: 5 }])
     const state = newState({ prefetchBytesMax: 10_000 })
     const partition = addPartition(state)
@@ -179,7 +179,7 @@ describe('seek, failure and reset', () => {
     assert.equal(partition.phase, 'detached')
   })
 
-  it('jumps by a reset only behind what is buffered', () => {
+  it('applies a reset only after the buffered records', () => {
     const log = buildLog([{ data: 5 }])
     const state = newState({ prefetchBytesMax: 10_000 })
     const partition = addPartition(state)
@@ -199,7 +199,7 @@ describe('seek, failure and reset', () => {
 })
 
 describe('lag', () => {
-  it('counts what is still to be handed out, and not what was deleted before it was fetched', () => {
+  it('counts undelivered records, excluding those deleted before they were fetched', () => {
     const state = newState({ prefetchBytesMax: 1000 })
     const partition = addPartition(state)
     partition.bounds = { logStartOffset: 0, highWatermark: 20, visibleEnd: 20 }

@@ -39,7 +39,7 @@ test('while records are processed the others may wait for longer', () => {
   )
 })
 
-test('one that is read is not found, and one that is left again is found again', () => {
+test('a partition that is being read is not reported, and is reported again if reading stops', () => {
   assert.deepEqual(
     foundAt((look) => [partition(0, { position: look })], false),
     [],
@@ -51,7 +51,7 @@ test('one that is read is not found, and one that is left again is found again',
   ])
 })
 
-test('a read that has reached its end lacks nothing, whatever was written since', () => {
+test('a partition that has reached its requested end is not reported, whatever was written since', () => {
   const partitions = [partition(0, { endOffset: 5 }), partition(1, { endOffset: 6 })]
   assert.deepEqual(
     foundAt(() => partitions, false),

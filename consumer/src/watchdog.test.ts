@@ -3,7 +3,7 @@ import { describe, it } from 'node:test'
 import { Watchdog } from './watchdog.ts'
 
 describe('the watchdog', () => {
-  it('finds what was silent for the timeout, once for each timeout', () => {
+  it('reports an item that was silent for the timeout, once per timeout', () => {
     const watchdog = new Watchdog<string>(800)
     watchdog.watch('a')
     watchdog.watch('b')
@@ -19,7 +19,7 @@ describe('the watchdog', () => {
     ])
   })
 
-  it('does not take a blocked process for a silent broker', () => {
+  it('does not mistake a process pause for a silent broker', () => {
     const watchdog = new Watchdog<string>(800)
     watchdog.watch('a')
     watchdog.tick(0)

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
 import { BufferMemory } from './buffer-memory.ts'
 
-test('room is granted in order of asking, never beyond the capacity, and all of it comes back', async () => {
+test('space is granted in request order, never beyond the capacity, and is fully released', async () => {
   const step = fc.record({ bytes: fc.integer({ min: 0, max: 100 }), releases: fc.integer({ min: 0, max: 3 }) })
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {
@@ -52,7 +52,7 @@ test('waiters are served in order; an abort unblocks those behind it', async () 
   assert.equal(memory.usedBytes, 7)
 })
 
-test('what transactions hold is taken from the room of others, up to half', async () => {
+test('transactions hold up to half of the buffer, which reduces the space for other records', async () => {
   const memory = new BufferMemory(10)
   await memory.reserve(8)
   assert.equal(memory.tryHold(5), true)

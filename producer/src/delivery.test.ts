@@ -48,7 +48,7 @@ test('each record of a mixed batch gets its own offset and timestamp', async () 
   )
 })
 
-test('the broker`s time and an offset that it did not tell reach the sender', () => {
+test('the log append time and an unknown offset are passed to the caller', () => {
   const sent: RecordAck[] = []
   const batch = batchOf([(one) => one.awaitedBy(10, (value) => sent.push(value), assert.fail)])
   batch.acknowledge({ ...ack, baseOffset: -1, logAppendTimeMs: 99, duplicate: true })
@@ -65,7 +65,7 @@ test('the broker`s time and an offset that it did not tell reach the sender', ()
   ])
 })
 
-test('a batch that fails fails all who wait, and is settled once', async () => {
+test('a failed batch rejects all its callers, and is settled once', async () => {
   const errors: StratalogError[] = []
   const bulk = new BulkSend(1)
   const batch = batchOf([

@@ -27,7 +27,7 @@ function setUp(answers: (ProducerIdentity | StratalogError)[]) {
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
-test('one call at a time; failures are tried again, with pauses', async () => {
+test('one request is in flight at a time, and failures are retried with a backoff', async () => {
   const first = { producerId: 7, producerEpoch: 0 }
   const { idempotence, asked, timers, identityCount } = setUp([new StratalogError('NETWORK_EXCEPTION'), first])
   idempotence.request()
@@ -41,7 +41,7 @@ test('one call at a time; failures are tried again, with pauses', async () => {
   assert.equal(identityCount(), 1)
 })
 
-test('a renewal asks for the next epoch, once for all partitions; an id the broker forgot is replaced', async () => {
+test('a renewal requests the next epoch once for all partitions; an expired producer id is replaced', async () => {
   const first = { producerId: 7, producerEpoch: 0 }
   const second = { producerId: 7, producerEpoch: 1 }
   const other = { producerId: 8, producerEpoch: 0 }

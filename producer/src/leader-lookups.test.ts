@@ -23,7 +23,7 @@ function lookupsOf(partitionCount: number) {
   return { lookups: new LeaderLookups(port as SenderPort, () => {}), queues, asked }
 }
 
-test('a lookup names the partitions that need one, not those that wait at a leader that is known by now', async () => {
+test('a lookup includes only the partitions that need one, not those whose leader is now known', async () => {
   const { lookups, queues, asked } = lookupsOf(4)
   for (const queue of queues) lookups.request(queue)
   await turn()

@@ -187,7 +187,7 @@ test('a rejected batch is reported once, with its records and partition', () => 
   ])
 })
 
-test('with acknowledgements only the answer settles a batch, and there is nothing to confirm', async () => {
+test('with acknowledgements only the response settles a batch, and there is nothing to confirm', async () => {
   const harness = new Harness('all')
   harness.send(0)
   harness.written[0]?.()
@@ -198,7 +198,7 @@ test('with acknowledgements only the answer settles a batch, and there is nothin
   assert.deepEqual(harness.log, ['0 fsynced'])
 })
 
-test('the memory of a message is freed once it is written and answered, and not when its stream broke', () => {
+test('the memory of a message is freed once it is written and acknowledged, but not if its stream failed', () => {
   const answer = { acks: [{ correlationId: 1, baseOffset: 7 }] }
   const steps = [
     (harness: Harness) => harness.written[0]?.(),
@@ -220,7 +220,7 @@ test('the memory of a message is freed once it is written and answered, and not 
   assert.equal(broken.frame.length, FRAME_BYTES)
 })
 
-test('a broker that reads nothing because of a quota is no broker that does not answer', () => {
+test('a broker that throttles the client does not count as unresponsive', () => {
   const harness = new Harness('all')
   harness.send(0)
   harness.handlers?.onMessage({ throttleMs: 60_000 })
@@ -230,7 +230,7 @@ test('a broker that reads nothing because of a quota is no broker that does not 
   assert.deepEqual(harness.log, ['close', '0 lost NETWORK_EXCEPTION'])
 })
 
-test('batches grow while the broker has much to answer, and answers', () => {
+test('batches grow while the broker has a large backlog and still responds', () => {
   const harness = new Harness('all')
   const answer = (correlationId: number): void => harness.handlers!.onMessage({ acks: [{ correlationId }] })
   const growthMs = (nowMs = 0): number => harness.link.growthMs(nowMs)

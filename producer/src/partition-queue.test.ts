@@ -90,7 +90,7 @@ test('the first batch is sent alone; then up to maxInFlight, while the open one 
   assert.notEqual(harness.queue.open, null)
 })
 
-test('after a long pause a batch travels alone again', () => {
+test('after a long pause the first batch is sent alone again', () => {
   const { harness, flight } = Harness.busy()
   for (const batch of flight) harness.ack(batch)
   harness.nowMs += 61_000
@@ -106,7 +106,7 @@ test('a batch lingers until it is due, unless there is a flush', () => {
   assert.equal(harness.queue.prepare(9, true, 0), true)
 })
 
-test('a refusal holds everything until all are answered, then they go again in order with their sequences', () => {
+test('after a rejection nothing is sent until all responses arrive; retries keep their order and sequences', () => {
   const { harness, flight } = Harness.busy()
   harness.error(flight[0]!, 'OVERLOADED')
   assert.deepEqual(harness.send(), [])
@@ -121,7 +121,7 @@ test('a refusal holds everything until all are answered, then they go again in o
   assert.deepEqual(harness.log, ['0 ok', '1 ok'])
 })
 
-test('a batch that the new leader refuses before the old one has answered for those ahead of it goes again behind them', () => {
+test('a batch that the new leader rejects is retried after earlier batches still in flight to the old leader', () => {
   const { harness, flight } = Harness.busy()
   const [first, ...others] = flight
   for (const batch of others) harness.error(batch, 'OUT_OF_ORDER_SEQUENCE_NUMBER')
@@ -134,7 +134,7 @@ test('a batch that the new leader refuses before the old one has answered for th
   assert.deepEqual(harness.log, ['0 ok', '1 ok'])
 })
 
-test('a lost connection repeats all in flight; a duplicate counts as written, its offset unknown', () => {
+test('a lost connection retries all batches in flight; a duplicate counts as written, at an unknown offset', () => {
   const { harness, flight } = Harness.busy()
   harness.queue.onConnectionLost(flight, new StratalogError('NETWORK_EXCEPTION'), 0)
   harness.nowMs += 50
@@ -144,7 +144,7 @@ test('a lost connection repeats all in flight; a duplicate counts as written, it
   assert.deepEqual(sequences(harness.send()), [4, 6, 8, 10, 12])
 })
 
-test('a duplicate that cannot be one is no success', () => {
+test('a duplicate error for a batch that was never written is not a success', () => {
   const { harness, flight } = Harness.busy()
   harness.error(flight[0]!, 'DUPLICATE_SEQUENCE_NUMBER')
   assert.deepEqual(harness.log, ['0 ok', '1 DUPLICATE_SEQUENCE_NUMBER'])
@@ -166,7 +166,7 @@ test('a permanently rejected batch fails alone: later ones are resent under a ne
   assert.deepEqual(sequences(harness.send()), [2, 4, 6, 8])
 })
 
-test('a batch that is too large goes again in parts, in its place and with its sequences', () => {
+test('an oversized batch is split and retried, keeping its order and sequences', () => {
   const { harness, flight } = Harness.busy()
   harness.error(flight[0]!, 'MESSAGE_TOO_LARGE')
   for (const batch of flight.slice(1)) harness.error(batch, 'OUT_OF_ORDER_SEQUENCE_NUMBER')
@@ -212,7 +212,7 @@ test('a limit reported by the broker determines the number of parts', () => {
   assert.deepEqual(harness.log, ['0 ok', '0.25 ok', '0.5 ok', '0.75 ok'])
 })
 
-test('data the broker has lost fails the batch that finds out', () => {
+test('data loss at the broker fails the batch that detects it', () => {
   const { harness, flight } = Harness.busy()
   harness.error(flight[0]!, 'OUT_OF_ORDER_SEQUENCE_NUMBER')
   assert.deepEqual(harness.log, ['0 ok', '1 OUT_OF_ORDER_SEQUENCE_NUMBER'])
@@ -257,7 +257,7 @@ test('a re-created topic receives the batches from sequence 0', () => {
   assert.deepEqual(harness.log, ['0 ok'])
 })
 
-test('a batch whose time is over fails, in flight or not; its sequence is not used again', () => {
+test('an expired batch fails, in flight or not, and its sequence is not reused', () => {
   const { harness, flight } = Harness.busy()
   harness.nowMs = 1_000
   assert.equal(harness.queue.expire(1_000), true)
@@ -270,7 +270,7 @@ test('a batch whose time is over fails, in flight or not; its sequence is not us
   assert.equal(harness.queue.identityToRenew, ID)
 })
 
-test('what a full queue has refused until its time was over was certainly not written, unless it is on its way again', () => {
+test('a batch that expires after QUEUE_FULL was certainly not written, unless a retry is in flight', () => {
   const expired = (...events: readonly ('refused' | 'lost' | 'sent')[]): string[] => {
     const harness = new Harness()
     harness.add()
@@ -288,7 +288,7 @@ test('what a full queue has refused until its time was over was certainly not wr
   assert.deepEqual(expired('lost', 'refused'), ['0 DELIVERY_TIMED_OUT'])
 })
 
-test('without idempotence a batch in doubt fails, and one that was never sent goes again', () => {
+test('without idempotence a batch that may be written fails, and an unsent one is retried', () => {
   const harness = new Harness({ idempotent: false, maxInFlight: 2 })
   harness.identity = null
   harness.add(3)

@@ -8,7 +8,7 @@ import { RecordPreparer } from './record-preparer.ts'
 const preparer = new RecordPreparer({}, resolveProducerConfig({}))
 const prepare = (record: object) => preparer.prepare(record as ProducerRecord, 5)
 
-test('only null is a tombstone: a record without a value is refused', () => {
+test('only null is a tombstone: a record without a value is rejected', () => {
   assert.equal(prepare({ topic: 't', key: 'k', value: null }).value, null)
   for (const record of [
     { topic: 't', key: 'k' },
@@ -25,7 +25,7 @@ test('only null is a tombstone: a record without a value is refused', () => {
   assert.throws(() => forgetful.prepare({ topic: 't', value: 'x' }, 5), { code: 'SERIALIZATION_FAILED' })
 })
 
-test('a misspelt field is refused with the nearest one', () => {
+test('a misspelled field is rejected with a suggestion', () => {
   assert.throws(() => prepare({ topic: 't', vaule: 'x' }), { message: /unknown field vaule: did you mean value\?/ })
   assert.throws(() => prepare({ topic: 't', value: 'x', kye: 'k' }), {
     message: /unknown field kye: did you mean key\?/,
@@ -36,13 +36,13 @@ test('a misspelt field is refused with the nearest one', () => {
   assert.throws(() => prepare({ topic: 't', value: 'x', headers }), { code: 'SERIALIZATION_FAILED' })
 })
 
-test('a record that was read can be sent on, and undefined counts as not given', () => {
+test('a consumed record can be forwarded, and undefined counts as omitted', () => {
   const read = { topic: 't', partition: 1, offset: 7, timestamp: 3, leaderEpoch: 2, key: null, value: 'x', headers: [] }
   assert.equal(prepare(read).partition, 1)
   assert.equal(prepare({ topic: 't', value: 'x', colour: undefined, key: undefined }).key, null)
 })
 
-test('what is no record is refused by name', () => {
+test('a non-object record is rejected, naming its type', () => {
   for (const given of [null, undefined, 'text', 5]) {
     assert.throws(() => prepare(given as never), { code: 'INVALID_RECORD', message: /a record is an object, not / })
   }

@@ -143,7 +143,7 @@ test('a busy broker is given the batches that have waited longest, which have gr
   bench.sender.close()
 })
 
-test('an answer makes room for the batch of another partition, without a timer', () => {
+test('a response frees capacity for the batch of another partition, without a timer', () => {
   const bench = new Bench()
   for (let partition = 0; partition < 200; partition++) bench.append(partition)
   while (bench.nowMs < 100) bench.pass()

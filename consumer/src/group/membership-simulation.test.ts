@@ -288,7 +288,7 @@ class Simulation {
   }
 }
 
-it('settles from any faults, and never reports a partition as given up that it still reads', () => {
+it('converges after any faults, and never reports a partition as released while reading it', () => {
   for (const seed of fixedSeeds(SEEDS)) {
     try {
       new Simulation(seed).run()

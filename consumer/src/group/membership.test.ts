@@ -66,7 +66,7 @@ class Driven {
 }
 
 describe('a member of a group', () => {
-  it('joins, acknowledges what it owns under the new epoch, and then only says that it lives', () => {
+  it('joins, acknowledges its partitions under the new epoch, and then sends minimal heartbeats', () => {
     const driven = Driven.joined()
     assert.deepEqual(driven.answer(3, null), [])
     assert.equal(driven.member.nextDeadlineMs, 3_000)
@@ -77,7 +77,7 @@ describe('a member of a group', () => {
     assert.equal(driven.nowMs, 6_000)
   })
 
-  it('holds everything after a pause, until a heartbeat that it has sent since is answered', () => {
+  it('suspends delivery after a process pause until a new heartbeat gets a response', () => {
     const driven = Driven.joined()
     const before = driven.heartbeat!
     driven.nowMs += 40_000
@@ -90,7 +90,7 @@ describe('a member of a group', () => {
     assert.deepEqual(driven.answer(4, [1]), ['revoke 0', 'resume', 'send 4 owned 0,1'])
   })
 
-  it('loses everything after a pause when the group has gone on without it, and joins again', () => {
+  it('loses its partitions and rejoins when it was removed during a process pause', () => {
     const driven = Driven.joined()
     assert.deepEqual(driven.see(driven.member.onClockGap(60_000)), ['suspend', 'send 3 owned 0,1'])
     driven.nowMs = 60_000
@@ -99,7 +99,7 @@ describe('a member of a group', () => {
     assert.deepEqual(driven.see(driven.member.onClockGap(driven.nowMs)), [])
   })
 
-  it('reports a partition as given up only when it is finished, committed and released, and then at once', () => {
+  it('reports a partition as released immediately after it is finished, committed and released, and not before', () => {
     const driven = Driven.joined()
     assert.deepEqual(driven.answer(4, [1]), ['revoke 0', 'send 4 owned 0,1'])
     assert.equal(driven.member.isOwned(place(0)), true)
@@ -114,7 +114,7 @@ describe('a member of a group', () => {
     assert.deepEqual(driven.answer(5, [1, 2]), ['assign 2', 'send 5 owned 1,2'])
   })
 
-  it('loses a partition that is not given up in time', () => {
+  it('loses a partition that is not released in time', () => {
     const driven = Driven.joined()
     driven.answer(4, [1], 60_000)
     driven.answer(4, null, 60_000)
@@ -123,7 +123,7 @@ describe('a member of a group', () => {
     assert.deepEqual(driven.on('finished', 0), [])
   })
 
-  it('keeps a partition that comes back while it is being given up', () => {
+  it('keeps a partition that is reassigned while it is being revoked', () => {
     const driven = Driven.joined()
     driven.answer(4, [1])
     assert.deepEqual(driven.answer(5, [0, 1]), ['send 5 owned 0,1'])
@@ -134,7 +134,7 @@ describe('a member of a group', () => {
     assert.deepEqual(driven.next(), ['send 5'], 'what it owns is what it was assigned')
   })
 
-  it('says everything again after a failure', () => {
+  it('sends a full heartbeat after a failure', () => {
     const driven = Driven.joined()
     assert.deepEqual(driven.fail('NETWORK_EXCEPTION'), [])
     assert.deepEqual(driven.next(), ['send 3 full owned 0,1'])
@@ -150,7 +150,7 @@ describe('a member of a group', () => {
     }
   })
 
-  it('ignores what an older heartbeat brings', () => {
+  it('ignores the response to a superseded heartbeat', () => {
     const driven = Driven.joined()
     const { id } = driven.heartbeat!
     // What it said of its partitions may never have arrived: it is said again.
@@ -160,7 +160,7 @@ describe('a member of a group', () => {
     assert.equal(driven.member.memberEpoch, 3)
   })
 
-  it('gives everything up in order before it leaves', () => {
+  it('releases all partitions gracefully before it leaves', () => {
     const driven = Driven.joined()
     assert.deepEqual(driven.see(driven.member.close(0, 1_000)), ['revoke 0,1'])
     driven.on('finished', 1)
@@ -173,7 +173,7 @@ describe('a member of a group', () => {
     assert.equal(driven.member.nextDeadlineMs, Number.POSITIVE_INFINITY)
   })
 
-  it('leaves without what hangs when the time to close is over, and whatever becomes of the leave', () => {
+  it('abandons stuck partitions at the close timeout, whether or not the leave request succeeds', () => {
     const driven = Driven.joined()
     driven.answer(3, null)
     driven.see(driven.member.close(driven.nowMs, 1_000))
@@ -188,7 +188,7 @@ describe('a member of a group', () => {
     assert.deepEqual(driven.answer(1, [0]), ['joined', 'send -1'])
   })
 
-  it('leaves temporarily when it is static, and permanently when it steps aside', () => {
+  it('leaves temporarily when it is static, and permanently when it is stalled', () => {
     const closing = Driven.joined(true)
     closing.see(closing.member.close(0, 0))
     assert.deepEqual(closing.next(), ['lose 0,1 REQUEST_TIMED_OUT', 'send -2'])
@@ -204,7 +204,7 @@ describe('a member of a group', () => {
     assert.deepEqual(stuck.see(stuck.member.rejoin(0)), ['send 0 full owned none'])
   })
 
-  it('is patient with a static predecessor for as long as its session may last', () => {
+  it('waits for the previous static member for up to its session timeout', () => {
     const driven = new Driven(true)
     driven.see(driven.member.start(0))
     let effects = driven.fail('UNRELEASED_INSTANCE_ID')
@@ -217,7 +217,7 @@ describe('a member of a group', () => {
     assert.equal(driven.member.isDone, true)
   })
 
-  it('is over when the group cannot take it', () => {
+  it('fails when the group rejects it', () => {
     const driven = new Driven()
     driven.see(driven.member.start(0))
     assert.deepEqual(driven.fail('INVALID_REGULAR_EXPRESSION'), ['fail INVALID_REGULAR_EXPRESSION'])

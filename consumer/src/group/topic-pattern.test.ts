@@ -12,7 +12,7 @@ test('a pattern matches whole names, in the syntax of the brokers', () => {
   assert.equal(matchesAny('orders', [], AMPLE_MS), false)
 })
 
-test('where JavaScript cannot tell, in time or at all, a pattern counts as matching', () => {
+test('a pattern counts as matching if JavaScript cannot evaluate it, or times out', () => {
   // The name does not match, so `true` shows that the backtracking was interrupted.
   assert.equal(matchesAny('([a-z]+-?)+', [`${'a-name-that-is-long-enough-'.repeat(8)}_`]), true)
   for (const pattern of ['[[:alpha:]]+', '\\pL+', '\\Qa.b\\E', '('])

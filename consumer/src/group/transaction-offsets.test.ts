@@ -68,7 +68,7 @@ class Member {
 }
 
 describe('offsets for a transaction', () => {
-  it('are what is finished; whether that includes the record that a loop is at, the application says', async () => {
+  it('cover the processed records, and the current record only if the application names it', async () => {
     const member = new Member()
     assert.equal(transactionOffsets(member.session, null)?.groupId, 'g')
     await member.next()
@@ -81,7 +81,7 @@ describe('offsets for a transaction', () => {
     assert.deepEqual(member.staged, [1, 2, 2])
   })
 
-  it('have a record count as processed when the transaction is committed, not before', async () => {
+  it('mark a record as processed when the transaction commits, not before', async () => {
     const member = new Member()
     await member.next()
     const record = await member.next()
@@ -105,7 +105,7 @@ describe('offsets for a transaction', () => {
     assert.deepEqual(member.staged, [2])
   })
 
-  it('may be of the own choice of the application', async () => {
+  it('may be explicit offsets from the application', async () => {
     const member = new Member()
     const offsets = transactionOffsets(member.session, [{ topic: 't', partition: 0, offset: 7 }])
     await offsets!.stage(TRANSACTION, 1_000)
@@ -114,7 +114,7 @@ describe('offsets for a transaction', () => {
     assert.throws(() => transactionOffsets(member.session, [wrong]), { code: 'INVALID_REQUEST' })
   })
 
-  it('are refused for a partition that others own', async () => {
+  it('are rejected for a partition that another member owns', async () => {
     const member = new Member()
     const elsewhere = { topic: 'u', partition: 0, offset: 7 }
     assert.throws(() => transactionOffsets(member.session, [elsewhere]), { code: 'PARTITION_NOT_OWNED', topic: 'u' })

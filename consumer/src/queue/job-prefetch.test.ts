@@ -44,7 +44,7 @@ test('a worker may have no more than its limit, nor more than 4 MiB', () => {
   equal(prefetch.missingCount, 4)
 })
 
-test('a job that others have got meanwhile is left out', () => {
+test('a job whose lock was lost is skipped', () => {
   const { prefetch, held } = opened()
   for (const offset of [1, 2, 3]) prefetch.add(job(offset))
   const [, second] = held
@@ -57,7 +57,7 @@ test('a job that others have got meanwhile is left out', () => {
   equal(held.size, 0)
 })
 
-test('others get the jobs when none was begun for a while', () => {
+test('prefetched jobs are returned when none has started for a while', () => {
   const { prefetch, givenBack } = opened()
   for (const offset of [1, 2, 3]) prefetch.add(job(offset))
   prefetch.take()

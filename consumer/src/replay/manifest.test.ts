@@ -40,12 +40,12 @@ function manifest(splits: readonly ReplaySplit[], change: Partial<ReplayManifest
 const PLAN = manifest([split(0, 10, 20), split(0, 20, 35), split(1, 0, 5)])
 
 describe('a manifest', () => {
-  it('is plain JSON and comes back as it was', () => {
+  it('survives a JSON round trip', () => {
     assert.deepEqual(parseManifest(JSON.parse(JSON.stringify(PLAN))), PLAN)
     assert.deepEqual(parseSplit(JSON.parse(JSON.stringify(PLAN.splits[1]))), PLAN.splits[1])
   })
 
-  it('is refused when it is not whole, naming the field', () => {
+  it('is rejected when it is incomplete, naming the field', () => {
     const refused = (change: (copy: Record<string, unknown>) => unknown, field: string): void => {
       const copy = JSON.parse(JSON.stringify(PLAN))
       const changed = change(copy) ?? copy
@@ -83,7 +83,7 @@ describe('two manifests', () => {
     assert.deepEqual(compareManifests(PLAN, later), [])
   })
 
-  it('differ by topic, id, partition, range, epoch and pieces', () => {
+  it('differ by topic, id, partition, range, epoch and splits', () => {
     const recut = manifest([split(0, 10, 35), split(1, 0, 5)])
     assert.deepEqual(compareManifests(PLAN, recut), [{ kind: 'splits', first: 3, second: 2 }])
     const longer = manifest([split(0, 10, 20), split(0, 20, 40)])

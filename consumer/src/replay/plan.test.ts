@@ -1,4 +1,4 @@
-/** Bounds and their bad input, over a source that answers from memory. */
+/** Replay bounds and their validation, with an in-memory source. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import type { TopicPartition } from '@stratalog/proto'
@@ -55,7 +55,7 @@ async function ranges(options: Partial<PlanReplayOptions>): Promise<(readonly [n
 }
 
 describe('the bounds of a replay', () => {
-  it('are every kind of place', async () => {
+  it('may be any kind of position', async () => {
     assert.deepEqual(await ranges({}), [
       [100, 300],
       [0, 50],
@@ -117,7 +117,7 @@ describe('the bounds of a replay', () => {
     ])
   })
 
-  it('are refused when they are no places or in the wrong order, by name', async () => {
+  it('are rejected by name when they are invalid or in the wrong order', async () => {
     const refused = async (options: Partial<PlanReplayOptions>, message: RegExp): Promise<void> => {
       await assert.rejects(planReplay(SOURCE, { topics: ['t'], ...options }), { code: 'INVALID_REQUEST', message })
     }
@@ -142,7 +142,7 @@ describe('the bounds of a replay', () => {
     await refused({ partitions: [] }, /partitions is \[\]/)
   })
 
-  it('outside of the log are an error that says what there is, or the nearest place on demand', async () => {
+  it('outside of the log fail with the valid range, or are clamped on request', async () => {
     const below = { partitions: [0], from: { offset: 5 } }
     await assert.rejects(ranges(below), {
       code: 'OFFSET_OUT_OF_RANGE',
@@ -158,7 +158,7 @@ describe('the bounds of a replay', () => {
 })
 
 describe('the splits of a plan', () => {
-  it('are as many or as large as asked for, over all partitions', async () => {
+  it('have the requested count or size across all partitions', async () => {
     const bySize = await planReplay(SOURCE, { topics: ['t'], splitBytes: 5_000 })
     assert.deepEqual(
       bySize.splits.map(({ id }) => id.replaceAll(/0{5,}/g, '')),
@@ -170,7 +170,7 @@ describe('the splits of a plan', () => {
   })
 })
 
-describe('a span of time', () => {
+describe('a duration', () => {
   it('has a unit', () => {
     assert.equal(durationMs('7d', 'from'), 7 * 86_400_000)
     assert.equal(durationMs('1.5h', 'from'), 5_400_000)

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
 import { cutRange } from './split-cuts.ts'
 
-test('pieces cover the range, begin at points, and are about equal', () => {
+test('splits cover the range, begin at split points, and are about equal in size', () => {
   const points = fc.array(fc.tuple(fc.integer({ min: 1, max: 50 }), fc.integer({ min: 1, max: 100 })), {
     minLength: 1,
     maxLength: 100,
@@ -39,7 +39,7 @@ test('pieces cover the range, begin at points, and are about equal', () => {
   )
 })
 
-test('an empty range has no pieces; one without points is one piece', () => {
+test('an empty range has no splits; a range without points has one', () => {
   assert.deepEqual(cutRange(5, 5, [], 10), [])
   assert.deepEqual(cutRange(5, 9, [], 10), [{ startOffset: 5, endOffset: 9, bytes: 0, leaderEpoch: null }])
 })

@@ -1,4 +1,4 @@
-/** What thousands of transactions leave in a compacted topic: on real brokers, of which one loses its disk. */
+/** The size of a compacted topic after thousands of transactions, on real brokers, one of which loses its disk. */
 import assert from 'node:assert/strict'
 import { readdirSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'

@@ -47,7 +47,7 @@ async function compactedBroker() {
 }
 
 describe('a compacted topic', () => {
-  it('is read to its end, from any place, in any range', async () => {
+  it('is read to its end, from any position, in any range', async () => {
     await using broker = await compactedBroker()
     await using client = createClient({ bootstrap: broker.bootstrap })
     await using consumer = createConsumer(client)
@@ -90,7 +90,7 @@ describe('a compacted topic', () => {
     }
   })
 
-  it('counts what is there, batch by batch, and finds times', async () => {
+  it('counts the remaining records of each batch, and supports searches by time', async () => {
     await using broker = await compactedBroker()
     await using client = createClient({ bootstrap: broker.bootstrap })
     await using consumer = createConsumer(client)

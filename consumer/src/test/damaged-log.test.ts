@@ -1,4 +1,4 @@
-/** Readers compare the CRC of batches for the broker, which must hear of damage none the less. */
+/** Consumers verify batch CRCs in place of the broker, which must still learn of corruption. */
 import assert from 'node:assert/strict'
 import { open, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -25,7 +25,7 @@ async function damage(folder: string): Promise<void> {
   await file.write(byte, 0, 1, DAMAGED_BYTE)
 }
 
-test('a reader gets all records although the disk of the leader has damaged one', async () => {
+test('a consumer gets all records although one is corrupt on the disk of the leader', async () => {
   await using cluster = await startTestCluster({ topics: [{ name: 't', partitionCount: 1 }] })
   await using client = createClient({ bootstrap: cluster.bootstrap })
   const values = Array.from({ length: RECORDS }, () => random.bytes(VALUE_BYTES))

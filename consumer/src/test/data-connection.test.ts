@@ -1,4 +1,4 @@
-/** Bulk data outside HTTP/2: over TCP and TLS, and where a host on the way lets only gRPC pass. */
+/** Data connections: over TCP and TLS, and behind a middlebox that allows only gRPC. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
@@ -39,7 +39,7 @@ async function writeAndRead(options: ClientOptions): Promise<void> {
 
 describe('bulk data', () => {
   for (const treatment of ['pass', 'refuse', 'cut', 'cut at once'] as const) {
-    it(`arrives whole where data connections are treated so: ${treatment}`, async () => {
+    it(`arrives intact when data connections are: ${treatment}`, async () => {
       await using host = await startBrokerBehindHost(treatment)
       await writeAndRead({ bootstrap: host.bootstrap })
       const count = host.connectionCount()
@@ -71,7 +71,7 @@ describe('bulk data', () => {
     assert.equal(host.connectionCount(), 1)
   })
 
-  it('arrives whole over TLS', async () => {
+  it('arrives intact over TLS', async () => {
     using folder = new CertificateFolder()
     const authority = newAuthority()
     const { certificate: cert, key } = newServerCertificate(authority)

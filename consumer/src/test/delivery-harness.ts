@@ -1,4 +1,4 @@
-/** A core and a delivery fed by hand, without streams: for tests of what lies between buffered bytes and records. */
+/** A SubscriptionState and a Delivery without streams, for tests of the path from buffered bytes to records. */
 import { type CompressionName, RecordBatchBuilder, stampBatch } from '@stratalog/proto/records'
 import { Delivery, type DeliveryOptions } from '../delivery.ts'
 import type { PartitionState } from '../partition-state.ts'

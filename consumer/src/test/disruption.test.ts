@@ -56,7 +56,7 @@ async function until(condition: () => boolean | Promise<boolean>): Promise<void>
 }
 
 describe('a broker that restarts', () => {
-  it('is read on without loss or repetition', async () => {
+  it('is read from without loss or duplicates', async () => {
     await using world = await World.start()
     await world.write(0, 100, 10)
     await using consumer = createConsumer(world.client, { prefetchBytesMax: 4_000 })
@@ -71,7 +71,7 @@ describe('a broker that restarts', () => {
     assert.deepEqual(values, range(0, 1_200))
   })
 
-  it('leaves control batches that bounded reads end over, and that readers pass', async () => {
+  it('leaves control batches, which bounded and unbounded reads skip', async () => {
     await using world = await World.start()
     for (let start = 0; start < 3; start++) {
       await world.write(start * 10, 10)
@@ -103,7 +103,7 @@ describe('a broker that restarts', () => {
 })
 
 describe('a topic that changes under the reader', () => {
-  it('is an error when it is deleted, behind what was read', async () => {
+  it('is an error when it is deleted, after the buffered records', async () => {
     await using world = await World.start()
     await world.write(0, 10)
     await using consumer = createConsumer(world.client)
@@ -136,7 +136,7 @@ describe('a topic that changes under the reader', () => {
 })
 
 describe('an offset that does not exist', () => {
-  it('is an error that says what was asked and what exists, at assign and after a seek', async () => {
+  it('is an error with the requested offset and the valid range, at assign and after a seek', async () => {
     await using world = await World.start()
     await world.write(0, 10)
     await using consumer = createConsumer(world.client)
@@ -151,7 +151,7 @@ describe('an offset that does not exist', () => {
     assert.deepEqual(await read(subscription, 2), [8, 9])
   })
 
-  it('is passed under a policy, with an event', async () => {
+  it('is reset by a policy, with an event', async () => {
     await using world = await World.start()
     await world.write(0, 10)
     for (const onOutOfRange of ['earliest', 'latest'] as const) {

@@ -1,4 +1,7 @@
-/** A process that writes twice each number of a topic to another one, until it is killed. Arguments: bootstrap, both topics. */
+/**
+ * A process that doubles each number of a topic and writes it to another, until it is killed. Arguments: bootstrap,
+ * both topics.
+ */
 import { createClient, createProducer } from '@stratalog/producer'
 import { createConsumer } from '../index.ts'
 

@@ -46,7 +46,7 @@ describe('reading from a broker', () => {
 
   const partitions = [{ topic: 'numbers', partition: 0 }]
 
-  it('begins and ends at every kind of place', async () => {
+  it('starts and ends at every kind of position', async () => {
     assert.deepEqual(await offsets({ partitions, from: 'earliest', until: 'end' }), range(0, 100))
     assert.deepEqual(await offsets({ partitions, from: 'latest', until: 'end' }), [])
     assert.deepEqual(await offsets({ partitions, from: { offset: 17 }, until: { offset: 42 } }), range(17, 42))
@@ -80,7 +80,7 @@ describe('reading from a broker', () => {
     assert.equal(subscription.position({ topic: 'followed', partition: 0 }), 2)
   })
 
-  it('knows positions and lag without asking', async () => {
+  it('reports positions and lag without a request', async () => {
     await using reader = consumer()
     const subscription = await reader.assign({ topics: ['numbers'], from: 'earliest' })
     assert.equal(subscription.lag(), 100)
@@ -201,7 +201,7 @@ describe('reading from a broker', () => {
     await reader.assign(what)
   })
 
-  it('refuses what it cannot read: unknown topics and partitions, no start, two subscriptions', async () => {
+  it('rejects unknown topics and partitions, a missing start position, and a second subscription', async () => {
     await using reader = consumer()
     await assert.rejects(reader.assign({ topics: ['nowhere'], from: 'earliest' }), {
       code: 'UNKNOWN_TOPIC_OR_PARTITION',
@@ -222,7 +222,7 @@ describe('reading from a broker', () => {
     await assert.rejects(reader.assign({ partitions, from: 'latest' }), { code: 'CLIENT_CLOSED' })
   })
 
-  it('refuses options of views and calls that do not exist', async () => {
+  it('rejects unknown options of views and calls', async () => {
     await using reader = consumer()
     const subscription = await reader.assign({ partitions, from: 'earliest' })
     const unknown = { code: 'INVALID_CONFIG', message: /did you mean signal/ }

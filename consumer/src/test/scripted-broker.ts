@@ -1,6 +1,6 @@
 /**
- * A broker's wire with faults that a sound broker does not have: it falls silent, refuses, drops streams, sends what it
- * should not. Logs and credit are the model's (log-model.ts); the calls are real gRPC on loopback.
+ * A scripted broker for fault injection: it can go silent, reject requests, drop streams and send invalid data. Logs
+ * and credit come from log-model.ts; the calls are real gRPC on loopback.
  */
 import { once } from 'node:events'
 import {

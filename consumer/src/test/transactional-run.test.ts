@@ -82,7 +82,7 @@ describe('a run with transactions', () => {
     assert.deepEqual(await valuesOf('plain-out'), range(0, 1_200))
   })
 
-  it('takes along nothing that a failed attempt has sent, and dead letters with the offset', async () => {
+  it('discards the outputs of a failed attempt, and commits dead letters with the offset', async () => {
     await createTopics('bad', 'bad-out', 'bad-dead')
     await write('bad', range(0, 60))
     const typed = createProducer<string, { readonly value: number }>(client, { valueSerde: jsonSerde() })
@@ -149,7 +149,7 @@ describe('a run with transactions', () => {
     assert.deepEqual(await valuesOf('halting-out'), range(0, 60))
   })
 
-  it('gives a record that the cluster refuses to the policy of its input', async () => {
+  it('applies the error policy to an input whose output the cluster rejects', async () => {
     await createTopics('refused')
     await client.admin.createTopic({
       name: 'narrow',
@@ -182,7 +182,7 @@ describe('a run with transactions', () => {
     )
   })
 
-  it('refuses what is no producer, and misspelt options, before it joins', async () => {
+  it('rejects an invalid producer and misspelled options before it joins', async () => {
     await using consumer = createConsumer({ bootstrap: '127.0.0.1:1' })
     const options = { group: 'g', topics: ['t'], from: 'earliest', handler: () => {} } as const
     const refused = { code: 'INVALID_CONFIG' }

@@ -58,7 +58,7 @@ describe('a transaction', () => {
     assert.deepEqual(await valuesOf('whole'), [...range(0, 12), 24])
   })
 
-  test('that has flowed and is aborted is seen by readers of uncommitted records only', ['flowed'], async () => {
+  test('that is streamed and then aborted is visible only to read-uncommitted consumers', ['flowed'], async () => {
     const padding = ' '.repeat(MIB / 2)
     const work = producer.transaction(async (tx) => {
       for (const value of range(0, 40)) {
@@ -145,7 +145,7 @@ describe('offsets in a transaction', () => {
     assert.deepEqual(await valuesOf('nowhere'), [])
   })
 
-  test('need a subscription that commits nothing by itself', ['auto'], async () => {
+  test('require a subscription without autoCommit', ['auto'], async () => {
     await using consumer = createConsumer(client)
     const subscription = await consumer.subscribe({ group: 'auto', topics: ['auto'], from: 'earliest' })
     const work = producer.transaction((tx) => tx.commitOffsets(subscription))

@@ -1,11 +1,11 @@
-/** What an application's own function throws must not cut through the producer's work. */
+/** Errors thrown by application callbacks must not interrupt the producer. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
 import { createProducer, SendBatchError, StratalogError } from '../index.ts'
 
-test('an onError that throws is an uncaught exception, and the producer closes all the same', async () => {
+test('an onError that throws causes an uncaught exception, and the producer still closes', async () => {
   await using broker = await startTestBroker()
   await using client = createClient({ bootstrap: broker.bootstrap })
   await client.admin.createTopic({ name: 'two', partitionCount: 2 })
@@ -31,7 +31,7 @@ test('an onError that throws is an uncaught exception, and the producer closes a
   }
 })
 
-test('a record that cannot be read fails its sendBatch, and options that do not exist are refused', async () => {
+test('a record that cannot be read fails its sendBatch, and unknown options are rejected', async () => {
   await using broker = await startTestBroker()
   await using producer = createProducer({ bootstrap: broker.bootstrap })
   await producer.client.admin.createTopic({ name: 't' })

@@ -1,4 +1,4 @@
-/** Bulk data outside HTTP/2: over TCP and TLS, and where a host on the way lets only gRPC pass. */
+/** Data connections: over TCP and TLS, and behind a middlebox that allows only gRPC. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import {
@@ -56,7 +56,7 @@ describe('bulk data', () => {
     await writeUntil({ bootstrap: host.bootstrap }, () => host.connectionCount() > 2)
   })
 
-  it('arrives whole over TLS', async () => {
+  it('arrives intact over TLS', async () => {
     using folder = new CertificateFolder()
     const authority = newAuthority()
     const { certificate: cert, key } = newServerCertificate(authority)

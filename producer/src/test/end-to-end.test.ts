@@ -88,7 +88,7 @@ test('a record comes back as it was sent: key, value, headers, timestamp, nulls'
   )
 })
 
-test('a record whose memory is taken away while it waits fails, and no other does', async () => {
+test('a record whose memory is transferred while it waits fails, and no other does', async () => {
   const name = await topic('taken-memory', 1)
   await using producer = createProducer({ bootstrap: broker.bootstrap })
   const taken = new Uint8Array([1, 2, 3])
@@ -127,7 +127,7 @@ test('records with a key go where Kafka sends them, in order; a partition or a p
   }
 })
 
-test('without a key batches take turns over the partitions, and same-tick sends share one', async () => {
+test('batches without keys rotate over the partitions, and same-tick sends share one', async () => {
   const name = await topic('sticky', 3)
   await using producer = createProducer(client)
   const rounds: number[] = []
@@ -171,7 +171,7 @@ for (const compression of ['gzip', 'snappy', 'lz4', 'zstd'] satisfies Compressio
   })
 }
 
-test('sendBatch tells what became of each record', async () => {
+test('sendBatch reports the result of each record', async () => {
   const name = await topic('partial', 2)
   await using producer = createProducer<string, unknown>(client, { valueSerde: jsonSerde() })
   const failure = await producer
@@ -229,7 +229,7 @@ test('without a listener a warning goes to the logger, or to Node', async () => 
   assert.deepEqual([warning.name, warning.code], ['StratalogWarning', 'TIMESTAMP_UNIT'])
 })
 
-test('bad records are refused by name and harm no other', async () => {
+test('invalid records are rejected by field name and affect no other record', async () => {
   const name = await topic('bad-records', 1, { 'max.message.bytes': '2048' })
   await using producer = createProducer(client, { recordBytesMax: 1024 * 1024 })
   const good = producer.send({ topic: name, value: 'good' })
@@ -252,7 +252,7 @@ test('bad records are refused by name and harm no other', async () => {
   assert.equal((await readBack(client, name, 0)).length, 501)
 })
 
-test('a full buffer makes send wait in order, enqueue say no, and never exceeds its bound', async () => {
+test('a full buffer makes send wait in order and enqueue return false, and never exceeds its bound', async () => {
   const name = await topic('full-buffer', 1)
   await using producer = createProducer(client, { bufferMemoryBytes: 64 * 1024 })
   const value = 'v'.repeat(1_000)
@@ -298,7 +298,7 @@ test('a stream whose record fails is destroyed with the error', async () => {
   assert.ok(isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION'))
 })
 
-test('abort ends the waiting with CANCELLED; nothing that waited for room is sent afterwards', async () => {
+test('an abort ends the wait with CANCELLED; a record that waited for space is not sent', async () => {
   const name = await topic('aborted', 1)
   await using producer = createProducer(client, { bufferMemoryBytes: 64 * 1024, lingerMs: 200 })
   await assert.rejects(producer.send({ topic: name, value: 'never' }, { signal: AbortSignal.abort() }), {
@@ -316,7 +316,7 @@ test('abort ends the waiting with CANCELLED; nothing that waited for room is sen
   assert.equal(values.at(-1), 'b')
 })
 
-test('close delivers what was taken, refuses what comes later, and gives up what is not answered', async () => {
+test('close delivers accepted records, rejects later ones, and fails those still unacknowledged', async () => {
   const name = await topic('closing', 1)
   const producer = createProducer(client, { lingerMs: 10_000, bufferMemoryBytes: 64 * 1024 })
   const sends = Array.from({ length: 200 }, (_, index) => producer.send({ topic: name, value: `${index}`.padEnd(800) }))
@@ -341,7 +341,7 @@ test('close delivers what was taken, refuses what comes later, and gives up what
   assert.equal(crowded.stats().bufferedBytes, 0)
 })
 
-test('closing the client under a producer fails what is outstanding at once', async () => {
+test('closing the client of a producer fails outstanding records immediately', async () => {
   const name = await topic('client-closed', 1)
   const other = createClient({ bootstrap: broker.bootstrap })
   const producer = createProducer(other, { closeTimeoutMs: NEVER_MS })
@@ -356,7 +356,7 @@ test('closing the client under a producer fails what is outstanding at once', as
   await completes(producer.close(), 'close')
 })
 
-test('tracing channels tell of sends and calls', async () => {
+test('tracing channels report sends and calls', async () => {
   const name = await topic('traced', 1)
   const seen: unknown[] = []
   const onEnd = (context: unknown): void => void seen.push(context)
@@ -373,7 +373,7 @@ test('tracing channels tell of sends and calls', async () => {
   assert.ok(seen.some((context) => (context as { topic?: string }).topic === name))
 })
 
-test('acks "none" answers at once and says so; acks "leader" says what it has', async () => {
+test('acks "none" resolves immediately, and each acks mode reports its durability', async () => {
   const name = await topic('other-acks', 1)
   await using none = createProducer(client, { acks: 'none' })
   const ack = await none.send({ topic: name, value: 'a' })
@@ -386,7 +386,7 @@ test('acks "none" answers at once and says so; acks "leader" says what it has', 
   assert.ok(['memory', 'replicated', 'fsynced'].includes(second.durability))
 })
 
-test('without acknowledgements close sees through to the broker what was taken', async () => {
+test('without acknowledgements close waits until the broker has all accepted records', async () => {
   const name = await topic('unanswered', 1)
   const value = Buffer.alloc(1024)
   const recordCount = 10_000
@@ -439,7 +439,7 @@ test('a batch over a limit that was lowered since is split; a record over it fai
   }
 })
 
-test('options that make no sense are named', () => {
+test('invalid options are rejected by name', () => {
   const cases: [object, RegExp][] = [
     [{ maxInFlight: 6 }, /maxInFlight.*1\.\.5/],
     [{ acks: 'some' }, /acks.*all, leader, none/],

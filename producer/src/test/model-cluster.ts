@@ -1,6 +1,6 @@
 /**
- * A model of what producers are promised by a cluster: logs, leaders, and the rules of sequences, with a network and
- * brokers that fail at random. It decodes real batches. Rules: Kafka ProducerStateManager.
+ * A model of a cluster's guarantees to producers: logs, leaders and sequence number rules, with random network and
+ * broker failures. It decodes real batches. The rules follow Kafka's ProducerStateManager.
  */
 import { StratalogError, stratalog, toErrorDetail } from '@stratalog/proto'
 import { addSequence, decodeBatchSync, readBatchHeader, validateBatch } from '@stratalog/proto/records'

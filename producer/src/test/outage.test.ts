@@ -83,7 +83,7 @@ test('the system time may be set while a record waits for its broker', async (co
   assert.ok(Math.abs(next.timestamp - timestamp + 3_600_000) < 60_000, 'records have the time that is set')
 })
 
-test('what cannot be delivered in time fails with DELIVERY_TIMED_OUT and its cause, known topic or not', async () => {
+test('an undeliverable record fails with DELIVERY_TIMED_OUT and its cause, whether or not its topic is known', async () => {
   const broker = await startTestBroker()
   const { bootstrap } = broker
   await using client = createClient({ bootstrap })
@@ -114,7 +114,7 @@ test('what cannot be delivered in time fails with DELIVERY_TIMED_OUT and its cau
   })
 })
 
-test('a host that accepts connections and says nothing does not hold up close', async () => {
+test('a host that accepts connections but never responds does not delay close', async () => {
   const mute = createServer((socket) => socket.on('error', () => {}).resume())
   const port = await new Promise<number>((resolve) => {
     mute.listen(0, '127.0.0.1', () => resolve((mute.address() as { port: number }).port))
@@ -128,7 +128,7 @@ test('a host that accepts connections and says nothing does not hold up close', 
   mute.close()
 })
 
-test('close waits through a short outage and gives a lasting one some seconds', async () => {
+test('close waits through a short outage, and gives up on a long one after a few seconds', async () => {
   await using broker = await startTestBroker()
   await using client = createClient({ bootstrap: broker.bootstrap })
   await client.admin.createTopic({ name: 'closing', partitionCount: 1 })
@@ -172,7 +172,7 @@ test('a client closes the producers that share it first; a second close may shor
   await completes(Promise.all([closing, waiting.close({ timeoutMs: 100 }), lost]), 'close')
 })
 
-test('a topic that is deleted fails what was sent to it; created again it takes new records', async () => {
+test('records for a deleted topic fail; the re-created topic accepts new ones', async () => {
   await using broker = await startTestBroker()
   await using client = createClient({ bootstrap: broker.bootstrap })
   await using producer = createProducer(client)

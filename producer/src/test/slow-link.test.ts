@@ -1,4 +1,4 @@
-/** Producers far from their brokers: what is written arrives once, soon, and takes little memory. */
+/** Producers on slow links: records arrive once and on time, with bounded memory. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { startDistantBroker } from '@stratalog/broker/testing'
@@ -28,7 +28,7 @@ test('a slow link carries each byte once, without a retry', async () => {
   assert.equal(producer.stats().retryCount, 0)
 })
 
-test('a producer takes no more than the line carries in good time', async () => {
+test('a producer buffers no more than the link can carry in time', async () => {
   await using broker = await startDistantBroker({ bytesPerSecond: BYTES_PER_SECOND, delayMs: 20 })
   await using client = createClient({ bootstrap: broker.bootstrap })
   await client.admin.createTopic({ name: 'far', partitionCount: 1 })

@@ -4,7 +4,7 @@ import { standStill, startBrokerThread } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
 import { createProducer } from '../index.ts'
 
-test('a record that was acknowledged while the process stood still is acknowledged, late as it is', async () => {
+test('an acknowledgement that arrives during a process pause counts, although the timeout has passed', async () => {
   await using broker = await startBrokerThread()
   await using client = createClient({ bootstrap: broker.bootstrap })
   await client.admin.createTopic({ name: 'still', partitionCount: 1 })

@@ -1,6 +1,6 @@
 /**
- * Members of a group that read, compute and write on virtual time, with models of the brokers and the coordinator: what each input causes is there
- * once, whatever fails and whichever member owns its partition. SIM_RUNS=n.
+ * Consume-transform-produce on virtual time, with models of the brokers and the coordinator. Each input's outputs are
+ * written exactly once, across failures and rebalances. SIM_RUNS=n.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -306,11 +306,11 @@ const scenarios: fc.Arbitrary<Scenario> = fc.record({
   }),
 })
 
-test('under faults, and while lanes move, what each input causes is committed once and in order', async () => {
+test('under faults and rebalances, the outputs of each input are committed once and in order', async () => {
   await fc.assert(fc.asyncProperty(scenarios, simulate), { numRuns: RUNS, endOnFailure: true })
 })
 
-test('without faults nothing is left out', async () => {
+test('without faults no input is dropped', async () => {
   const calm = { loss: 0, impatience: 0, rates: NO_FAULTS, deliveryTimeoutMs: 60_000 }
   await fc.assert(
     fc.asyncProperty(scenarios, (scenario) => simulate({ ...scenario, ...calm })),

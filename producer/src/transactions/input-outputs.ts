@@ -84,7 +84,7 @@ export class InputOutputs<K, V> implements Outputs<K, V> {
     const valueLength = fieldLength(value)
     const recordBytes = estimateMeasuredBytes(keyLength, valueLength, headers)
     const place = { partition: null, choose: null }
-    const times = { timestamp: timestamp ?? nowMs, takenMs: nowMs }
+    const times: Pick<PreparedRecord, 'timestamp' | 'takenMs'> = { timestamp: timestamp ?? nowMs, takenMs: nowMs }
     return this.#heeded(
       this.#takeSafely(topic, { key, value, keyLength, valueLength, headers, recordBytes, ...place, ...times }),
     )

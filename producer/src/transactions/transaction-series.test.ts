@@ -80,7 +80,7 @@ class NumberSeries {
 }
 
 describe('a series of transactions', () => {
-  it('commits what is finished without a gap', async () => {
+  it('commits the contiguous prefix of finished inputs', async () => {
     const all = await NumberSeries.open()
     for (const item of [1, 2, 3, 4]) all.add(item)
     for (const item of [1, 3, 4]) await all.handle(item)
@@ -118,7 +118,7 @@ describe('a series of transactions', () => {
     assert.ok(beginningsMs[1]! - beginningsMs[0]! < 50, beginningsMs.join())
   })
 
-  it('takes nothing along of an earlier attempt', async () => {
+  it('discards the outputs of an earlier attempt', async () => {
     const all = await NumberSeries.open()
     const input = all.add(1)
     const first = input.attempt()
@@ -190,7 +190,7 @@ describe('a series of transactions', () => {
     assert.deepEqual(all.world.committed[0], [1, 2])
   })
 
-  it('writes again what the cluster has aborted', async () => {
+  it('retries a transaction that the cluster has aborted', async () => {
     const codes: ErrorName[] = ['PRODUCER_FENCED', 'TRANSACTION_ABORTED']
     const all = await NumberSeries.open({
       calls: (model) => ({
@@ -217,7 +217,7 @@ describe('a series of transactions', () => {
     assert.deepEqual([all.failures, all.dropped, all.committed], [['CLIENT_CLOSED'], [1], []])
   })
 
-  it('gives up after its time, when nothing can be committed', async () => {
+  it('gives up after its timeout when nothing can be committed', async () => {
     const all = await NumberSeries.open({
       calls: () => ({
         init: async () => {
@@ -236,7 +236,7 @@ describe('a series of transactions', () => {
 describe('the memory of a series', () => {
   const LARGE = '1'.padStart(1_000, '0')
 
-  it('is limited for each input, and keeps no handler waiting that others wait for', async () => {
+  it('is limited for each input, and never blocks a handler that others depend on', async () => {
     const all = await NumberSeries.open()
     const input = all.add(1)
     const tx = input.attempt()

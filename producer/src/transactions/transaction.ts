@@ -33,7 +33,7 @@ import { HeldRecords } from './held-records.ts'
 import type { IdentityPool } from './identity-pool.ts'
 import type { OutputRecord } from './input-outputs.ts'
 import type { JobSource, OffsetSource, TransactionOffsets } from './offset-source.ts'
-import { lookUpTopic } from './topic-lookup.ts'
+import { lookUpTopic, type TopicLookup } from './topic-lookup.ts'
 import { abortedByCluster, notCommitted } from './transaction-errors.ts'
 import type { SeriesOptions, TransactionSeries } from './transaction-series.ts'
 import { untilVisible, type VisibleEnds, type WrittenEnd } from './visibility.ts'
@@ -263,7 +263,7 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
     const { signal } = this.#ending
     throwIfAborted(signal)
     if (this.#calls.failure !== null) throw this.#calls.failure
-    const lookup = { topics, config, port: writers.port }
+    const lookup: TopicLookup = { topics, config, port: writers.port }
     const topic = topics.peek(topicName) ?? (await lookUpTopic(lookup, topicName, signal))
     checkUnchanged(record, topicName)
     if (this.#flow === null && this.#hold(topic, record)) return

@@ -57,7 +57,7 @@ function offsetsOf(groupId: string, log: string[], error: ErrorName | null = nul
 }
 
 describe('a transaction', () => {
-  it('over several partitions is committed in all of them, and gives back what its function returns', async () => {
+  it('over several partitions is committed in all of them, and returns the result of its callback', async () => {
     const { world, endings } = watched()
     const result = await world.settle(
       world.transactions.run(async (tx) => {
@@ -93,7 +93,7 @@ describe('a transaction', () => {
     assert.deepEqual([endings.length, inits.length], [0, 0])
   })
 
-  it('whose batch is too large for its partition is committed in parts, all at once', async () => {
+  it('whose batch is too large for its partition is split and committed atomically', async () => {
     const { world, endings } = watched({ recordsPerBatchMax: 2 })
     const run = world.transactions.run(async (tx) => {
       for (const value of ['1', '2', '3', '4', '5']) await tx.send({ topic: TOPIC, partition: 0, value })
@@ -104,7 +104,7 @@ describe('a transaction', () => {
     assert.equal(endings.length, 1)
   })
 
-  it('whose function throws leaves nothing anywhere', async () => {
+  it('whose callback throws writes nothing', async () => {
     const { world, endings } = watched()
     const failure = new Error('on purpose')
     const run = world.transactions.run(async (tx) => {
@@ -117,7 +117,7 @@ describe('a transaction', () => {
     assert.equal(world.memory.heldBytes, 0)
   })
 
-  it('that has flowed before its function throws is aborted', async () => {
+  it('that is streamed before its callback throws is aborted', async () => {
     const { world, endings } = watched({ memoryBytes: 3_000 })
     const run = world.transactions.run(async (tx) => {
       for (let value = 0; value < 60; value++) await tx.send({ topic: TOPIC, value: String(value).padStart(99, '0') })
@@ -135,7 +135,7 @@ describe('a transaction', () => {
     assert.equal(world.memory.usedBytes, 0)
   })
 
-  it('that the cluster aborts is sent again under the next epoch, without its function', async () => {
+  it('that the cluster aborts is resent under the next epoch, without rerunning its callback', async () => {
     let isFirst = true
     const { world } = watched({
       calls: (model) => ({
@@ -170,7 +170,7 @@ describe('a transaction', () => {
     await assert.rejects(world.settle(world.transactions.run(everywhere(1), {})), { code: 'TRANSACTION_FENCED' })
   })
 
-  it('of unknown outcome is there as a whole or not at all, and the error tells', async () => {
+  it('of unknown outcome is still atomic, and the error can query the outcome', async () => {
     let isDown = true
     const { world } = watched({
       deliveryTimeoutMs: 3_000,
@@ -192,7 +192,7 @@ describe('a transaction', () => {
     assert.deepEqual(world.committed, [[1], [1], [1]])
   })
 
-  it('is ended by its signal, and says so', async () => {
+  it('is cancelled by its signal', async () => {
     const { world } = watched()
     const controller = new AbortController()
     const run = world.transactions.run(
@@ -212,7 +212,7 @@ describe('a transaction', () => {
   })
 })
 
-describe('transactions at the same time', () => {
+describe('concurrent transactions', () => {
   it('have identities of their own, and end in few calls', async () => {
     const { world, endings, inits } = watched()
     const runs = Array.from({ length: 50 }, (_, value) => world.transactions.run(everywhere(value), {}))
@@ -228,7 +228,7 @@ describe('transactions at the same time', () => {
     assert.ok(endings.length < 50, `${endings.length} calls`)
   })
 
-  it('use identities again', async () => {
+  it('reuse identities', async () => {
     const { world, inits } = watched()
     for (let value = 0; value < 10; value++) await world.settle(world.transactions.run(everywhere(value), {}))
     assert.deepEqual(inits, [2])
@@ -244,7 +244,7 @@ describe('offsets in a transaction', () => {
     assert.deepEqual(endings.flat()[0]?.groupIds, ['g'])
   })
 
-  it('that the group does not take any more fence it', async () => {
+  it('fence it when the group rejects them', async () => {
     const { world, endings } = watched()
     const log: string[] = []
     const run = world.transactions.run(async (tx) => {
@@ -262,7 +262,7 @@ describe('offsets in a transaction', () => {
 })
 
 describe('misuse', () => {
-  it('is refused at once, with a name', async () => {
+  it('is rejected immediately, with a specific error', async () => {
     const { world } = watched()
     const { transactions } = world
     const cases: [Work | undefined, object, RegExp][] = [
@@ -301,7 +301,7 @@ describe('misuse', () => {
     assert.deepEqual(world.committed, [[], [], []])
   })
 
-  it('of a closed producer ends those that run', async () => {
+  it('of a closed producer fails, as do its running transactions', async () => {
     const { world } = watched()
     const run = world.transactions.run(async (tx) => {
       await everywhere(1)(tx)

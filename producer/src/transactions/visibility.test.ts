@@ -31,7 +31,7 @@ async function wait(
   return asked
 }
 
-test('each partition is asked until readers get the last record, whatever fails meanwhile', async () => {
+test('each partition is polled until its last record is visible, despite failures', async () => {
   assert.deepEqual(await wait([[10, 9, 0], null, [9, Number.POSITIVE_INFINITY], [12]]), ['0,1,2', '1,2', '1,2', '1'])
 })
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Client, createClient } from './client.ts'
 
-test('a client of another copy of the same release is one; that of another release is refused, not taken for options', async () => {
+test('a client from another copy of the same release is accepted; one of another release is rejected', async () => {
   const copy = (await import(`${import.meta.resolve('./client.ts')}?copy`)) as typeof import('./client.ts')
   assert.notEqual(copy.Client, Client)
   await using client = copy.createClient({ bootstrap: '127.0.0.1:1' })
@@ -13,7 +13,7 @@ test('a client of another copy of the same release is one; that of another relea
   for (const value of [null, undefined, {}, 'client']) assert.ok(!((value as unknown) instanceof Client))
 })
 
-test('misspelt options of clients and calls are refused', async () => {
+test('misspelled client and call options are rejected', async () => {
   assert.throws(() => createClient({ brokers: 'a:1' } as object), {
     message: /no option brokers: did you mean bootstrap/,
   })

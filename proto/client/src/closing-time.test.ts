@@ -45,7 +45,7 @@ test('a close ends at its timeout, sooner when shortened, and in a lasting outag
   assert.equal(await lengthMs(t, 60_000, 5_000), 60_000)
 })
 
-test('a time that is none is refused', () => {
+test('an invalid timeout is rejected', () => {
   assert.equal(checkCloseTimeout(undefined), undefined)
   assert.equal(checkCloseTimeout(0.5), 0.5)
   for (const bad of [-1, Number.NaN, Infinity, '5' as unknown as number]) {
@@ -53,7 +53,7 @@ test('a time that is none is refused', () => {
   }
 })
 
-test('close refuses what is misspelt, and takes what callbacks are called with for no options', () => {
+test('close rejects misspelled options, and ignores the arguments that callbacks receive', () => {
   assert.equal(closeTimeoutOf({ timeoutMs: 5 }), 5)
   assert.throws(() => closeTimeoutOf({ timeout: 5 } as object), { message: /did you mean timeoutMs/ })
   for (const given of [null, 'SIGTERM', 15, new Error('x'), new Event('abort')]) {

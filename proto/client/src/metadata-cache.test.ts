@@ -37,7 +37,7 @@ function setUp(answer: (topics: readonly string[], call: number) => Map<string, 
   return { cache: new MetadataCache(describe, () => 0), calls }
 }
 
-test('any number of askers share one call, and those who come later one more', async () => {
+test('concurrent callers share one request, and later callers share one more', async () => {
   const { cache, calls } = setUp((topics) => new Map(topics.map((name) => [name, topicOf(name, 1)])))
   const first = Promise.all([cache.topic('a'), cache.topic('b'), cache.leader('a', 0)])
   await Promise.resolve()
@@ -63,7 +63,7 @@ test('a topic that does not exist is an error, is forgotten, and can appear late
   await assert.rejects(cache.leader('a', 5), { code: 'UNKNOWN_TOPIC_OR_PARTITION', message: /0\.\.0.*partition 5/ })
 })
 
-test('a leader is replaced by none of a lower epoch, unless the topic is another one', async () => {
+test('a leader is never replaced by one with a lower epoch, unless the topic was re-created', async () => {
   const answers = [topicOf('a', 1, 5), topicOf('a', 2, 4), topicOf('a', 3, 1, 2)]
   const { cache } = setUp((_, call) => new Map([['a', answers[call - 1]!]]))
   await cache.topic('a')
@@ -75,7 +75,7 @@ test('a leader is replaced by none of a lower epoch, unless the topic is another
   assert.equal(cache.peekLeader('a', 0)?.brokerId, 3)
 })
 
-test('of a topic with thousands of partitions only those in question are described again', async () => {
+test('only the requested partitions of a large topic are refreshed', async () => {
   const leaders = [1, 1, 1]
   const asked: (readonly number[])[] = []
   let id = 1
@@ -110,7 +110,7 @@ test('added partitions stay known when a broker that lags describes the topic', 
   assert.equal(cache.peek('a')?.partitions.length, 2)
 })
 
-test('a partition without a leader is LEADER_NOT_AVAILABLE, and listeners hear of changes', async () => {
+test('a partition without a leader is LEADER_NOT_AVAILABLE, and listeners are notified of changes', async () => {
   const { cache, calls } = setUp(() => new Map([['a', topicOf('a', null)]]))
   const heard: string[] = []
   const stop = cache.onChange((topic) => heard.push(topic))
@@ -121,7 +121,7 @@ test('a partition without a leader is LEADER_NOT_AVAILABLE, and listeners hear o
   assert.deepEqual(heard, ['a', 'a'])
 })
 
-test('a call that fails fails its askers only; abort and close end the waiting', async () => {
+test('a failed request fails only its callers; abort and close end the wait', async () => {
   let failures = 1
   const describe = async (topics: readonly string[]): Promise<MetadataAnswer> => {
     if (failures-- > 0) throw new StratalogError('BROKER_NOT_AVAILABLE')

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { checkedText } from './option-check.ts'
 
-test('an object in place of a text is refused, with the name of the argument', () => {
+test('an object in place of a string is rejected, naming the argument', () => {
   assert.equal(checkedText('name', 'orders'), 'orders')
   const refused = { code: 'INVALID_CONFIG', message: /name .* must be a string/ }
   assert.throws(() => checkedText('name', { name: 'orders' } as never), refused)

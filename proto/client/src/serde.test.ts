@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { BYTES_SERDE, jsonSerde, STRING_SERDE } from './serde.ts'
 
-test('bytes and strings pass as they are; anything else is refused by name', () => {
+test('bytes and strings pass unchanged; other types are rejected by name', () => {
   const bytes = Buffer.from([1, 2])
   assert.equal(BYTES_SERDE.serialize(bytes, 't'), bytes)
   assert.equal(BYTES_SERDE.serialize('text', 't'), 'text')
@@ -11,7 +11,7 @@ test('bytes and strings pass as they are; anything else is refused by name', () 
   assert.equal(STRING_SERDE.deserialize(Buffer.from('grüße'), 't'), 'grüße')
 })
 
-test('JSON goes both ways and refuses what has no form in it', () => {
+test('JSON round-trips, and values without a JSON form are rejected', () => {
   const serde = jsonSerde<unknown>()
   const value = { a: [1, null, 'x'] }
   assert.deepEqual(serde.deserialize(Buffer.from(serde.serialize(value, 't') as string), 't'), value)

@@ -4,20 +4,20 @@ import { unitHint, unitWarning } from './timestamp-unit.ts'
 
 const NOW_MS = Date.UTC(2026, 0, 31)
 
-test('a unit is named when only in it the timestamp is a date of our time', () => {
+test('a unit is suggested if the timestamp is a plausible date only in that unit', () => {
   assert.match(unitHint(NOW_MS / 1000)!, /looks like seconds.*multiply it by 1,000/)
   assert.match(unitHint(NOW_MS * 1000)!, /looks like microseconds.*divide it by 1,000\./)
   assert.match(unitHint(NOW_MS * 1e6)!, /looks like nanoseconds/)
   assert.match(unitHint(Date.UTC(1980, 0, 1) / 1000)!, /seconds/)
 })
 
-test('other dates are let be, however old', () => {
+test('other dates cause no warning, however old', () => {
   for (const date of [0, 1_000, NOW_MS, Date.UTC(1980, 5, 1), Date.UTC(2000, 11, 31), Date.UTC(2150, 0, 1)]) {
     assert.equal(unitHint(date), null, String(date))
   }
 })
 
-test('the warning says what the timestamp means as it is', () => {
+test('the warning shows the date that the timestamp represents in milliseconds', () => {
   assert.match(unitWarning('t', 1_769_817_600)!.message, /topic t has the timestamp 1769817600, which is 1970-01-21;/)
   assert.match(unitWarning('t', 1_769_817_600_000_000)!.message, /which is in the year 58053;/)
   assert.equal(unitWarning('t', NOW_MS), null)

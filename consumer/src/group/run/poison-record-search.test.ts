@@ -1,4 +1,4 @@
-/** The search for a record that ends processes, step by step: what is begun together, what is noted before it, what is given up. */
+/** The poison record search, step by step: its windows, the commits before them, and abandoned records. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { GroupPartition } from '../group-partition.ts'
@@ -42,13 +42,13 @@ class Search {
   }
 }
 
-test('a partition whose owner left in order costs nothing', () => {
+test('a partition whose owner left gracefully is not searched', () => {
   const search = new Search()
   assert.deepEqual(search.give(partitionWith(0, 10, null), 0, 2), [false, false])
   assert.deepEqual(search.log, [])
 })
 
-test('a long backlog goes in windows, up to the end that it had', async () => {
+test('a long backlog is handled in windows, up to its original end', async () => {
   const search = new Search()
   const partition = partitionWith(0, 250, { count: 1, endOffset: null, underWay: false })
   search.give(partition, 0, 252)
@@ -85,7 +85,7 @@ test('records of a window in which a member crashed are handled one by one, unti
   ])
 })
 
-test('records behind the place do not overtake those that wait for their note', async () => {
+test('records after the suspect range do not overtake those that wait for their window commit', async () => {
   const search = new Search()
   const partition = partitionWith(0, 1, { count: 1, endOffset: null, underWay: false })
   assert.deepEqual(search.give(partition, 0, 2), [true, true])
@@ -93,7 +93,7 @@ test('records behind the place do not overtake those that wait for their note', 
   assert.deepEqual(search.log, ['note 0:0..1 count 1', '0:0', '0:1 as usual', 'settle'])
 })
 
-test('what waits is given up with its partition', async () => {
+test('waiting records are abandoned with their partition', async () => {
   const search = new Search()
   const partition = partitionWith(0, 90, { count: 1, endOffset: null, underWay: false })
   search.give(partition, 0, 5)

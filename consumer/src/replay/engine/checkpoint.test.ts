@@ -1,4 +1,4 @@
-/** The checkpoint and its folder: what survives a power loss, what is refused. */
+/** The checkpoint and its directory: durability across a power loss, and validation. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { ReplayGap } from '../gap.ts'
@@ -57,7 +57,7 @@ function begun(files: FakeFiles): { folder: OutputFolder; header: Parameters<Out
   return { folder, header }
 }
 
-test('what was noted is there after a power loss', () => {
+test('appended entries survive a power loss', () => {
   const files = new FakeFiles()
   const { folder, header } = begun(files)
   folder.append(entry(1))
@@ -93,7 +93,7 @@ test('a line that is torn at any byte is truncated, and the journal continues af
   assert.equal(Journal.load(files, 'out')?.entries.length, 1)
 })
 
-test('damage elsewhere, and files that are no checkpoint, are CHECKPOINT_DAMAGED', () => {
+test('other corruption, and files that are not checkpoints, fail with CHECKPOINT_DAMAGED', () => {
   const files = new FakeFiles()
   const { folder } = begun(files)
   folder.append(entry(0))
@@ -116,7 +116,7 @@ test('damage elsewhere, and files that are no checkpoint, are CHECKPOINT_DAMAGED
   }
 })
 
-test('a folder that holds anything is not written to', () => {
+test('a non-empty directory is not written to', () => {
   const files = new FakeFiles()
   files.put('out/notes.txt', 'mine')
   for (const resume of [false, true]) {
@@ -137,7 +137,7 @@ test('a folder that holds anything is not written to', () => {
   assert.equal(new OutputFolder(unfinished, 'out', processes(2)).find(true), null, 'killed before it began')
 })
 
-test('a file that the checkpoint names must be there as it was', () => {
+test('a file that the checkpoint lists must exist with its original size', () => {
   const files = new FakeFiles()
   const { folder } = begun(files)
   folder.append({ ...entry(0), file: { path: 'topic=t/part=0/a.csv', bytes: 3, sha256: '' } })
@@ -162,7 +162,7 @@ test('a file that the checkpoint names must be there as it was', () => {
   assert.deepEqual(JSON.parse(files.text(`out/${SUMMARY_FILE}`)), summaryOf([]))
 })
 
-test('an output that is not whole has no mark of success, but one that says what is missing', () => {
+test('an incomplete output has no _SUCCESS, and _INCOMPLETE lists what is missing', () => {
   const files = new FakeFiles()
   const { folder } = begun(files)
   const place = { topic: 't', partition: 0, splitId: '', detail: '' }
@@ -189,7 +189,7 @@ function summaryOf(gaps: readonly ReplayGap[]): ReplaySummary {
   return summarize({ manifest, form: null, results: [result], resumedSplitCount: 0, ...times })
 }
 
-test('another topic, plan or form is CHECKPOINT_MISMATCH and says what differs', () => {
+test('another topic, plan or form fails with CHECKPOINT_MISMATCH, naming the difference', () => {
   const { header } = begun(new FakeFiles())
   const same = { format: 'csv', request: { from: '7d' } }
   checkSameReplay('out', header, header.manifest, same)
@@ -207,7 +207,7 @@ test('another topic, plan or form is CHECKPOINT_MISMATCH and says what differs',
   }
 })
 
-test('a folder belongs to the process that writes it, for as long as that lives', () => {
+test('a directory stays locked while the process that writes it is alive', () => {
   const files = new FakeFiles()
   const { folder } = begun(files)
   const other = new OutputFolder(files, 'out', processes(2, [1]))
@@ -221,7 +221,7 @@ test('a folder belongs to the process that writes it, for as long as that lives'
   assert.equal(new OutputFolder(files, 'out', processes(4, [3])).find(true)?.entries.length, 0)
 })
 
-test('a checkpoint whose lines are JSON and not what was written is damaged, not a defect', () => {
+test('a checkpoint with valid JSON of the wrong shape is reported as corrupt', () => {
   const files = new FakeFiles()
   const { folder } = begun(files)
   folder.append(entry(0))

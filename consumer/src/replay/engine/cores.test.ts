@@ -1,4 +1,4 @@
-/** The small parts of the engine that are functions of what they are given. */
+/** The pure parts of the replay engine. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -10,7 +10,7 @@ import { ProgressMeter } from './progress.ts'
 import { createRateLimit, RateLimiter } from './rate-limiter.ts'
 import { countsBy, fromPlainError, type SplitResult, toPlainError } from './thread-messages.ts'
 
-test('partitions take turns, each in order of offset, whatever the order given', () => {
+test('splits are ordered round-robin over partitions, and by offset within each', () => {
   const splits = [
     splitOf('t', 0, 0, 5),
     splitOf('t', 0, 5, 9),
@@ -26,7 +26,7 @@ test('partitions take turns, each in order of offset, whatever the order given',
   assert.deepEqual(orderSplits([]), [])
 })
 
-test('a rate is shared, and no more than a tenth of a second is saved up', () => {
+test('a rate limit is shared, and allows a burst of at most a tenth of a second', () => {
   let nowNs = 1_000_000_000n
   const limit = createRateLimit(1_000_000)
   const [one, other] = [new RateLimiter(limit, () => nowNs), new RateLimiter(limit, () => nowNs)]
@@ -67,7 +67,7 @@ test('progress counts finished and current splits, with recent rates and the tim
   assert.equal(new ProgressMeter([], 0).at(0).share, 1)
 })
 
-test('chunks come out in the order of the splits, each giving its credit back when it is done with', async () => {
+test('chunks are delivered in split order, and each returns its credit once it is taken', async () => {
   const splits = [splitOf('t', 0, 0, 1), splitOf('t', 1, 0, 1), splitOf('t', 0, 1, 2)]
   const chunks = new OrderedChunks(splits)
   const log: string[] = []
@@ -93,7 +93,7 @@ test('chunks come out in the order of the splits, each giving its credit back wh
   assert.deepEqual(log, ['a', 'taken a', 'b', 'taken b', 'end 0', 'c', 'taken c', 'end 1', 'e', 'taken e', 'end 0'])
 })
 
-test('errors cross between threads with all that they say', () => {
+test('errors keep all their fields when passed between threads', () => {
   const error = new StratalogError('OUTPUT_FAILED', 'full', {
     topic: 't',
     partition: 3,

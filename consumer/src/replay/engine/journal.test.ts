@@ -11,7 +11,7 @@ const COUNTS = { recordCount: 1, filteredCount: 0, rejectedCount: 0, missingCoun
 const entry = (splitId: string): JournalEntry =>
   ({ splitId, ...COUNTS, gaps: [], file: null, rejects: null }) as unknown as JournalEntry
 
-test('a journal whose disk was full for a moment takes no line behind the torn one, and is read afterwards', async (t) => {
+test('a journal appends nothing after a line torn by a full disk, and stays readable', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'stratalog-journal-'))
   t.after(() => rm(folder, { recursive: true }))
   let isFull = false

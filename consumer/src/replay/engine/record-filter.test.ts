@@ -1,4 +1,4 @@
-/** Which records a filter takes. */
+/** Record filter matching. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type RecordParts, record } from '../test/sink-records.ts'
@@ -28,7 +28,7 @@ test('keys by text and by pattern', () => {
   })
 })
 
-test('a filter that is misspelt or malformed is refused, and does not let everything pass', () => {
+test('a misspelled or malformed filter is rejected instead of matching everything', () => {
   const wrong: [object, string, RegExp][] = [
     [{ key: ['a'] }, 'INVALID_CONFIG', /no option key: did you mean keys/],
     [{ keys: 'abc' }, 'INVALID_CONFIG', /keys of filter of replay is "abc"; it must be a list/],

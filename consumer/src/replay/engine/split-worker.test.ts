@@ -49,7 +49,7 @@ function doneOf(messages: readonly FromWorker[]): SplitResult {
   return (last as Extract<FromWorker, { type: 'done' }>).result
 }
 
-test('a split becomes a file, and records that it does not hold in full another', async () => {
+test('a split is written to a file, and records that do not fit to a reject file', async () => {
   const { worker, messages, files } = await opened(setup({ kind: 'files', folder: 'out', form: CSV }))
   await worker.run(splitOf('t', 0, 1, 5), true)
   const { recordCount, rejectedCount, file, rejects, gaps } = doneOf(messages)
@@ -61,7 +61,7 @@ test('a split becomes a file, and records that it does not hold in full another'
   await worker.stop()
 })
 
-test('a split without records wanted leaves no file', async () => {
+test('a split without matching records leaves no file', async () => {
   const { worker, messages, files } = await opened(
     setup({ kind: 'files', folder: 'out', form: CSV }, { where: [{ path: ['n'], comparison: '>', operand: 100 }] }),
   )

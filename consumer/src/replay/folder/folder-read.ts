@@ -16,7 +16,7 @@ import { findBatch } from './header-walk.ts'
 import { openOrMissing, type PartitionState, partitionState } from './partition-bounds.ts'
 import { epochAt, type SegmentFile } from './partition-files.ts'
 import { resync } from './resync.ts'
-import { scanSegment } from './segment-scan.ts'
+import { type ScanOptions, scanSegment } from './segment-scan.ts'
 
 const KIB = 1024
 const CHUNK_BYTES_MAX = 1024 * KIB
@@ -53,7 +53,7 @@ export async function* readFolder(
       // The topic may have been created again before the file was opened.
       await checkTopic(folder, split)
       const nextBase = state.segments[index + 1]?.baseOffset ?? state.committedEnd
-      const range = { segment, endOffset: Math.min(nextBase, split.endOffset), nextBase, leastEpoch }
+      const range: SegmentRange = { segment, endOffset: Math.min(nextBase, split.endOffset), nextBase, leastEpoch }
       const aborted = new AbortedInFolder(state, position, nextBase)
       for await (const chunk of readSegment(file, split, { ...state, aborted }, range, position, options)) {
         position = chunk.nextOffset
@@ -130,7 +130,7 @@ async function* readSegment(
   let leaderEpoch = leastEpoch
   while (place.offset < endOffset) {
     let damage: { readonly position: number; readonly offset: number; readonly reason: string } | null = null
-    const scan = {
+    const scan: ScanOptions = {
       position: place.position,
       expectedOffset: place.offset,
       endOffset,

@@ -126,7 +126,7 @@ test('Parquet has raw bytes, and several row groups', async () => {
   }
 })
 
-test('Parquet says what JSON, text and UTC times are in both ways that it has', async () => {
+test('Parquet annotates JSON, text and UTC times with both logical and converted types', async () => {
   const { metadata } = await parquet(JSON_SCHEMA, GIVEN)
   const types = new Map(metadata.schema.map((each) => [each.name, [each.converted_type, each.logical_type]]))
   assert.deepEqual(types.get('j'), ['JSON', { type: 'JSON' }])
@@ -137,7 +137,7 @@ test('Parquet says what JSON, text and UTC times are in both ways that it has', 
   assert.deepEqual(types.get('_timestamp'), ['TIMESTAMP_MILLIS', utc])
 })
 
-test('Arrow says what JSON and UTC times are', async () => {
+test('Arrow annotates JSON and UTC times', async () => {
   const make = await loadArrow()
   const { bytes } = encodeAll((target) => make(target, JSON_SCHEMA, PLACE, 'none'), GIVEN)
   const { fields } = tableFromIPC(new Uint8Array(bytes)).schema

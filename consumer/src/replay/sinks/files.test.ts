@@ -1,4 +1,4 @@
-/** Files of a split: nothing has its final name before it is whole, and a full disk is an error that says so. */
+/** The files of a split: atomic renaming, checksums, and the error for a full disk. */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { test } from 'node:test'
@@ -11,7 +11,7 @@ import { PackedEncoder, unpackRecords } from './packed-records.ts'
 import { RejectFile } from './reject-file.ts'
 import { SplitFile } from './split-file.ts'
 
-test('a file has its name only when it is whole, synced and summed', () => {
+test('a file gets its final name only when it is complete, synced and checksummed', () => {
   const files = new FakeFiles()
   const file = new SplitFile(files, 'out', 'topic=t/part=0/a.csv')
   file.write(Buffer.from('one'))
@@ -39,7 +39,7 @@ test('a full disk is OUTPUT_FAILED with path and cause, and leaves nothing', () 
   assert.deepEqual(files.paths, [])
 })
 
-test('what does not fit has a file of its own, with the reason and all of the record', () => {
+test('a record that does not fit goes to the reject file in full, with the reason', () => {
   const files = new FakeFiles()
   const split = splitOf('t', 4, 10, 20)
   const rejects = new RejectFile(split, () => new SplitFile(files, 'out', rejectFilePath(split)))
@@ -60,7 +60,7 @@ test('what does not fit has a file of its own, with the reason and all of the re
   assert.equal(splitFilePath(split, '.parquet'), 'topic=t/part=4/00000000000000000010-00000000000000000020.parquet')
 })
 
-test('packed records come out as they went in', () => {
+test('packed records survive a round trip', () => {
   const bytes = fc.uint8Array({ maxLength: 40 }).map((array) => Buffer.from(array))
   const records = fc.array(
     fc.record(

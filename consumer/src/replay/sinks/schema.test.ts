@@ -1,4 +1,4 @@
-/** Columns: found, given, and what fits them. */
+/** Inferred and explicit columns, and the values that fit them. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { record } from '../test/sink-records.ts'
@@ -23,7 +23,7 @@ function shape(fields: readonly Column[], value: string | null): { reason: strin
   return { reason, row: shaper.row }
 }
 
-test('each field gets the narrowest type that holds its values, in the order of the first meeting', () => {
+test('each field gets the narrowest type that holds its values, in order of first appearance', () => {
   const first = '{"i":1,"d":1.5,"s":"x","b":true,"l":[1],"o":{},"n":null}'
   const all = { i: 'int64', d: 'double', s: 'string', b: 'boolean', l: 'json', o: 'json', n: 'string' }
   assert.deepEqual(inferred(first), all)
@@ -38,7 +38,7 @@ test('each field gets the narrowest type that holds its values, in the order of 
   assert.deepEqual(inferred('{"a":99999999999999999999}'), { a: 'string' }, 'beyond 64 bits')
 })
 
-test('a field gets a column of its own, whatever its name, and as tools compare names', () => {
+test('every field gets a column name that is unique, ignoring case', () => {
   const fields = ['', 'part', 'Part', '_offset', 'name', 'NAME', 'a.b, "c"', '__proto__', '\ud800', 'x'.repeat(5_000)]
   const named = nameColumns(
     fields.map((name) => ({ name, type: 'string' })),
@@ -96,7 +96,7 @@ test('data that fits no column goes to _rest, and is reported with its count and
   )
 })
 
-test('fields that were chosen are all that is wanted, and a field that is missing is null', () => {
+test('only chosen fields are written, and a missing field is null', () => {
   const schema: OutputSchema = { mode: 'json', fields: parseFields('a:int64'), place: false, chosen: true }
   const shaper = new RowShaper(schema, PLACE)
   const shaped = ['{"a":1,"b":2}', '{"b":2}'].map((value) => [shaper.shape(record({ value })), ...shaper.row])
@@ -107,7 +107,7 @@ test('fields that were chosen are all that is wanted, and a field that is missin
   assert.deepEqual(shaper.misfits.all, [])
 })
 
-test('one stray byte changes the look of one value', () => {
+test('one invalid byte changes the encoding of only that value', () => {
   const shaper = new RowShaper({ mode: 'text', fields: [], place: true }, PLACE)
   const values = ['caf\u00e9', Buffer.from('caf\xe9', 'latin1'), 'data:application/octet-stream;base64,AA==']
   const cells = values.map((value, offset) => {
@@ -123,7 +123,7 @@ test('one stray byte changes the look of one value', () => {
   )
 })
 
-test('misfits are bounded, and those of many pieces are one list', () => {
+test('misfits are bounded, and those of several splits are merged', () => {
   const log = new MisfitLog(PLACE)
   for (let index = 0; index < 5_000; index++) log.add('no-column', `f${index}`, index, () => '')
   assert.equal(log.all.length, 101)
@@ -145,7 +145,7 @@ test('integers keep every digit', () => {
   assert.match(shape(fields, '{"c":9007199254740993}').reason ?? '', /field c .* double/)
 })
 
-test('what the columns do not hold says why', () => {
+test('data that fits no column is reported with the reason', () => {
   const fields = parseFields('a:int64,b:boolean,t:timestamp,n:int32')
   const reasons: [string | null, RegExp][] = [
     ['{"a"', /not JSON/],
@@ -166,7 +166,7 @@ test('what the columns do not hold says why', () => {
   assert.deepEqual(fitting, { reason: null, row: [null, null, Date.UTC(2026, 0, 1), -5] })
 })
 
-test('times with a space, a fraction or a short zone are those that they say', () => {
+test('times with a space, a fraction or a short zone are parsed correctly', () => {
   const fields = parseFields('t:timestamp')
   const times = ['2026-01-31 12:00:00.5+0200', '2026-01-31T12:00-01:00', '0010-01-01 10:00Z', '2026-01-31']
   assert.deepEqual(
@@ -201,7 +201,7 @@ test('all values of a name that comes more than once are kept', () => {
   assert.equal(chosen.shape(record({ value: '{"a":1,"a":2,"c":"x"}' })), null)
 })
 
-test('a value with more levels than the stack holds is kept as text', () => {
+test('a value nested too deeply for the stack is kept as text', () => {
   const schema: OutputSchema = { mode: 'json', fields: parseFields('a:json'), place: true, rest: true }
   const shaper = new RowShaper(schema, PLACE)
   const value = `{"a":${'['.repeat(50_000)}${']'.repeat(50_000)}}`
@@ -210,13 +210,13 @@ test('a value with more levels than the stack holds is kept as text', () => {
   assert.match(shaper.misfits.all[0]?.detail ?? '', /nested too deeply/)
 })
 
-test('what every object inherits is no field', () => {
+test('inherited properties are not fields', () => {
   const fields = parseFields('constructor:string,__proto__:string,toString:string')
   assert.deepEqual(shape(fields, '{}'), { reason: null, row: [null, null, null] })
   assert.deepEqual(shape(fields, '{"constructor":"a","__proto__":"b"}').row, ['a', 'b', null])
 })
 
-test('columns of the place come first, and headers are JSON', () => {
+test('position columns come first, and headers are JSON', () => {
   const schema: OutputSchema = { mode: 'json', fields: parseFields('a'), place: true }
   const shaper = new RowShaper(schema, PLACE)
   const headers = [
@@ -233,7 +233,7 @@ test('columns of the place come first, and headers are JSON', () => {
   )
 })
 
-test('a wrong schema is refused by name', () => {
+test('an invalid schema is rejected, naming the column', () => {
   const check =
     (fields: readonly Column[], place = true) =>
     () =>

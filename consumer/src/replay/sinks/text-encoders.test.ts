@@ -1,4 +1,4 @@
-/** NDJSON and CSV against what other code makes of them, over any bytes. */
+/** NDJSON and CSV, compared with independent implementations for arbitrary bytes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { gunzipSync, zstdDecompressSync } from 'node:zlib'
@@ -50,7 +50,7 @@ function expectedLine({ offset, timestamp, key, value, headers }: LogRecord): st
   })
 }
 
-test('NDJSON is what JSON.stringify makes of the record, for any bytes', () => {
+test('NDJSON equals JSON.stringify of the record, for any bytes', () => {
   fc.assert(
     fc.property(records, (given) => {
       const { bytes: written } = encodeAll((target) => new NdjsonEncoder(target, PLACE, TEXT_SCHEMA), given)
@@ -99,7 +99,7 @@ function parseCsv(text: string): (string | null)[][] {
   return rows.slice(0, -1)
 }
 
-test('CSV comes back through a reader of RFC 4180', () => {
+test('CSV survives a round trip through an RFC 4180 reader', () => {
   const schema: OutputSchema = { mode: 'text', fields: [], place: true }
   const text = fc.option(fc.string({ unit: fc.constantFrom('a', '"', ',', '\n', '\r', 'é', ' ') }))
   fc.assert(
@@ -132,7 +132,7 @@ test('CSV has fields of JSON values, bytes as base64, and no second header in a 
   assert.equal(raw.bytes.toString(), '4,0,,/w==,"",\n')
 })
 
-test('CSV for a spreadsheet keeps text and digits as they are, and numbers numbers', () => {
+test('CSV for a spreadsheet preserves text and digits, and keeps numbers numeric', () => {
   const schema: OutputSchema = { mode: 'json', fields: parseFields('t,n:double,i:int64'), place: false }
   const texts = [
     '=1+1',
@@ -174,7 +174,7 @@ test('CSV for a spreadsheet keeps text and digits as they are, and numbers numbe
   assert.equal(exact.bytes.toString(), 't,n,i\n=1+1,,\n')
 })
 
-test('a CSV line is never empty: most readers would leave it out', () => {
+test('a CSV line is never empty, because most readers would skip it', () => {
   const schema: OutputSchema = { mode: 'json', fields: parseFields('a'), place: false }
   const { bytes: written } = encodeAll(
     (target) => new CsvEncoder(target, schema, CSV_PLACE, EXACT),

@@ -1,6 +1,5 @@
 /**
- * A file system in memory for tests of outputs: it can run full, and it can lose power, after which only what was synced is
- * there.
+ * An in-memory file system for output tests. It can simulate a full disk, and a power loss that keeps only synced data.
  */
 import type { OutputFiles } from '../sinks/output-files.ts'
 

@@ -92,7 +92,7 @@ describe('replay over worker threads', () => {
     .flat()
     .sort()
 
-  it('writes every record once, with checkpoint, summary and mark', async () => {
+  it('writes every record once, with checkpoint, summary and _SUCCESS', async () => {
     const dir = folder()
     const progress: number[] = []
     const summary = await run({
@@ -150,7 +150,7 @@ describe('replay over worker threads', () => {
     )
   })
 
-  it('refuses a checkpoint of another plan or form, and one that is damaged', async () => {
+  it('rejects a checkpoint of another plan or form, and a corrupt one', async () => {
     const dir = folder()
     await run({ sink: { kind: 'files', dir, format: 'ndjson' } })
     const other = await planReplay(source, { topics: ['orders'], from: { offset: 5 } })
@@ -163,7 +163,7 @@ describe('replay over worker threads', () => {
     await assert.rejects(resume({}), { code: 'CHECKPOINT_DAMAGED' })
   })
 
-  it('hands text out in order within each partition', async () => {
+  it('delivers text in order within each partition', async () => {
     let text = ''
     const sink = {
       kind: 'text',
@@ -190,7 +190,7 @@ describe('replay over worker threads', () => {
     })
   })
 
-  it('hands records out in the same order in every run, and resumes behind the last whole split', async () => {
+  it('delivers records in the same order in every run, and resumes after the last finished split', async () => {
     const dir = folder()
     const collect = (limit: number, seen: string[]): RecordSink => ({
       kind: 'records',
@@ -219,7 +219,7 @@ describe('replay over worker threads', () => {
     assert.deepEqual([...begun.slice(0, doneCount), ...rest], whole)
   })
 
-  it('plans by itself, limits the rate, and ends at once when it is stopped before', async () => {
+  it('creates its own plan, limits the rate, and ends immediately if already aborted', async () => {
     let count = 0
     const sink: RecordSink = {
       kind: 'records',
@@ -240,7 +240,7 @@ describe('replay over worker threads', () => {
     })
   })
 
-  it('an empty plan is done at once', async () => {
+  it('an empty plan completes immediately', async () => {
     const dir = folder()
     const empty = await planReplay(source, { topics: ['orders'], from: 'latest' })
     const summary = await run({ manifest: empty, sink: { kind: 'files', dir, format: 'parquet' } })

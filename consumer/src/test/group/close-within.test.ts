@@ -1,4 +1,7 @@
-/** `close` awaited by what it would wait for: it resolves at once, and the member leaves when that is done. */
+/**
+ * Awaiting `close` from code that it would wait for: it resolves immediately, and the member leaves when that code
+ * finishes.
+ */
 import assert from 'node:assert/strict'
 import { after, before, it } from 'node:test'
 import { completes, NEVER_MS } from '@stratalog/test-support'
@@ -41,7 +44,7 @@ async function open(group: string, options: Partial<SubscribeOptions> = {}): Pro
 }
 
 for (const [way, read] of Object.entries(WAYS)) {
-  it(`ends at once in ${way}, and commits the record there`, async () => {
+  it(`resolves immediately in ${way}, and commits the current record`, async () => {
     for (const whose of ['consumer', 'subscription'] as const) {
       const group = `${way}, ${whose}`
       const [consumer, subscription] = await open(group)
@@ -54,7 +57,7 @@ for (const [way, read] of Object.entries(WAYS)) {
   })
 }
 
-it('ends at once in onRevoked', async () => {
+it('resolves immediately in onRevoked', async () => {
   let close: Close = () => Promise.resolve()
   const [consumer, subscription] = await open('hook', { onRevoked: async () => void (await close()) })
   close = () => consumer.close()
@@ -62,7 +65,7 @@ it('ends at once in onRevoked', async () => {
   await completes(consumer.close(), 'close')
 })
 
-it('of the client under it ends at once too, in a handler and in a loop', async () => {
+it('of the underlying client also resolves immediately, in a handler and in a loop', async () => {
   for (const way of ['a handler', 'a loop over records']) {
     const [consumer, subscription] = await open(`client, ${way}`)
     await assert.rejects(

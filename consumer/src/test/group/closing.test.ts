@@ -8,7 +8,7 @@ import { GroupWorld, range, until } from './group-world.ts'
 
 const DEFAULT_CLOSE_MS = 30_000
 
-test('a member with a running handler closes in seconds while the broker is away', async () => {
+test('a member with a running handler closes in seconds while the broker is down', async () => {
   await using world = await GroupWorld.start(1)
   await using client = createClient({ bootstrap: world.broker.bootstrap })
   const consumer = createConsumer(client)
@@ -31,7 +31,7 @@ test('a member with a running handler closes in seconds while the broker is away
   await running
 })
 
-test('a close that gives a handler up in time settles run; a later call shortens the time', async () => {
+test('a close that times out on a handler settles run; a later call shortens the timeout', async () => {
   await using world = await GroupWorld.start(1)
   await using client = createClient({ bootstrap: world.broker.bootstrap })
   await using consumer = createConsumer(client)
@@ -58,7 +58,7 @@ test('a close that gives a handler up in time settles run; a later call shortens
   await assert.rejects(last.close({ timeoutMs: -1 }), { code: 'INVALID_CONFIG' })
 })
 
-test('a consumer passes the time for its close on to its member, and refuses one that is none', async () => {
+test('a consumer passes its close timeout to its member, and rejects an invalid one', async () => {
   await using world = await GroupWorld.start(1)
   await using client = createClient({ bootstrap: world.broker.bootstrap })
   const consumer = createConsumer(client)

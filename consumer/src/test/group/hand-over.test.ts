@@ -1,6 +1,6 @@
 /**
- * How partitions get from one member to the next: by heartbeats that the coordinator holds until something changes, so that
- * nothing waits for an interval. The intervals here are so long that what waits for one does not get done.
+ * Partition handover by long-polled heartbeats. The heartbeat intervals here are so long that a test fails if it waits
+ * for one.
  */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
@@ -51,7 +51,7 @@ function isSettled(members: readonly TestMember[]): boolean {
   return new Set(owned).size === PARTITION_COUNT && members.every((member) => member.owned.length === share)
 }
 
-it('does not wait for a heartbeat interval: members come, leave and are closed at once', async () => {
+it('does not wait for a heartbeat interval when members join, leave or close', async () => {
   await using world = await GroupWorld.start(6, INTERVAL_MS)
   const first = await world.join(PATIENT)
   await until(() => first.owned.length === 6, 'the first one has all')
@@ -66,7 +66,7 @@ it('does not wait for a heartbeat interval: members come, leave and are closed a
   await until(() => first.owned.length === 4 && third.owned.length === 4, 'they have the new partitions')
 })
 
-it('stays with its partitions when the broker goes with a heartbeat, and comes back', async () => {
+it('keeps its partitions when the broker restarts during a heartbeat', async () => {
   await using world = await GroupWorld.start(2, INTERVAL_MS, { 'shutdown.grace.ms': NEVER_MS })
   const events: string[] = []
   const member = await world.join({ ...PATIENT, onLost: () => void events.push('lost') })
@@ -78,7 +78,7 @@ it('stays with its partitions when the broker goes with a heartbeat, and comes b
   assert.deepEqual(events, [])
 })
 
-it('pauses partitions for no longer than their own way in a rolling restart of all members', async (t) => {
+it('pauses each partition only for its own handover in a rolling restart of all members', async (t) => {
   await using world = await GroupWorld.start(PARTITION_COUNT, INTERVAL_MS)
   const journal = new Journal()
   const running: Promise<void>[] = []

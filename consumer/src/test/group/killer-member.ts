@@ -1,6 +1,6 @@
 /**
- * A member in a process of its own, for tests of records that end it: `bootstrap concurrency maxDeliveries`. A record with the
- * value `kill` ends it without a word; of the others it says `handled PARTITION OFFSET` on its standard output.
+ * A member in its own process, for poison record tests. Arguments: `bootstrap concurrency maxDeliveries`. A record with
+ * the value `kill` kills it; for the others it prints `handled PARTITION OFFSET`.
  */
 import { createConsumer } from '../../index.ts'
 

@@ -1,4 +1,4 @@
-/** Records that end every process which handles them, with members that are processes of their own. */
+/** Poison records, which crash every process that handles them. Each member is a separate process. */
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'

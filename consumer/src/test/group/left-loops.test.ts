@@ -1,4 +1,4 @@
-/** Every way in which a loop can be left and begun again: nothing is skipped, and nothing that was done comes again. */
+/** Exiting and restarting a loop in every way: no record is skipped, and no processed record is redelivered. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import {
@@ -76,7 +76,7 @@ const fail = (): never => {
   throw new RangeError('the database is down')
 }
 
-describe('a loop that is left', () => {
+describe('a loop that exits early', () => {
   let world: GroupWorld
   let groupCount = 0
   before(async () => {
@@ -95,7 +95,7 @@ describe('a loop that is left', () => {
   for (const [view, repeated] of Object.entries(again)) {
     const all = [...range(0, LEFT_AT + 1), ...repeated, ...range(LEFT_AT + 1, COUNT)]
 
-    it(`over ${view} in a group: what it was left with comes again, unless it is said to be done`, async () => {
+    it(`over ${view} in a group: its last item is redelivered, unless it is marked as done`, async () => {
       const ways: [string, (subscription: GroupSubscription) => (record: ConsumerRecord) => boolean, number[]][] = [
         ['an error', () => fail, all],
         ['break', () => () => false, all],
@@ -137,7 +137,7 @@ describe('a loop that is left', () => {
     })
   }
 
-  it('over a Node stream by hand: what the stream had read ahead comes again', async () => {
+  it('over a Node stream with manual assignment: records that the stream read ahead are redelivered', async () => {
     await using consumer = createConsumer(world.client)
     for (const onLeave of ['done', 'again'] as const) {
       const subscription = await consumer.assign({ topics: ['t'], from: 'earliest', until: 'end' })
@@ -170,7 +170,7 @@ describe('a loop that is left', () => {
     assert.equal(await committed(subscription.group), COUNT)
   })
 
-  it('with a part of a batch done: the rest of it comes again, in any view', async () => {
+  it('with a partly processed batch: the rest is redelivered, in any view', async () => {
     for (const view of Object.keys(again)) {
       const subscription = await join()
       const leave: Visit = (record) => {
@@ -189,7 +189,7 @@ describe('a loop that is left', () => {
     }
   })
 
-  it('and a seek, a commit or a close behind it: each counts', async () => {
+  it('followed by a seek, a commit or a close: each takes effect', async () => {
     const subscription = await join()
     const leaveAt = (last: number) => VIEWS['records']!(subscription, ({ offset }) => offset !== last, {})
     const next = async (): Promise<number | undefined> => {
@@ -224,7 +224,7 @@ describe('a loop that is left', () => {
     assert.equal(value?.offset, 4)
   })
 
-  it('by run, for a handler that fails: nothing else that was handled comes again', async () => {
+  it('in run, because a handler fails: no other handled record is redelivered', async () => {
     const subscription = await join()
     const handled: number[] = []
     let isDown = true

@@ -1,4 +1,4 @@
-/** Members of a group at a real broker: who reads what, and what is read again. */
+/** Group members on a real broker: assignment, commits and redelivery. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { GroupsService } from '@stratalog/proto'
@@ -52,7 +52,7 @@ describe('one member', () => {
     assert.deepEqual(await take(second.subscription.records(), 4), range(6, 10))
   })
 
-  it('commits at intervals, and nothing that it is still at', async () => {
+  it('commits periodically, excluding records that are still being processed', async () => {
     await using world = await GroupWorld.start(1)
     await world.write(0, range(0, 10))
     const member = await world.join({ autoCommitIntervalMs: 20 })
@@ -65,7 +65,7 @@ describe('one member', () => {
     assert.deepEqual(await take(next.subscription.records(), 6), range(4, 10))
   })
 
-  it('commits by hand: records, offsets with metadata, everything that is processed', async () => {
+  it('commits manually: records, offsets with metadata, and all processed records', async () => {
     await using world = await GroupWorld.start(1)
     await world.write(0, range(0, 10))
     const { subscription } = await world.join({ autoCommit: false })
@@ -88,7 +88,7 @@ describe('one member', () => {
     await assert.rejects(subscription.commit(misspelt), { code: 'INVALID_CONFIG', message: /did you mean metadata/ })
   })
 
-  it('reads batches and partition streams, which count when the next one is asked for', async () => {
+  it('reads batches and partition streams, which count as processed when the next is requested', async () => {
     await using world = await GroupWorld.start(2)
     await world.write(0, range(0, 5))
     await world.write(1, range(5, 10))
@@ -118,7 +118,7 @@ describe('one member', () => {
     assert.deepEqual(await world.committed(2), [8, 8])
   })
 
-  it('begins where it says without a committed offset, and commits that place at once', async () => {
+  it('starts at its from position without a committed offset, and commits it immediately', async () => {
     await using world = await GroupWorld.start(1)
     await world.write(0, range(0, 5))
     const needing = await world.join({ from: 'committed' })
@@ -136,7 +136,7 @@ describe('one member', () => {
     assert.deepEqual(await take(next.subscription.records(), 1), [5])
   })
 
-  it('ends by a signal, in order', async () => {
+  it('closes gracefully on a signal', async () => {
     await using world = await GroupWorld.start(1)
     await world.write(0, range(0, 10))
     const ending = new AbortController()
@@ -159,7 +159,7 @@ describe('one member', () => {
 })
 
 describe('several members', () => {
-  it('share the partitions, hand over what moves, and read everything once', async () => {
+  it('share the partitions, hand over reassigned ones, and read every record once', async () => {
     await using world = await GroupWorld.start(6)
     const seen = new Map<string, number>()
     const handler = (record: ConsumerRecord): void => {

@@ -13,7 +13,7 @@ function keptLines(): { readonly lines: string[]; readonly logger: Logger } {
   return { lines, logger: { debug: () => {}, info: keep, warn: keep, error: keep } }
 }
 
-test('a topic that does not exist and a pattern that matches none are reported once, and when that is over', async () => {
+test('a missing topic and a pattern that matches none are reported once, and again when resolved', async () => {
   await using world = await GroupWorld.start(1)
   const { lines, logger } = keptLines()
   await using client = createClient({ bootstrap: world.broker.bootstrap, logger })

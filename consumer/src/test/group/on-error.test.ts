@@ -1,4 +1,4 @@
-/** What becomes of records whose handler throws: policies that a function chooses, what is not retried, dead-letter topics. */
+/** Records whose handler throws: policies chosen by a function, non-retriable errors, and dead-letter topics. */
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import type { ConsumerRecord, ErrorPolicy, PoisonedEvent } from '../../index.ts'
@@ -44,7 +44,7 @@ describe('onError as a function', () => {
     assert.deepEqual(await world.committed(1), [3])
   })
 
-  it('ends the run when it throws, or answers what is no policy', async () => {
+  it('ends the run when it throws, or returns an invalid policy', async () => {
     await using world = await GroupWorld.start(1)
     await world.write(0, [500])
     const { subscription } = await world.join()
@@ -63,8 +63,8 @@ describe('onError as a function', () => {
   })
 })
 
-describe('what cannot succeed', () => {
-  it('is not tried again: errors that say so, aborts, and records that cannot be deserialised', async () => {
+describe('a non-retriable failure', () => {
+  it('is not retried: errors marked as such, aborts, and records that cannot be deserialized', async () => {
     await using world = await GroupWorld.start(1)
     const errors = [
       Object.assign(new Error('permanently rejected'), { retriable: false }),
@@ -117,7 +117,7 @@ describe('what cannot succeed', () => {
 })
 
 describe('a dead-letter topic', () => {
-  it('is made when the run begins, as large as the largest source, never compacted', async () => {
+  it('is created when the run starts, as large as the largest source, and is never compacted', async () => {
     await using world = await GroupWorld.start(3)
     const { admin } = world.client
     const { subscription } = await world.join()
@@ -136,14 +136,14 @@ describe('a dead-letter topic', () => {
     await running
   })
 
-  it('that cannot be created is reported at once, with the command that creates it', async () => {
+  it('that cannot be created is reported immediately, with the command that creates it', async () => {
     await using world = await GroupWorld.start(1)
     const { subscription } = await world.join()
     const running = subscription.run({ handler: () => {}, onError: { deadLetter: 'no/topic' } })
     await assert.rejects(running, { code: 'INVALID_TOPIC', message: /dead-letter topic no\/topic does not exist/ })
   })
 
-  it('that a function names and that cannot be had loses no record', async () => {
+  it('that a function names and that cannot be created loses no record', async () => {
     await using world = await GroupWorld.start(1)
     await world.write(0, ['bad'])
     const { subscription } = await world.join()

@@ -1,4 +1,4 @@
-/** A group that has read everything has lost nothing, whatever retention takes before it comes again. */
+/** A group that has read everything loses nothing if retention deletes records before it returns. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'

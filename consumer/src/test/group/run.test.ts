@@ -18,7 +18,7 @@ class Gate {
 const textOf = (record: ConsumerRecord): string => String(record.value)
 
 describe('a run', () => {
-  it('begins nothing after a standstill of the process until the coordinator has answered', async () => {
+  it('starts no handler after a process pause until the coordinator has responded', async () => {
     await using world = await GroupWorld.start(1)
     await world.write(0, range(0, 20))
     const { subscription } = await world.join({ sessionTimeoutMs: 2_000 })
@@ -54,7 +54,7 @@ describe('a run', () => {
     await running
   })
 
-  it('handles keys side by side and each key in order, and commits without a gap', async () => {
+  it('handles keys concurrently and each key in order, and commits without a gap', async () => {
     await using world = await GroupWorld.start(1)
     const keys = ['a', 'b', 'c', 'd']
     await world.write(0, ['slow:0', ...range(0, 40).map((index) => `${keys[index % 4]}:${index}`)])
@@ -112,7 +112,7 @@ describe('a run', () => {
     await running
   })
 
-  it('hands a partition on after its running record, the commit and the hook, and nothing that waits is begun', async () => {
+  it('releases a partition after its running record, the commit and the hook, without starting waiting records', async () => {
     await using world = await GroupWorld.start(2)
     for (const partition of [0, 1]) await world.write(partition, range(0, 20))
     const trace: string[] = []
@@ -224,7 +224,7 @@ describe('a record that cannot be processed', () => {
     await running
   })
 
-  it('is tried again, with a wait between', async () => {
+  it('is retried with a backoff', async () => {
     await using world = await GroupWorld.start(1)
     await world.write(0, ['good:0'])
     const { subscription } = await world.join()
@@ -243,7 +243,7 @@ describe('a record that cannot be processed', () => {
     assert.deepEqual(await world.committed(1), [1])
   })
 
-  it('goes to the dead-letter topic with everything that it was, and why', async () => {
+  it('goes to the dead-letter topic with its content, origin and error', async () => {
     await using world = await GroupWorld.start(1)
     const { admin } = world.client
     await admin.createTopic({ name: 'dead', partitionCount: 1 })
@@ -302,7 +302,7 @@ describe('a handler that hangs', () => {
     await running
   })
 
-  it('has its partitions handed on when asked to, and comes back when it is done', async () => {
+  it('releases its partitions if so configured, and rejoins when it returns', async () => {
     await using world = await GroupWorld.start(2)
     await world.write(0, range(0, 3))
     const lost: string[] = []

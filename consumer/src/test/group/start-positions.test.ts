@@ -1,4 +1,7 @@
-/** Places given by a word: `latest` is the moment of the call, and `earliest` whatever there is when reading begins. */
+/**
+ * Symbolic start positions: `latest` is the end at the time of the call, and `earliest` the log start when reading
+ * begins.
+ */
 import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { type ConsumerRecord, createConsumer } from '../../index.ts'

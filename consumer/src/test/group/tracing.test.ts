@@ -1,4 +1,4 @@
-/** What subscribers of the consumer's tracing channels get. */
+/** The events that subscribers of the consumer's tracing channels receive. */
 import assert from 'node:assert/strict'
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { tracingChannel } from 'node:diagnostics_channel'

@@ -1,4 +1,4 @@
-/** Jobs that are put later: not before their time, once each, whatever happens to the broker in between. */
+/** Delayed jobs are delivered once each and never early, across broker failures. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
@@ -18,7 +18,7 @@ after(async () => {
   await broker?.[Symbol.asyncDispose]()
 })
 
-test('a job comes at its time, behind one that was put later', async () => {
+test('a delayed job is delivered when it is due, after one that was put later', async () => {
   await using jobs = createQueue<string>(client, 'reminders')
   await jobs.put('first')
   await (await jobs.take()).done()
@@ -34,7 +34,7 @@ test('a job comes at its time, behind one that was put later', async () => {
   assert.equal((await jobs.stats()).scheduled, 0)
 })
 
-test('one that is taken back does not come, and another one of the same id replaces it', async () => {
+test('a cancelled job is not delivered, and a job with the same id replaces a pending one', async () => {
   await using jobs = createQueue<string>(client, 'changes')
   const id = await jobs.put('cancelled', { delayMs: 5000 })
   await jobs.put('first', { delayMs: 100_000, id: 'x' })
@@ -47,7 +47,7 @@ test('one that is taken back does not come, and another one of the same id repla
   assert.equal(await jobs.take({ waitMs: 300 }), null)
 })
 
-test('a job is put once with its id, also at once', async () => {
+test('a job with an id is put only once, even without a delay', async () => {
   await using jobs = createQueue<string>(client, 'orders')
   const ids = await Promise.all(['one', 'again', 'and again'].map((value) => jobs.put(value, { id: 'order 7' })))
   assert.deepEqual(new Set(ids), new Set(['order 7']))
@@ -61,7 +61,7 @@ test('a job is put once with its id, also at once', async () => {
   assert.deepEqual(await jobs.stats().then(({ ready, scheduled }) => [ready, scheduled]), [0, 0])
 })
 
-test('by a calendar, in a time zone; what makes no sense is refused with its name', async () => {
+test('cron schedules support time zones; invalid options are rejected by name', async () => {
   await using jobs = createQueue<string>(client, 'reports')
   await jobs.put('each second', { cron: '* * * * * *', id: 'r' })
   for (let i = 0; i < 2; i++) await (await jobs.take()).done()
@@ -76,7 +76,7 @@ test('by a calendar, in a time zone; what makes no sense is refused with its nam
   for (const [options, message] of refusals) await assert.rejects(jobs.put('x', options), message)
 })
 
-test('a repeated job comes again until it is taken back', async () => {
+test('a recurring job is delivered until it is cancelled', async () => {
   await using jobs = createQueue<string>(client, 'ticks')
   await jobs.put('tick', { everyMs: 1000, id: 'tick' })
   for (let i = 0; i < 2; i++) await (await jobs.take()).done()
@@ -84,7 +84,7 @@ test('a repeated job comes again until it is taken back', async () => {
   assert.equal(await jobs.take({ waitMs: 1200 }), null)
 })
 
-test('thousands of them survive restarts while they come due, and each comes once', async () => {
+test('thousands of delayed jobs survive restarts as they become due, and each is delivered once', async () => {
   await using jobs = createQueue<number>(client, 'many')
   const count = 5000
   for (let i = 0; i < count; i += 1000) {

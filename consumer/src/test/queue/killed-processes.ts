@@ -1,4 +1,7 @@
-/** A process of its own, to be killed: `broker FOLDER PORT`, or `worker BOOTSTRAP`, which writes twice each job of `in` to `out`. */
+/**
+ * A separate process to be killed: `broker FOLDER PORT`, or `worker BOOTSTRAP`, which doubles each job of `in` and
+ * writes it to `out`.
+ */
 import { startTestBroker } from '@stratalog/broker/testing'
 import { createClient, createProducer } from '@stratalog/producer'
 import { createQueue } from '../../index.ts'

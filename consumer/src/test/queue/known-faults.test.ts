@@ -1,4 +1,7 @@
-/** Situations in which other queues have lost jobs, doubled them or stopped, with real brokers: the issues are named. */
+/**
+ * Scenarios in which other queue systems lost jobs, duplicated them or stalled, on real brokers. Each test cites the
+ * issue.
+ */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -66,7 +69,7 @@ test('all workers exceed their locks once, and then wait again', async () => {
 })
 
 // rabbitmq-server#6804
-test('five are taken, the connection drops, and they come in the same order', async () => {
+test('five taken jobs are redelivered in the same order after the connection drops', async () => {
   await using queue = createQueue<number>(client, 'order')
   await queue.putMany(numbers(10))
   const gone = createClient({ bootstrap: broker.bootstrap })
@@ -83,7 +86,7 @@ test('five are taken, the connection drops, and they come in the same order', as
 })
 
 // bullmq#3183
-test('a job of a worker that is blocked goes to another one, whose word counts', async () => {
+test('the job of a blocked worker goes to another worker, whose result counts', async () => {
   await using queue = createQueue<string>(client, 'blocked')
   await queue.put('a')
   const gate = new Int32Array(new SharedArrayBuffer(4))
@@ -101,7 +104,7 @@ test('a job of a worker that is blocked goes to another one, whose word counts',
 })
 
 // rabbitmq-server#8495
-test('a job that fails waits until there is room among the dead letters', async () => {
+test('a failed job waits until the dead-letter queue has capacity', async () => {
   await using queue = createQueue<string>(client, 'full')
   await queue.putMany(['first', 'second'])
   await client.admin.alterTopicConfig('full.dead', { set: { 'queue.max.records': '1' } })
@@ -116,7 +119,7 @@ test('a job that fails waits until there is room among the dead letters', async 
 })
 
 // rabbitmq-server#8495
-test('a job that fails is kept though the topic of the dead letters is missing', async () => {
+test('a failed job is kept although the dead-letter topic is missing', async () => {
   await using queue = createQueue<string>(client, 'nowhere')
   await queue.put('bad')
   await client.admin.deleteTopic('nowhere.dead')
@@ -126,7 +129,7 @@ test('a job that fails is kept though the topic of the dead letters is missing',
 })
 
 // nats-server#5482
-test('a job that was done right before a failover stays done, and saying so again does no harm', async () => {
+test('a job acknowledged just before a failover stays done, and a second acknowledgement is harmless', async () => {
   await using queue = createQueue<string>(client, 'twice')
   await queue.put('a')
   const start = { queue: 'twice' }
@@ -167,7 +170,7 @@ test('an urgent job that failed is urgent after a restart as well', async () => 
   assert.deepEqual([job.value, job.attempt], ['high', 3])
 })
 
-test('what another group has done stays until the queue has workers of its own', async () => {
+test('jobs that another group has completed are kept until the queue has its own workers', async () => {
   await using audit = createQueue<number>(client, 'audited', { group: 'audit' })
   await audit.putMany(numbers(10))
   const { topicId } = (await client.admin.describeTopics(['audited']))[0]!

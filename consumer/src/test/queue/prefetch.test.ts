@@ -1,4 +1,4 @@
-/** Workers that have jobs before there is room for them. */
+/** Workers that prefetch jobs beyond their concurrency. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
@@ -58,7 +58,7 @@ test('a quick worker that gets stuck keeps the job that it has begun, and others
   assert.deepEqual({ ready, taken }, { ready: 0, taken: 0 })
 })
 
-test('a worker that ends gives back what it has not begun, which is no attempt', async () => {
+test('a stopping worker returns unstarted jobs without using an attempt', async () => {
   await using queue = createQueue<number>(client, 'ended', { lockMs: 60_000 })
   await queue.putMany(Array.from({ length: 3000 }, (_, n) => n))
   // More often than a job may be tried.

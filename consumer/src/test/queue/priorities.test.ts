@@ -18,7 +18,7 @@ after(async () => {
   await broker?.[Symbol.asyncDispose]()
 })
 
-test('what is urgent overtakes what waits, and what is not comes now and then', async () => {
+test('high-priority jobs overtake waiting ones, and low-priority jobs are not starved', async () => {
   await using queue = createQueue<string>(client, 'mail')
   for (const priority of ['low', 'normal', 'high'] as const) {
     await queue.putMany(
@@ -47,7 +47,7 @@ test('what is urgent overtakes what waits, and what is not comes now and then', 
   assert.equal((await queue.take()).value, 'urgent')
 })
 
-test('what is urgent does not wait behind a long backlog', async () => {
+test('a high-priority job does not wait behind a long backlog', async () => {
   await using queue = createQueue<string>(client, 'backlog', { priorities: true })
   await queue.putMany(Array.from({ length: 2000 }, () => 'normal'))
   await (await queue.take()).done()
@@ -56,13 +56,13 @@ test('what is urgent does not wait behind a long backlog', async () => {
   assert.ok(next.some(({ value }) => value === 'urgent'))
 })
 
-test('a queue without priorities says so', async () => {
+test('a queue without priorities rejects a priority', async () => {
   await using queue = createQueue<string>(client, 'plain')
   await queue.put('x')
   await assert.rejects(queue.put('y', { priority: 'high' }), /'plain' was created without priorities/)
 })
 
-test('of workers that want to be alone only one gets jobs, and the next one when it has gone', async () => {
+test('only one exclusive worker gets jobs, and the next takes over when it stops', async () => {
   const names = ['a', 'b', 'c']
   const did: string[] = []
   await using queue = createQueue<number>(client, 'single')

@@ -1,4 +1,4 @@
-/** Work queues as their users meet them: one broker, several workers. */
+/** Work queues from end to end: one broker, several workers. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -59,7 +59,7 @@ test('workers share the jobs, each job is done once, and join waits for the last
   assert.ok([...done.values()].every((count) => count === 1))
 })
 
-test('a job whose handler throws comes again, and after the fifth attempt is with the dead letters, which can be put back', async () => {
+test('a job whose handler throws is redelivered, is dead-lettered after five attempts, and can be redriven', async () => {
   await using jobs = createQueue<string>(client, 'failing')
   const attempts: number[] = []
   const stop = new AbortController()
@@ -88,7 +88,7 @@ test('a job whose handler throws comes again, and after the fifth attempt is wit
   await again.done()
 })
 
-test('what a worker had goes to others when it is gone, at once', async () => {
+test('the jobs of a disconnected worker are redelivered immediately', async () => {
   const first = createQueue<string>(client, 'left', { lockMs: NEVER_MS })
   await using second = createQueue<string>(client, 'left')
   await first.put('x')
@@ -121,7 +121,7 @@ test('another group gets all jobs, a group that reads topics gets none, and purg
   })
 })
 
-test('jobs survive a restart: done ones stay done, others come again', async () => {
+test('jobs survive a restart: done ones stay done, others are redelivered', async () => {
   await using jobs = createQueue<number>(client, 'restarted')
   await jobs.putMany([1, 2, 3, 4])
   const taken = await jobs.take({ count: 3 })
@@ -146,7 +146,7 @@ test('a bounded queue blocks its producers until jobs are done and deleted', asy
   assert.equal((await jobs.take()).value, 11)
 })
 
-test('a job that is no longer worth doing goes to the dead letters', async () => {
+test('an expired job goes to the dead letters', async () => {
   await using jobs = createQueue<string>(client, 'late')
   await jobs.put('old', { ttlMs: 1 })
   await sleep(20)
@@ -170,7 +170,7 @@ test('the dead letter of a job that expires during its backoff names the last er
   assert.match((await jobs.dead.peek())[0]!.error.message, /^the job expired .*: no route$/)
 })
 
-test('takes that were given up get no jobs', async () => {
+test('cancelled takes get no jobs', async () => {
   await using jobs = createQueue<string>(client, 'given-up')
   for (let count = 0; count < 10; count++) {
     await assert.rejects(jobs.take({ signal: AbortSignal.timeout(10) }), { code: 'CANCELLED' })
@@ -204,7 +204,7 @@ test('a stopping worker withholds only the job in progress from other workers', 
   await jobs.join()
 })
 
-test('a job for a full queue waits for room as long as its caller does', async () => {
+test('a put into a full queue waits for capacity until its timeout', async () => {
   await using jobs = createQueue<string>(client, 'full')
   await jobs.put('first')
   await client.admin.alterTopicConfig('full', { set: { 'queue.max.records': '1' } })

@@ -1,4 +1,4 @@
-/** Callers that wait for what workers answer, at other brokers than the workers. */
+/** Request and response over a queue, with callers and workers connected to different brokers. */
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
@@ -30,7 +30,7 @@ function work<T>(name: string, options: WorkOptions<T>): () => Promise<void> {
   }
 }
 
-test('a request resolves with what the handler returns, each caller with its own answer', async () => {
+test('a request resolves with the result of the handler, and each caller gets its own response', async () => {
   await using squares = createQueue<number>(client, 'squares')
   const stop = work<number>('squares', { concurrency: 8, handler: ({ value }) => ({ square: value * value }) })
   const numbers = Array.from({ length: 100 }, (_, i) => i)
@@ -45,7 +45,7 @@ test('a request resolves with what the handler returns, each caller with its own
   await stop()
 })
 
-test('nothing, null and what is no JSON are answers, too', async () => {
+test('undefined, null and non-JSON results also produce responses', async () => {
   await using queue = createQueue<string>(client, 'odd')
   const answers: Record<string, unknown> = { nothing: undefined, null: null, big: 1n, long: 'x'.repeat(2 ** 20) }
   const stop = work<string>('odd', { handler: ({ value }) => answers[value] })
@@ -80,7 +80,7 @@ test('without a worker in time the request times out, and the job is done later'
   await assert.rejects(queue.request('x', { signal: AbortSignal.abort() }), { code: 'CANCELLED' })
 })
 
-test('another group that works on the queue does not answer', async () => {
+test('another group that works on the queue does not respond', async () => {
   await using queue = createQueue<string>(client, 'audited')
   await using audit = createQueue<string>(client, 'audited', { group: 'audit' })
   const end = new AbortController()
@@ -98,7 +98,7 @@ test('another group that works on the queue does not answer', async () => {
   await auditing
 })
 
-test('over HTTP the answer is the body', async () => {
+test('over HTTP the result is the response body', async () => {
   const stop = work<unknown>('http', { handler: ({ value }) => ({ got: value }) })
   const response = await fetch(`http://${broker.bootstrap}/v1/queues/http/request?timeoutMs=20000`, {
     method: 'POST',

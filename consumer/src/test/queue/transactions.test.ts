@@ -137,7 +137,7 @@ test('what a handler sends counts once, although handlers throw and brokers fail
   assert.deepEqual(await outputsOf('doubled'), range(0, 600))
 })
 
-test('a job whose output the cluster refuses fails alone, and a caller gets the answer after the commit', async () => {
+test('a job whose output the cluster rejects fails alone, and a caller gets its response after the commit', async () => {
   await client.admin.createTopic({ name: 'small', replicationFactor: 3, configs: { 'max.message.bytes': '2000' } })
   await using texts = createQueue<number>(client, 'texts')
   const stop = new AbortController()

@@ -1,4 +1,4 @@
-/** Replays of a real broker: from the cluster and from its data folder, while it runs and after. */
+/** Replays of a real broker: from the cluster and from its data directory, while it runs and after it has stopped. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
@@ -69,7 +69,7 @@ describe('a replay of a broker', () => {
     await broker?.[Symbol.asyncDispose]()
   })
 
-  it('reads the same from the cluster and from the folder of the running broker', async () => {
+  it('reads the same from the cluster and from the data directory of the running broker', async () => {
     const cluster = clusterSource(client)
     const folder = folderSource(broker.dataDir)
     await until(async () => {
@@ -91,7 +91,7 @@ describe('a replay of a broker', () => {
     }
   })
 
-  it('cuts on batch boundaries, into pieces with their hosts and epochs', async () => {
+  it('divides at batch boundaries, into splits with their hosts and epochs', async () => {
     const { splits } = await planReplay(clusterSource(client), {
       topics: ['numbers'],
       partitions: [1],
@@ -151,7 +151,7 @@ describe('a topic that changes after the plan', () => {
     }
   })
 
-  it('tells what was deleted in between, from either source', async () => {
+  it('reports records that were deleted in between, from either source', async () => {
     await using broker = await startTestBroker()
     await using client = createClient({ bootstrap: broker.bootstrap })
     await client.admin.createTopic({ name: 't' })
@@ -178,7 +178,7 @@ describe('a topic that changes after the plan', () => {
 })
 
 describe('the data directory of a running broker', () => {
-  it('gives what was committed while more is written, trimmed and rolled, and never anything else', async () => {
+  it('yields only committed records while the log is appended to, trimmed and rolled', async () => {
     await using broker = await startTestBroker({ settings: { 'retention.check.ms': 1_000 } })
     await using client = createClient({ bootstrap: broker.bootstrap })
     const configs = { 'segment.bytes': '1048576', 'retention.bytes': '2097152' }

@@ -77,7 +77,7 @@ describe('a split of a cluster', () => {
     await until(() => world.broker.openStreams === 0)
   })
 
-  it('ends at once when it is aborted', async () => {
+  it('ends immediately when it is aborted', async () => {
     const controller = new AbortController()
     world.broker.isSilent = true
     const reading = read(world.source(), splitOf(0, 10), { signal: controller.signal })
@@ -132,7 +132,7 @@ describe('a reader of a split', () => {
     assert.ok(world.broker.streamsOpened > 1)
   })
 
-  it('gives up in the end, with the last error', async () => {
+  it('eventually fails with the last error', async () => {
     await using world = await World.start(LONG)
     world.broker.startFault = () => new StratalogError('STORAGE_ERROR', 'the disk is away')
     const reading = read(world.source({ retryTimeoutMs: 300 }), splitOf(0, 200))
@@ -175,7 +175,7 @@ describe('a topic that is not what was planned', () => {
     })
   })
 
-  it('is an error with what is left when a part was deleted, or a gap on demand', async () => {
+  it('is an error with the remaining range when a part was deleted, or a gap on request', async () => {
     await using world = await World.start(LONG)
     world.broker.startFault = ({ offset = 0 }) =>
       (offset ?? 0) >= 73
@@ -213,7 +213,7 @@ describe('a batch that is corrupted in transit', () => {
     )
   })
 
-  it('takes nothing with it, whatever its header says, and may be the first, the last, or one of several', async () => {
+  it('affects no other batch, whatever its header contains and wherever it is', async () => {
     for (const damaged of [[0], [2], [0, 1], [1, 2], [0, 1, 2]]) {
       const log = buildLog([{ data: 3 }, { data: 4 }, { data: 2 }])
       // The low byte of lastOffsetDelta.

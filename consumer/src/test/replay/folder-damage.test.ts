@@ -10,7 +10,7 @@ import { LogFolder } from './log-folder.ts'
 import { readAll } from './replay-reading.ts'
 import { anyEpoch, checkpoint, simpleFolder, TOPICS } from './simple-folder.ts'
 
-describe('damage in a folder', () => {
+describe('corruption in a data directory', () => {
   it('stops with offset, file and position, or is skipped and reported; all valid records are read', async () => {
     const property = fc.asyncProperty(fc.nat(), fc.integer({ min: 1, max: 255 }), async (seed, mask) => {
       await using folder = await simpleFolder()
@@ -59,7 +59,7 @@ describe('damage in a folder', () => {
     await fc.assert(property, { numRuns: 80 })
   })
 
-  it('is a file that is missing or cut short', async () => {
+  it('includes a missing or truncated file', async () => {
     await using folder = await simpleFolder()
     const source = folderSource(folder.dataDir)
     const manifest = await planReplay(source, { ...TOPICS, splits: 1 })
@@ -86,7 +86,7 @@ describe('damage in a folder', () => {
     )
   })
 
-  it('is known before anything is read where the checkpoints name files that are not there', async () => {
+  it('is detected before reading if the checkpoints list missing files', async () => {
     await using folder = await simpleFolder()
     const paths = [...new Set(folder.batches.map(({ path }) => path))]
     const facts = {
@@ -131,7 +131,7 @@ describe('damage in a folder', () => {
     assert.deepEqual(await source.offsetsForTime([question]), [202])
   })
 
-  it('is the folder of a partition that the broker has noted', async () => {
+  it('includes the missing directory of a partition that the broker has recorded', async () => {
     await using folder = await simpleFolder()
     const { topic, topicId } = folder
     const notes = [0, 1].map((partition) =>
@@ -151,7 +151,7 @@ describe('damage in a folder', () => {
     assert.equal(chosen.topics[0]!.partitions.length, 1)
   })
 
-  it('is records that do not decode although their CRC is right', async () => {
+  it('includes records that do not decode despite a valid CRC', async () => {
     await using folder = await LogFolder.create()
     folder.appendNumbers(10)
     folder.append({ records: [{ delta: 0, timestamp: 1, value: 'a'.repeat(50) }], spanCount: 5 })
@@ -175,7 +175,7 @@ describe('damage in a folder', () => {
     )
   })
 
-  it('is not taken for it when it lies outside of what is read', async () => {
+  it('is ignored when it lies outside of the range that is read', async () => {
     await using folder = await simpleFolder()
     await appendFile(folder.batches.at(-1)!.path, Buffer.alloc(1_000, 9))
     const first = folder.batches[1]!

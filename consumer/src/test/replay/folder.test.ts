@@ -1,4 +1,4 @@
-/** Planning and reading from a folder of segment files, without a broker. */
+/** Planning and reading from a directory of segment files, without a broker. */
 import assert from 'node:assert/strict'
 import { readdir, readFile, rm, stat, unlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -9,7 +9,7 @@ import { LogFolder, noteOf } from './log-folder.ts'
 import { read, readAll } from './replay-reading.ts'
 import { CODECS, checkpoint, simpleFolder, TOPICS } from './simple-folder.ts'
 
-describe('a folder', () => {
+describe('a data directory', () => {
   it('is planned and read for any log content: each record once, and every gap reported with its cause', async () => {
     const step = fc.oneof(
       {
@@ -65,7 +65,7 @@ describe('a folder', () => {
     await fc.assert(property, { numRuns: 60 })
   })
 
-  it('is cut into pieces of about equal bytes on batch boundaries, which do not change', async () => {
+  it('is divided deterministically into splits of about equal size at batch boundaries', async () => {
     await using folder = await simpleFolder(60)
     const source = folderSource(folder.dataDir)
     const manifest = await planReplay(source, { ...TOPICS, splits: 6 })
@@ -160,8 +160,8 @@ describe('a filter by time', () => {
   })
 })
 
-describe('what a folder does not vouch for', () => {
-  it('is not read: nothing behind the committed end, half-written or whole', async () => {
+describe('data that is not known to be committed', () => {
+  it('is not read beyond the committed end, whether partly or fully written', async () => {
     await using folder = await simpleFolder()
     const committedEnd = folder.endOffset
     folder.appendNumbers(5)
@@ -177,7 +177,7 @@ describe('what a folder does not vouch for', () => {
     )
   })
 
-  it('is refused without a note of what is committed, and read up to the sound end only on demand', async () => {
+  it('is rejected without a committed offsets file, and read to the last valid batch only on request', async () => {
     await using folder = await simpleFolder()
     const half = Buffer.alloc(61)
     half.writeInt32BE(500, 8)
@@ -194,7 +194,7 @@ describe('what a folder does not vouch for', () => {
     assert.deepEqual(records, folder.records)
   })
 
-  it('is an error where the plan wants more than the copy has', async () => {
+  it('is an error if the plan extends beyond the copy', async () => {
     await using folder = await simpleFolder()
     const manifest = await planReplay(folderSource(folder.dataDir), TOPICS)
     const { topic, topicId } = folder
@@ -209,8 +209,8 @@ describe('what a folder does not vouch for', () => {
   })
 })
 
-describe('a copy that is younger than the note of another one before it', () => {
-  it('ends where it ends, cleanly, unless it is known to have been longer', async () => {
+describe('a replica that is newer than the committed offsets of its predecessor', () => {
+  it('ends at its last complete batch, unless it is known to have been longer', async () => {
     await using folder = await simpleFolder()
     const source = folderSource(folder.dataDir)
     const manifest = await planReplay(source, TOPICS)
@@ -282,7 +282,7 @@ describe('a topic that is not the one planned', () => {
 })
 
 describe('retention that overtakes a reader', () => {
-  it('is an error with what is left, or a gap on demand', async () => {
+  it('is an error with the remaining range, or a gap on request', async () => {
     await using folder = await simpleFolder()
     const source = folderSource(folder.dataDir)
     const manifest = await planReplay(source, { ...TOPICS, splits: 1 })
@@ -309,7 +309,7 @@ describe('retention that overtakes a reader', () => {
     assert.deepEqual([none.records, none.gaps.map(({ missingCount }) => missingCount)], [[], [303]])
   })
 
-  it('does not touch a file that is open, and is met at the next one', async () => {
+  it('does not affect an open file, and is detected at the next one', async () => {
     await using folder = await simpleFolder()
     const source = folderSource(folder.dataDir)
     const [split] = (await planReplay(source, { ...TOPICS, splits: 1 })).splits

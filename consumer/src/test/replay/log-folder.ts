@@ -1,6 +1,6 @@
 /**
- * A broker's data directory built by hand, and a model of what is in it: batches of all codecs, thinned by compaction,
- * emptied by it, control batches, several segments with their indexes.
+ * A synthetic broker data directory and a model of its content: batches of all codecs, partly or fully compacted
+ * batches, control batches, and several segments with their indexes.
  */
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-/** A split worker gives the same in a thread of its own and, where a bundler left no file for one, in the main thread. */
+/** A split worker produces the same output in a worker thread and, when bundled, in the main thread. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { folderSource, planReplay } from '../../index.ts'

@@ -39,20 +39,20 @@ function attempts(behaviours: readonly Behaviour[]) {
   return { call, asked, begun }
 }
 
-test('the first broker that answers is the only one that is asked', async () => {
+test('only the first broker is called if it responds', async () => {
   const { call, asked } = attempts(['answers', 'answers', 'answers'])
   assert.deepEqual(await call(true), { response: 1, broker: brokers[0] })
   assert.deepEqual(asked, [1])
 })
 
-test('a silent broker does not hold up a call that changes nothing', async () => {
+test('a silent broker does not delay an idempotent call', async () => {
   const { call, begun } = attempts(['silent', 'answers', 'answers'])
   const outcome = await call(true)
   assert.ok('response' in outcome && outcome.response === 2)
   assert.deepEqual(begun, [1, 2])
 })
 
-test('a call that changes something waits for the broker that has it, and passes those that cannot be reached', async () => {
+test('a mutating call waits for the broker that received it, and skips unreachable ones', async () => {
   const slow = attempts(['connects-slowly', { fails: 'BROKER_NOT_AVAILABLE', sent: false }, 'answers'])
   const outcome = await slow.call(false)
   assert.ok('response' in outcome && outcome.response === 3)

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
 import { BrokerList } from './broker-list.ts'
 
-test('brokers are asked for soon, again after a failure, then rarely, and never by a closed client', async ({
+test('the broker list is refreshed soon, again after a failure, then rarely, and never after close', async ({
   mock,
 }) => {
   mock.timers.enable({ apis: ['setTimeout'] })
@@ -29,7 +29,7 @@ test('brokers are asked for soon, again after a failure, then rarely, and never 
   assert.equal(await after(3_600_000), 3)
 })
 
-test('a client that has asked for a topic knows the brokers', async ({ mock }) => {
+test('a client that has fetched topic metadata needs no initial refresh', async ({ mock }) => {
   mock.timers.enable({ apis: ['setTimeout'] })
   let askedCount = 0
   const refresh = async (): Promise<void> => {

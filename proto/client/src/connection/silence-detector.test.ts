@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { SilenceDetector, WATCH_TICK_MS } from './silence-detector.ts'
+import { SilenceDetector, type SilenceLimits, WATCH_TICK_MS } from './silence-detector.ts'
 
-const LIMITS = { brokerMs: 10_000, smallLineMs: 30_000 }
+const LIMITS: SilenceLimits = { brokerMs: 10_000, smallLineMs: 30_000 }
 
 function line(broker: string, isSmall: boolean) {
   const made = { broker, isSmall, count: 0, receivedBytes: () => made.count }
@@ -26,7 +26,7 @@ function pass<Line extends ReturnType<typeof line>>(
   return found
 }
 
-test('a broker that is silent on every connection is dead at the limit, and asked before', () => {
+test('a broker that is silent on every connection is probed, and counts as dead at the limit', () => {
   const watch = new SilenceDetector<ReturnType<typeof line>>(LIMITS)
   const [produce, other] = [line('a:1', false), line('b:1', false)]
   watch.add(produce)
@@ -37,7 +37,7 @@ test('a broker that is silent on every connection is dead at the limit, and aske
   assert.equal(watch.silentMs('b:1'), 0)
 })
 
-test('connections to one broker speak for each other, so a long upload is no silence', () => {
+test('data on any connection to a broker counts for all, so a long upload is not silence', () => {
   const watch = new SilenceDetector<ReturnType<typeof line>>(LIMITS)
   const [produce, call] = [line('a:1', false), line('a:1', true)]
   watch.add(produce)
@@ -46,7 +46,7 @@ test('connections to one broker speak for each other, so a long upload is no sil
   assert.equal(dead.size + doubtful.size, 0)
 })
 
-test('a small connection that was forgotten on the way is given up though its broker lives', () => {
+test('a small-message connection dropped by a middlebox is closed although its broker is alive', () => {
   const watch = new SilenceDetector<ReturnType<typeof line>>(LIMITS)
   const [fetch, call] = [line('a:1', false), line('a:1', true)]
   watch.add(fetch)
@@ -54,7 +54,7 @@ test('a small connection that was forgotten on the way is given up though its br
   assert.deepEqual([...pass(watch, 0, 40_000, [fetch]).dead], [[call, 30_000]])
 })
 
-test('a process that stood still does not take that for silence', () => {
+test('a process pause does not count as silence', () => {
   const watch = new SilenceDetector<ReturnType<typeof line>>(LIMITS)
   watch.add(line('a:1', false))
   watch.tick(0)

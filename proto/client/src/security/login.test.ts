@@ -12,7 +12,7 @@ function tokenFor(seconds: number, name: string): string {
 
 const headerOf = async (login: ClientLogin) => String((await login.metadata()).get('authorization')[0])
 
-test('credentials are complete or refused, and never shown', () => {
+test('incomplete credentials are rejected, and never appear in errors', () => {
   const wrong: unknown[] = [
     { user: 'alice' },
     { user: 'alice', password: '' },
@@ -36,7 +36,7 @@ test('credentials are complete or refused, and never shown', () => {
   assert.doesNotMatch(inspect(options, { depth: 9 }) + JSON.stringify(options), /hunter2/)
 })
 
-test('a token is renewed before it ends, and the old one is used while that fails', async () => {
+test('a token is renewed before it expires, and the old one is used while renewal fails', async () => {
   let answer: () => Promise<Credentials> = async () => ({ token: tokenFor(600, 'long') })
   let askedCount = 0
   const login = new ClientLogin(() => {
@@ -60,12 +60,12 @@ test('a token is renewed before it ends, and the old one is used while that fail
   assert.equal(await headerOf(hasty), 'Bearer next')
 })
 
-test('a function that fails is named with its reason', async () => {
+test('a failing credentials provider is reported with its reason', async () => {
   const login = new ClientLogin(() => Promise.reject(new Error('no route to the identity provider')))
   await assert.rejects(headerOf(login), { code: 'SASL_AUTHENTICATION_FAILED', message: /auth.*no route/ })
 })
 
-test('the environment describes one cluster: its login goes nowhere else', () => {
+test('credentials from the environment are never sent to another cluster', () => {
   const environment = { STRATALOG_BOOTSTRAP: 'a:1', STRATALOG_USER: 'alice', STRATALOG_PASSWORD: 'x' }
   assert.notEqual(resolveClientOptions({}, environment).login, null)
   assert.equal(resolveClientOptions({ bootstrap: 'b:1' }, environment).login, null)

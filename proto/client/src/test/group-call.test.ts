@@ -1,4 +1,4 @@
-/** Finding a group's coordinator, and following it: two servers on loopback that say what brokers say. */
+/** Coordinator lookup and redirects, with two mock brokers on loopback. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Metadata, type sendUnaryData } from '@grpc/grpc-js'
@@ -79,7 +79,7 @@ class Coordinators implements AsyncDisposable {
   }
 }
 
-test('a coordinator is looked for once, and followed where it says', async () => {
+test('a coordinator is looked up once, and its redirects are followed', async () => {
   await using coordinators = await Coordinators.start()
   await using client = createClient({ bootstrap: coordinators.bootstrap })
   await client.admin.deleteGroup('g')
@@ -92,7 +92,7 @@ test('a coordinator is looked for once, and followed where it says', async () =>
   assert.equal(client.groups.peekCoordinator('other'), null)
 })
 
-test('groups that were listed are asked of their coordinator at once, when its address is known', async () => {
+test('calls for listed groups go directly to their coordinator if its address is known', async () => {
   await using coordinators = await Coordinators.start()
   await using client = createClient({ bootstrap: coordinators.bootstrap })
   await client.admin.listGroups()
@@ -119,7 +119,7 @@ test('a coordinator that loads its groups is waited for, until the deadline', as
   assert.ok(coordinators.trace.length < 20, `${coordinators.trace.length} attempts in 200 ms`)
 })
 
-test('what may have been done is done again only where that changes nothing', async () => {
+test('a call with an unknown outcome is retried only if it is idempotent', async () => {
   await using coordinators = await Coordinators.start()
   await using client = createClient({ bootstrap: coordinators.bootstrap })
   coordinators.refusals.push('SHUTTING_DOWN')

@@ -1,4 +1,4 @@
-/** Commits of several groups at the same time: a server on loopback that answers as brokers do. */
+/** Concurrent commits of several groups, with a mock broker on loopback. */
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import type { sendUnaryData } from '@grpc/grpc-js'
@@ -66,7 +66,7 @@ async function commit(
   return answer!.offset
 }
 
-test('groups that commit at the same time share a call, and what comes meanwhile goes with the next', async (t) => {
+test('concurrent commits share a call, and those that arrive meanwhile share the next', async (t) => {
   const held: (() => void)[] = []
   let isHeld = false
   const coordinator = await start(t, {
@@ -96,7 +96,7 @@ test('groups that commit at the same time share a call, and what comes meanwhile
   assert.deepEqual(coordinator.calls, [['a'], ['b', 'c']])
 })
 
-test('a group that is refused, or whose caller waits no more, leaves the others their answers', async (t) => {
+test('a rejected or cancelled commit does not affect the results of the others', async (t) => {
   const coordinator = await start(t, {
     answer: ({ groupId, offsets }) => {
       if (groupId !== 'b') return { offsets }
@@ -110,7 +110,7 @@ test('a group that is refused, or whose caller waits no more, leaves the others 
   )
 })
 
-test('a call that is not answered holds up no later commits, and ends at its deadline', async (t) => {
+test('a call without a response does not block later commits, and ends at its deadline', async (t) => {
   const coordinator = await start(t, {
     answer: (request) => (request.groupId === 'stuck' ? new Promise<never>(() => {}) : committed(request)),
   })

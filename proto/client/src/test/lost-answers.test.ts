@@ -1,4 +1,4 @@
-/** Changes whose answer is lost after the broker has carried them out. */
+/** Changes whose response is lost after the broker has applied them. */
 import assert from 'node:assert/strict'
 import { connect, createServer, type Socket } from 'node:net'
 import { type TestContext, test } from 'node:test'
@@ -49,7 +49,7 @@ async function until(holds: () => Promise<boolean>): Promise<void> {
   }
 }
 
-test('a change that was carried out and whose answer was lost is answered when it is asked for again', async (t) => {
+test('an applied change whose response was lost succeeds when it is retried', async (t) => {
   await using broker = await startTestBroker()
   const line = new Line()
   await using client = createClient({ bootstrap: await line.open(t, Number(broker.bootstrap.split(':')[1])) })
@@ -83,7 +83,7 @@ test('a change that was carried out and whose answer was lost is answered when i
   assert.deepEqual(await watcher.admin.listTopics(), [])
 })
 
-test('a change under an id that was given is made once; an id that cannot be is refused', async () => {
+test('a change with a command id is applied once; an invalid id is rejected', async () => {
   await using broker = await startTestBroker()
   await using client = createClient({ bootstrap: broker.bootstrap })
   const request = { name: 'orders', partitionCount: 1, commandId: 'made-up-by-the-test' }

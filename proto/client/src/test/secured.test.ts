@@ -48,7 +48,7 @@ function refusal(code: 'SASL_AUTHENTICATION_FAILED' | 'SESSION_ENDED'): Partial<
   return { code: 16, details: code, metadata }
 }
 
-test('a client trusts brokers of its authority only, by the name that it connects to', async () => {
+test('a client trusts only brokers with a certificate from its CA for the host name that it connects to', async () => {
   const server = await startSecured(whoCalls)
   const call = async (options: object): Promise<string | null | undefined> => {
     await using client = createClient({ bootstrap: server.bootstrap, ...options })
@@ -68,7 +68,7 @@ test('a client trusts brokers of its authority only, by the name that it connect
   }
 })
 
-test('a client shows its certificate', async () => {
+test('a client presents its certificate', async () => {
   const pair = { private_key: Buffer.from(broker.key), cert_chain: Buffer.from(broker.certificate) }
   const server = await startWireServer([whoCalls], 0, ServerCredentials.createSsl(Buffer.from(ca), [pair], true))
   const { certificate: cert, key } = issueClientCertificate(authority, { name: 'carol' })
@@ -80,7 +80,7 @@ test('a client shows its certificate', async () => {
   }
 })
 
-test('a client logs in over a connection that it only may need, once', async () => {
+test('a client authenticates once on a connection that it opens in advance', async () => {
   const logins: unknown[] = []
   const server = await startSecured({
     method: HealthService.check,

@@ -1,4 +1,4 @@
-/** Brokers that go silent without closing a connection: lines that are cut. */
+/** Brokers that go silent without closing the connection, as when a link is cut. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type SlowLine, startDistantBroker } from '@stratalog/broker/testing'
@@ -20,7 +20,7 @@ async function idleFor(line: SlowLine, count: number): Promise<void> {
   }
 }
 
-test('a line that is cut ends streams and calls within the silence that is allowed', async () => {
+test('a cut link ends streams and calls within the silence timeout', async () => {
   await using broker = await startDistantBroker({ bytesPerSecond: 0, delayMs: 1 })
   const { bootstrap, line } = broker
   await using client = createClient({ bootstrap, silenceTimeoutMs: 3_000 })

@@ -6,7 +6,7 @@ import { MetadataService } from '@stratalog/proto'
 import { createClient } from '../client.ts'
 import { afterReading, startDeadline } from '../deadline.ts'
 
-test('an answer that has arrived counts before the deadline that passed while the process stood still', async () => {
+test('a response that has arrived wins over a deadline that passed during a process pause', async () => {
   await using broker = await startBrokerThread()
   await using client = createClient({ bootstrap: broker.bootstrap })
   await client.admin.describeCluster()
@@ -17,7 +17,7 @@ test('an answer that has arrived counts before the deadline that passed while th
   }
 })
 
-test('a deadline is over in time, a late one a moment later, and a cancelled one never', async () => {
+test('a deadline expires on time, a late one after a grace period, and a cancelled one never', async () => {
   const startedMs = performance.now()
   await new Promise<void>((resolve) => startDeadline(20, resolve))
   assert.ok(performance.now() - startedMs >= 19)

@@ -40,7 +40,7 @@ function acknowledge(call: ProduceCall): void {
   call.on('error', () => {})
 }
 
-test('a call answers, and the error in a trailer becomes the broker`s own', async () => {
+test('a call returns its response, and an error in a trailer becomes the error of the broker', async () => {
   const error = new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', 'topic nope does not exist', { topic: 'nope' })
   const metadata = new Metadata()
   metadata.set(STATUS_DETAILS_KEY, encodeStatusDetails(error))
@@ -80,7 +80,7 @@ test('a call ends at its deadline, at its signal, and when the client is closed'
   }
 })
 
-test('a broker that is down is named; the next of the list is asked instead', async () => {
+test('a broker that is down is named in the error; the next one in the list is tried instead', async () => {
   const server = await startWireServer([answers])
   const port = await closedPort()
   await using lonely = createClient({ bootstrap: `127.0.0.1:${port}` })
@@ -94,7 +94,7 @@ test('a broker that is down is named; the next of the list is asked instead', as
   server.stop()
 })
 
-test('a host that accepts and says nothing fails within connectTimeoutMs', async () => {
+test('a host that accepts but never responds fails within connectTimeoutMs', async () => {
   const sockets = new Set<Socket>()
   const mute = createServer((socket) => {
     sockets.add(socket.resume())
@@ -169,7 +169,7 @@ test('each frame is reported once and can be freed when the broker has responded
   server.stop()
 })
 
-test('a broken stream says so once, and the same client reaches the broker when it is back', async () => {
+test('a broken stream reports its end once, and the same client reconnects when the broker is back', async () => {
   let server = await startWireServer([answers, { method: produceStream, handler: acknowledge }])
   await using client = createClient({ bootstrap: server.bootstrap })
   assert.equal((await client.call(describeCluster, {})).clusterId, 'one')
