@@ -1,5 +1,5 @@
 /**
- * A log in memory that implements the RaftStorage port, for tests and examples.
+ * An in-memory implementation of RaftStorage, for tests and examples.
  * Invariant: entries are contiguous from `startPosition`; `write` applies a persist request whole. Durability: none.
  */
 import { type ConfState, confStateOf } from './core/conf-change.ts'
@@ -36,7 +36,7 @@ export class MemoryStorage<D> implements RaftStorage<D> {
     this.#confPosition = this.#start
   }
 
-  /** Shares nothing mutable: the state that a crash now would leave. */
+  /** Returns an independent copy, which represents the state after a crash at this moment. */
   clone(): MemoryStorage<D> {
     const copy = new MemoryStorage<D>({ confState: this.#confState, start: this.#start, startTerm: this.#startTerm })
     copy.hardState = this.hardState
@@ -105,7 +105,7 @@ export class MemoryStorage<D> implements RaftStorage<D> {
 
   /** Drops everything at and after a boundary. */
   truncateTo(position: Position): void {
-    invariant(this.boundaryAtOrBelow(position) === position, () => `${position} is no boundary`)
+    invariant(this.boundaryAtOrBelow(position) === position, () => `${position} is not an entry boundary`)
     this.#entries.length = this.#indexFrom(position)
   }
 
@@ -137,7 +137,7 @@ export class MemoryStorage<D> implements RaftStorage<D> {
     if (position <= this.#start) return
     const term = this.termAt(position)
     invariant(typeof term === 'number', () => `cannot compact to ${position}: ${String(term)}`)
-    invariant(this.boundaryAtOrBelow(position) === position, () => `${position} is no boundary`)
+    invariant(this.boundaryAtOrBelow(position) === position, () => `${position} is not an entry boundary`)
     this.#entries = this.#entries.slice(this.#indexFrom(position))
     this.#start = position
     this.#startTerm = term

@@ -2,7 +2,7 @@
  * The public API of raft-ts: one node of one Raft group, as a synchronous state machine.
  *
  * Inputs are calls (a tick, a message, a proposal, a finished write); outputs are collected in a {@link Ready}. There
- * is no I/O, clock, timer, promise or randomness. The shell's loop:
+ * is no I/O, clock, timer, promise or randomness. The caller's loop:
  *
  * ```
  * on every event: node.tick() | node.step(m) | node.propose(p) | node.persisted(request) | node.applied(position)
@@ -42,7 +42,7 @@ export class RawNode<D> {
   readonly #raft: Raft<D>
   readonly #builder: ReadyBuilder<D>
 
-  /** Errors: RaftOptionsError for an option; RaftInvariantError if what is stored contradicts itself. */
+  /** Errors: RaftOptionsError for an invalid option; RaftInvariantError if the stored state is inconsistent. */
   constructor(options: RaftOptions<D>) {
     this.#raft = startRaft(resolveOptions(options))
     this.#builder = new ReadyBuilder(this.#raft)
@@ -66,7 +66,7 @@ export class RawNode<D> {
     return this.#raft.role === 'leader'
   }
 
-  /** This node itself when leading. */
+  /** The current leader, which may be this node; null if none is known. */
   get leaderId(): NodeId | null {
     return this.#raft.leaderId === NO_NODE ? null : this.#raft.leaderId
   }
@@ -142,8 +142,8 @@ export class RawNode<D> {
 
   /**
    * Applies the change of a committed config entry; call it for each, in order, before `applied`.
-   * @param end the entry's end: entries already in force (after a restart or a hand-over) are ignored. @returns the
-   * configuration now in force, to be stored together with `end`.
+   * @param end the entry's end. Entries that are already applied (after a restart or a snapshot) are ignored.
+   * @returns the current configuration, to be stored together with `end`.
    */
   applyConfChange(change: ConfChange, end: Position): ConfState {
     return applyConfChange(this.#raft, change, end)
@@ -165,7 +165,10 @@ export class RawNode<D> {
     return this.#builder.ready()
   }
 
-  /** Reports a persist request as durable (as far as `mustSync` asked), in the order of their Readys. */
+  /**
+   * Reports a persist request as written, and synced if it has `mustSync`. Report requests in the order of their
+   * Readys.
+   */
   persisted(request: PersistRequest<D>): ReportResult {
     return this.#builder.persisted(request)
   }
@@ -196,7 +199,7 @@ export class RawNode<D> {
     reportUnreachable(this.#raft, id)
   }
 
-  /** Sets whether `id` currently accepts no entries; entries in flight to it count as lost. */
+  /** Pauses or resumes sending entries to `id`. Entries in flight to it count as lost. */
   holdOff(id: NodeId, isHeldOff: boolean): void {
     const peer = this.#raft.tracker.get(id)
     if (peer === undefined || peer.heldOff === isHeldOff) return

@@ -1,14 +1,12 @@
 /**
- * Voter sets and the changes to them, as data: what travels in config entries, snapshots and storage.
+ * Data types for voter sets and their changes, as used in config entries, snapshots and storage.
  *
- * A change of one voter is applied directly (dissertation 4.1); more than one, or a change that asks for it, goes
- * through a joint configuration in which both majorities must agree (dissertation 4.3).
+ * A change of one voter is applied directly (dissertation 4.1). A change of several, or one with a joint `transition`,
+ * goes through a joint configuration in which both majorities must agree (dissertation 4.3).
  */
 import type { NodeId } from './ids.ts'
 
-/**
- * One step of a change. `update` changes nothing in Raft: it logs a fact about a member, in order, for the application.
- */
+/** One step of a change. `update` has no effect on Raft. Applications use it to log information about a member. */
 export interface ConfChangeStep {
   readonly kind: 'add-voter' | 'add-learner' | 'remove' | 'update'
   readonly id: NodeId
@@ -41,10 +39,10 @@ export interface ConfState {
   readonly autoLeave: boolean
 }
 
-/** Shared: a host may have thousands of groups. */
+/** Shared to save memory, because a host may have thousands of groups. */
 const NONE: readonly NodeId[] = []
 
-/** A configuration of voters (and learners) without a joint half; what a new group is bootstrapped with. */
+/** Creates a non-joint configuration, such as the one that bootstraps a new group. */
 export function confStateOf(voters: readonly NodeId[], learners: readonly NodeId[] = []): ConfState {
   return {
     voters: sortedIds(voters),

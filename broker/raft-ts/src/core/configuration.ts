@@ -1,7 +1,7 @@
 /**
- * Applies membership changes at their place in the log.
- * Invariant: every node applies the same changes at the same positions, each at most once, whatever is replayed after a
- * restart or a start-position hand-over.
+ * Applies membership changes at their position in the log.
+ * Invariant: every node applies the same changes at the same positions, each at most once, even if entries are replayed
+ * after a restart or after a snapshot that holds only the log start.
  */
 import type { ConfChange, ConfState } from './conf-change.ts'
 import { NO_NODE, type Position } from './ids.ts'
@@ -14,8 +14,8 @@ import { becomeFollower } from './roles.ts'
 
 /**
  * Applies the change of the config entry that ends at `end`.
- * @returns the configuration in force; unchanged if it includes the entry already, or if the change cannot follow it
- * (it was proposed against an older configuration): every node decides the same.
+ * @returns the current configuration. It is unchanged if it already includes the entry, or if the change was proposed
+ * against an older configuration and is no longer valid. Every node reaches the same decision.
  */
 export function applyConfChange<D>(raft: Raft<D>, change: ConfChange, end: Position): ConfState {
   if (end <= raft.log.confPosition) return raft.confState
@@ -40,7 +40,7 @@ function switchTo<D>(raft: Raft<D>, result: Extract<MembershipResult, { kind: 'c
   for (const peer of raft.tracker.members) peer.heardAt = Math.min(peer.heardAt, raft.ticks)
   const own = raft.tracker.get(raft.id)
   if (own === undefined || own.learner) {
-    // This leader was removed or demoted, and has led long enough to commit that; another voter has to lead now.
+    // This leader has committed its own removal or demotion, so another voter must take over.
     if (raft.options.stepDownOnRemoval) becomeFollower(raft, raft.term, NO_NODE)
     return
   }
@@ -48,7 +48,7 @@ function switchTo<D>(raft: Raft<D>, result: Extract<MembershipResult, { kind: 'c
   if (maybeCommit(raft)) broadcastAppend(raft)
   else sendToAll(raft)
   raft.snapshotsHeld = false
-  // Reads may have been waiting for answers of removed members.
+  // Reads may have been waiting for responses from removed members.
   releaseReads(raft)
   if (raft.transferTarget !== NO_NODE && !isVoter(raft.confState, raft.transferTarget)) raft.transferTarget = NO_NODE
 }

@@ -36,7 +36,7 @@ function refusal<D>(raft: Raft<D>): 'already-leader' | 'unpromotable' | 'pending
 function campaign<D>(raft: Raft<D>, kind: CampaignKind): void {
   if (kind === 'pre-vote') becomePreCandidate(raft)
   else becomeCandidate(raft)
-  // A pre-vote asks about the next term without entering it.
+  // A pre-vote uses the next term without entering it.
   const term = kind === 'pre-vote' ? raft.term + 1 : raft.term
   const lastEnd = raft.log.lastEnd()
   const lastTerm = raft.log.lastTerm()
@@ -119,7 +119,7 @@ export function handleVoteRequest<D>(raft: Raft<D>, message: VoteRequestMessage)
   if (mayVote && !granted && isLeaderLost(raft)) standNext(raft)
   if (raft.tracing) traceVote(raft, message, granted ? 'vote-cast' : 'vote-rejected')
   const type = preVote ? 'pre-vote-response' : 'vote-response'
-  // A grant carries the term asked for, which in a pre-vote is not this node's; a rejection carries this node's term.
+  // A grant carries the requested term, which in a pre-vote is not this node's. A rejection carries this node's term.
   respond(raft, type, message.from, granted ? message.term : raft.term, granted)
   if (granted && !preVote) {
     raft.electionElapsed = 0
@@ -132,7 +132,7 @@ export function isLeaderLost<D>(raft: Raft<D>): boolean {
   return raft.tracker.isLost(raft.leaderId)
 }
 
-/** Ends the wait for voters earlier in the order of succession: one of them lacks entries of this log. */
+/** Campaigns without waiting for voters earlier in the order of succession, because one of them has an outdated log. */
 function standNext<D>(raft: Raft<D>): void {
   raft.electionTimeout = Math.min(raft.electionTimeout, raft.electionElapsed + 1 + raft.priorityTicks())
 }
@@ -143,7 +143,7 @@ export function rejectOldPreVote<D>(raft: Raft<D>, message: VoteRequestMessage):
   respond(raft, 'pre-vote-response', message.from, raft.term, false)
 }
 
-/** Traces a request that is ignored in favour of the current leader. */
+/** Traces the outcome of a vote request. */
 export function traceVote<D>(
   raft: Raft<D>,
   message: VoteRequestMessage,
@@ -175,8 +175,8 @@ export function handleVoteResponse<D>(raft: Raft<D>, message: VoteResponseMessag
     })
   }
   const result = raft.tracker.voteResult()
-  // With a majority of others it still waits for its own vote to be durable: after a crash it would not know that it has
-  // led this term, could be elected to it once more by votes that arrive late, and fill it with other entries.
+  // Even with a majority of other votes, wait until this node's own vote is durable. After a crash it would otherwise
+  // not know that it has led this term, could be elected in it again by late votes, and append different entries.
   if (result === 'won' && raft.role === 'candidate' && !raft.tracker.votes.has(raft.id)) return
   if (result === 'lost') {
     becomeFollower(raft, raft.term, NO_NODE)
@@ -185,7 +185,7 @@ export function handleVoteResponse<D>(raft: Raft<D>, message: VoteResponseMessag
       campaign(raft, 'vote')
     } else {
       becomeLeader(raft)
-      // Without an entry of its own to send, it announces its leadership immediately.
+      // A leader that has no entry of its own to send announces its leadership with `quiesce` or a heartbeat.
       if (!raft.readyAtOnce) broadcastAppend(raft)
       else if (!hush(raft, raft.tracker.members)) broadcastHeartbeat(raft)
     }
@@ -194,7 +194,10 @@ export function handleVoteResponse<D>(raft: Raft<D>, message: VoteResponseMessag
   }
 }
 
-/** When only lost voters could still decide the election, the next one does not wait for a random timeout. */
+/**
+ * Handles a split vote. If only lost voters have not responded, the next election follows the order of succession
+ * instead of a random timeout.
+ */
 function standInOrderIfSplit<D>(raft: Raft<D>): void {
   const { tracker, confState, id } = raft
   const silent = tracker.ids.filter((other) => other !== id && isVoter(confState, other) && !tracker.votes.has(other))

@@ -11,7 +11,7 @@ import type { Position, Term } from './ids.ts'
 /** The purpose of an entry: application data, the first entry of a new leader, or a membership change. */
 export type EntryKind = 'data' | 'leader' | 'config'
 
-/** One entry. Never changed once made; shared by reference between log, messages and persist requests. */
+/** One immutable entry, shared by reference between the log, messages and persist requests. */
 export interface Entry<D> {
   /** First offset covered, inclusive. */
   readonly base: Position
@@ -31,7 +31,7 @@ export interface Entry<D> {
 /** Header overhead added to each entry's payload when sizes are compared with limits. */
 export const ENTRY_OVERHEAD_BYTES = 16
 
-/** Size of an entry as limits count it. */
+/** The size of an entry as counted against size limits. */
 export function entrySizeBytes(entry: Entry<unknown>): number {
   return entry.bytes + ENTRY_OVERHEAD_BYTES
 }

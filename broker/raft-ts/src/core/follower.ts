@@ -1,5 +1,5 @@
 /**
- * A follower accepts what its leader sends.
+ * Handles the messages that a follower receives from its leader.
  * Invariant: entries are replaced only where they differ from the leader's and never at or below the commit position,
  * so a delayed or repeated append changes nothing.
  */
@@ -50,13 +50,13 @@ export function isFromLeader<D>(message: Message<D>): boolean {
   )
 }
 
-/** Appends entries after a position at which the logs match, or answers where they may match. */
+/** Appends entries if the logs match at `prev`. Otherwise rejects them, with a hint of where the logs may match. */
 export function handleAppend<D>(raft: Raft<D>, message: AppendMessage<D>): StepResult {
   const log = raft.log
   const { prev, prevTerm, entries } = message
   noteTarget(raft, message)
   if (prev < log.committed) {
-    // Committed entries are in the leader's log too: only later ones are new.
+    // Committed entries are in the leader's log too, so only later ones can be new.
     const rest = entries.filter(({ base }) => base >= log.committed)
     if (rest.length > 0 && rest[0]!.base === log.committed) {
       return handleAppend(raft, { ...message, prev: log.committed, prevTerm: log.termAt(log.committed), entries: rest })
@@ -88,7 +88,7 @@ export function handleAppend<D>(raft: Raft<D>, message: AppendMessage<D>): StepR
   return ACCEPTED
 }
 
-/** Entries are applied whole, so one that `position` falls inside is not committed yet. */
+/** Commits up to `position`, rounded down to an entry boundary because entries are applied whole. */
 function commitAsTold<D>({ log }: Raft<D>, position: Position): void {
   if (position <= log.committed) return
   const inside = position < log.lastEnd() && log.insideEntry(position)
@@ -128,10 +128,10 @@ function rejectAppend<D>(raft: Raft<D>, message: AppendMessage<D>, ownTerm: numb
   })
 }
 
-/** Advances the commit position and answers. */
+/** Advances the commit position and responds. */
 export function handleHeartbeat<D>(raft: Raft<D>, message: HeartbeatMessage): StepResult {
   if (raft.recovery !== null && (!hasTarget(raft) || message.commit > raft.log.lastEnd())) {
-    // The leader still counts on entries that this log may have lost.
+    // The leader still assumes that this node has entries that it may have lost.
     answerHeartbeat(raft, message.from, message.readRound)
     askForTarget(raft, message.from)
     return ACCEPTED
@@ -149,7 +149,7 @@ function answerHeartbeat<D>(raft: Raft<D>, to: number, readRound: number): void 
   raft.send({ type: 'heartbeat-response', group: raft.group, from: raft.id, to, term: raft.term, readRound })
 }
 
-/** Becomes quiescent if this log equals the leader's; otherwise answers, which wakes the leader. */
+/** Becomes quiescent if this log equals the leader's. Otherwise responds, which wakes the leader. */
 export function handleQuiesce<D>(raft: Raft<D>, message: QuiesceMessage): void {
   const log = raft.log
   // A node that does not know its group's members must receive them, even if there are no entries.
@@ -172,8 +172,8 @@ export function handleQuiesce<D>(raft: Raft<D>, message: QuiesceMessage): void {
 }
 
 /**
- * The leader's log was empty when it sent the message. Until it appends something, nothing replaces the entries that only
- * this log has, and the group cannot become quiescent.
+ * Reports that this log has entries although the leader's log was empty when it sent `quiesce`. Until the leader
+ * appends an entry that replaces them, the group cannot become quiescent.
  */
 function reportLongerLog<D>(raft: Raft<D>, message: QuiesceMessage): void {
   raft.sendAfterPersist({
@@ -190,7 +190,7 @@ function reportLongerLog<D>(raft: Raft<D>, message: QuiesceMessage): void {
 export function forgetLeader<D>(raft: Raft<D>): void {
   if (raft.role !== 'follower') return
   if (raft.options.readOnly === 'lease') {
-    // The leader may be answering reads because of this node's support.
+    // The leader may be serving lease-based reads that rely on this node not voting for another.
     if (raft.tracing) raft.trace({ kind: 'leader-kept' })
     return
   }
@@ -200,7 +200,7 @@ export function forgetLeader<D>(raft: Raft<D>): void {
   raft.leaderId = NO_NODE
 }
 
-/** Takes over the snapshot, or answers how far this log is committed without it. */
+/** Restores the snapshot if it is needed, and acknowledges the resulting position. */
 export function handleSnapshot<D>(raft: Raft<D>, message: SnapshotMessage): void {
   const { snapshot } = message
   if (restore(raft, snapshot)) {
@@ -214,7 +214,7 @@ export function handleSnapshot<D>(raft: Raft<D>, message: SnapshotMessage): void
 
 function restore<D>(raft: Raft<D>, snapshot: Snapshot): boolean {
   const { committed } = raft.log
-  // A node that does not know the members takes even an empty snapshot, for its configuration.
+  // A node that does not know the members accepts even an empty snapshot, to get its configuration.
   const configured = raft.confState.voters.length > 0
   if (configured ? snapshot.position <= committed : snapshot.position < committed) return false
   if (configured && raft.log.matches(snapshot.position, snapshot.term) && !raft.log.insideEntry(snapshot.position)) {

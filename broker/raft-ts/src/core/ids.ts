@@ -1,5 +1,5 @@
 /**
- * The numbers Raft reasons with.
+ * The basic types of Raft: node ids, group ids, log positions and terms.
  *
  * A *position* is the exclusive end of a prefix: position p means "the log up to and not including offset p", so 0 is the
  * empty log, `commit` is the high watermark and nothing ever needs a `- 1`. For entries of one index each, numbered from 1,

@@ -1,17 +1,18 @@
 /**
  * The window of append messages in flight to one follower, limited in messages and bytes.
  *
- * After a setback the window restarts with one message and grows with each answer, as in TCP. On a link that reorders,
- * a follower rejects messages that overtook others: repeating a whole window for each of those answers would multiply
- * them without end.
- * Invariant: ends are added in increasing order; freeing one frees all before it. Invariant: 1 <= countLimit <=
- * countMax. The ring grows with use, so that idle groups cost nothing.
+ * After a rejection or a loss, the window restarts at one message and grows with each acknowledgement, as in TCP slow
+ * start. On a link that reorders, a follower rejects messages that arrive early. Resending a whole window for each
+ * rejection would multiply the messages without limit.
+ * Invariant: ends are added in increasing order; freeing one frees all before it.
+ * Invariant: 1 <= countLimit <= countMax.
+ * The ring buffer grows on demand, so that idle groups use no memory for it.
  */
 
 import type { Position } from './ids.ts'
 import { invariant } from './invariant.ts'
 
-/** Shared by all that have sent nothing yet: it is replaced before the first entry. */
+/** Shared by all windows that have sent nothing yet. It is replaced before the first message is added. */
 const NONE: number[] = []
 
 export class Inflights {
@@ -73,7 +74,7 @@ export class Inflights {
     return low === 0 ? 0 : this.#ends[(this.#head + low - 1) % size]!
   }
 
-  /** Messages may be lost: restarts with a window of one. */
+  /** Restarts with a window of one message. Called when messages may have been lost. */
   narrow(): void {
     this.#countLimit = 1
   }

@@ -1,8 +1,8 @@
 /**
  * Assertions that stay on in production.
  *
- * A broken invariant means that this replica can no longer vouch for its log: the error is never caught to continue, the
- * shell stops the group. Bad *input* never ends here; it is refused with a typed result.
+ * A broken invariant means that this replica's log can no longer be trusted. The caller must stop the group instead of
+ * catching the error and continuing. Invalid *input* never throws; it is rejected with a typed result.
  */
 
 export class RaftInvariantError extends Error {
@@ -12,7 +12,7 @@ export class RaftInvariantError extends Error {
 /**
  * Throws {@link RaftInvariantError} unless `condition` holds.
  *
- * @param detail text, or a function that makes it: called only on failure, so that the hot path builds no strings.
+ * @param detail the message, or a function that builds it on failure, so that the hot path builds no strings.
  */
 export function invariant(condition: boolean, detail: string | (() => string)): asserts condition {
   if (!condition) throw new RaftInvariantError(typeof detail === 'string' ? detail : detail())

@@ -1,4 +1,6 @@
-/** A leader tracks the progress of each peer, commits, and sends more. */
+/**
+ * Handles messages at the leader: tracks each peer's progress, advances the commit position and sends further entries.
+ */
 
 import { NO_NODE, type NodeId, type Position } from './ids.ts'
 import type { AppendAcceptedMessage, AppendRejectedMessage, HeartbeatResponseMessage, Message } from './messages.ts'
@@ -75,20 +77,20 @@ function handleAccepted<D>(raft: Raft<D>, peer: Progress, message: AppendAccepte
   }
   heard(raft, peer)
   hushAnswered(raft, peer)
-  // A repeated answer ends probing too; otherwise a peer that was briefly lost would stay slow.
+  // A duplicate acknowledgement also ends probing; otherwise a briefly unreachable peer would stay in the probe state.
   const repeated =
     peer.match === end && (peer.state === 'probe' || (peer.state === 'snapshot' && end >= peer.pendingSnapshot))
   if (!peer.maybeUpdate(end) && !repeated) return ACCEPTED
   if (peer.state === 'probe') {
     peer.becomeReplicate()
   } else if (peer.state === 'snapshot') {
-    // Whatever snapshot it took, the log can continue from here.
+    // Replication can continue from here, regardless of which snapshot the peer restored.
     if (peer.match >= log.start()) {
       if (raft.tracing) raft.trace({ kind: 'snapshot-recovered', peer: peer.id, position: peer.match })
       peer.becomeProbe()
       peer.becomeReplicate()
     } else if (end >= peer.pendingSnapshot) {
-      // The snapshot arrived, but the log begins after it by now: the next probe finds out and sends a newer one.
+      // The snapshot arrived, but the log has since been compacted past it. The next probe triggers a newer snapshot.
       peer.becomeProbe()
     }
   } else {
@@ -105,7 +107,7 @@ function handleAccepted<D>(raft: Raft<D>, peer: Progress, message: AppendAccepte
   return ACCEPTED
 }
 
-/** The boundary up to which a peer's answer confirms its log; null if the answer cannot be true. */
+/** The entry boundary up to which an acknowledgement confirms the peer's log; null if `end` is inside an entry. */
 function acceptedEnd<D>(raft: Raft<D>, peer: Progress, end: Position): Position | null {
   const log = raft.log
   if (end <= peer.match || end === log.lastEnd() || end < log.start()) return end
@@ -132,7 +134,7 @@ function handleRejected<D>(raft: Raft<D>, peer: Progress, message: AppendRejecte
   const { prev, hint, hintTerm } = message
   if (raft.tracing) raft.trace({ kind: 'rejection-received', from: message.from, prev, hint, hintTerm })
   if (message.unconfigured) {
-    // After its first match a peer knows the members: the answer is outdated.
+    // A peer that has matched once knows the members, so its rejection is outdated.
     if (peer.state !== 'snapshot' && peer.match === 0) handOver(raft, peer)
     return
   }
@@ -178,13 +180,13 @@ function handleHeartbeatResponse<D>(raft: Raft<D>, peer: Progress, message: Hear
   let isProbeOnItsWay = peer.state === 'probe' && peer.flowPaused && !peer.mayRepeatProbe()
   peer.flowPaused = false
   if (raft.ticks - peer.handOverAt >= raft.options.electionTicks) {
-    // A hand-over is one small message, and its loss is not reported.
+    // A snapshot without data is one small message whose loss is not reported, so it times out here.
     peer.pendingSnapshot = 0
     peer.becomeProbe()
-    // The probe was lost, or is still on a slow link: ask again without entries.
+    // The probe was lost or is still in transit on a slow link. Repeat it without entries.
     isProbeOnItsWay = true
   }
-  // An append also restarts a peer that was lost, or whose window was lost.
+  // The append also resumes replication to a peer that was unreachable or whose in-flight messages were lost.
   if (isProbeOnItsWay) askAgain(raft, peer)
   else if (peer.match < raft.log.lastEnd() || peer.state === 'probe') sendAppend(raft, peer, true)
   if (message.readRound > peer.readRound && message.readRound <= raft.readRound) {
@@ -193,7 +195,7 @@ function handleHeartbeatResponse<D>(raft: Raft<D>, peer: Progress, message: Hear
   }
 }
 
-/** Steps down if a majority was silent for an election timeout (dissertation 6.2). */
+/** Steps down if a majority has not responded within an election timeout (dissertation 6.2). */
 export function checkQuorum<D>(raft: Raft<D>): void {
   if (!raft.tracker.quorumActive()) {
     if (raft.tracing) raft.trace({ kind: 'quorum-lost' })
@@ -222,7 +224,7 @@ export function transferLeadership<D>(raft: Raft<D>, to: NodeId): TransferResult
   return { kind: 'started' }
 }
 
-/** The snapshot for a peer was delivered, or failed. */
+/** Records that the snapshot for a peer was delivered, or that its delivery failed. */
 export function reportSnapshot<D>(raft: Raft<D>, id: NodeId, ok: boolean): void {
   const peer = raft.role === 'leader' ? raft.tracker.get(id) : undefined
   if (peer === undefined || peer.state !== 'snapshot') return
@@ -230,11 +232,11 @@ export function reportSnapshot<D>(raft: Raft<D>, id: NodeId, ok: boolean): void 
   peer.becomeProbe()
   const kind = ok ? 'snapshot-succeeded' : 'snapshot-failed'
   if (raft.tracing) raft.trace({ kind, peer: id, position: peer.next })
-  // Waits for the follower's answer or the next heartbeat.
+  // Wait for the follower's response or the next heartbeat.
   peer.flowPaused = true
 }
 
-/** A message could not be delivered: everything in flight is probably lost. */
+/** Records that a message could not be delivered. All messages in flight to that peer are probably lost. */
 export function reportUnreachable<D>(raft: Raft<D>, id: NodeId): void {
   const peer = raft.role === 'leader' ? raft.tracker.get(id) : undefined
   if (peer === undefined) return

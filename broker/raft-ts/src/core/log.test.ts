@@ -46,7 +46,7 @@ test('terms, boundaries and slices are the same wherever the log is kept', () =>
   )
 })
 
-test('the last position of at most a term is what a walk from the end finds', () => {
+test('lastAtMostTerm agrees with a linear scan from the end', () => {
   fc.assert(
     fc.property(spansArbitrary, fc.nat(30), fc.integer({ min: 1, max: 20 }), (spans, at, term) => {
       const log = logOf(spans, spans.length >> 1)
@@ -67,7 +67,7 @@ test('outside the log there are no terms', () => {
   assert.equal(log.slice(0, 3, 100), 'compacted')
 })
 
-test('what is committed is never replaced, and never past the end', () => {
+test('committed entries are never replaced, and the commit position never passes the end', () => {
   const log = logOf(
     [
       { length: 2, term: 1 },

@@ -1,8 +1,8 @@
 /**
  * The log as the core sees it: storage, covered by the unstable tail from `unstable.from` on.
- * Invariant: start <= applied <= applying <= committed <= lastEnd. Committed entries never change. Invariant:
- * `configEntries` lists the config entries above `confPosition` in order, committed or not. Changed only by the core's
- * step functions.
+ * Invariant: start <= applied <= applying <= committed <= lastEnd. Committed entries never change.
+ * Invariant: `configEntries` lists the config entries above `confPosition` in order, committed or not.
+ * Only the core's step functions change the log.
  */
 import { type Entry, entrySizeBytes, limitEntries } from './entry.ts'
 import type { Position, Term } from './ids.ts'
@@ -19,7 +19,7 @@ export const TERM_UNAVAILABLE = -3
 /** First difference between received entries and the log; `index` equals their number if there is none. */
 export interface Conflict {
   readonly index: number
-  /** Term of the log there; negative beyond its end. */
+  /** This log's term at the conflict; negative if the conflict is past its end. */
   readonly ownTerm: Term
 }
 
@@ -38,7 +38,7 @@ export class RaftLog<D> {
   configEntries: Entry<D>[] = []
   /** Committed entries are being loaded from storage: `ready()` returns none until `loaded`. */
   #loading = false
-  /** End of the stored log once all running writes are done: a new write may have to truncate up to here. */
+  /** End of the stored log once all writes in flight are done. A new write below it must truncate first. */
   #handedEnd: Position
   readonly #applyingBytesMax: number
   #applyingBytes = 0
@@ -167,7 +167,7 @@ export class RaftLog<D> {
     if (position <= this.committed) return false
     invariant(
       position <= this.lastEnd(),
-      () => `commit ${position} is past the end ${this.lastEnd()}: log lost or damaged?`,
+      () => `commit ${position} is past the end ${this.lastEnd()}: log lost or corrupt?`,
     )
     this.committed = position
     return true
@@ -219,7 +219,7 @@ export class RaftLog<D> {
     if (this.#applyingBytesMax === Number.POSITIVE_INFINITY) return
     let bytes = 0
     for (const entry of entries) bytes += entrySizeBytes(entry)
-    // The limit is reached: the next entries wait for a report.
+    // The limit is reached, so further entries wait until these are reported as applied.
     if (to < this.committed && entries.length > 0) bytes = Math.max(bytes, this.#applyingBytesMax - this.#applyingBytes)
     this.#applyingBytes += bytes
     this.#applyingSizes.push({ end: to, bytes })
@@ -243,7 +243,8 @@ export class RaftLog<D> {
   /**
    * Entries from boundary `from` to boundary `to`, at most `maxBytes` but at least one.
    *
-   * The first page that can be served from one side (storage, memory) is returned when the other would have to wait.
+   * If the range spans storage and the unstable tail, and storage returns only part of its share, that part is
+   * returned.
    */
   slice(from: Position, to: Position, maxBytes: number): readonly Entry<D>[] | 'compacted' | 'pending' {
     if (from >= to) return []
@@ -267,7 +268,7 @@ export class RaftLog<D> {
     return end === all.length ? all : all.slice(0, end)
   }
 
-  /** New entries for storage, and what they make it drop. */
+  /** Takes the entries to write to storage, and the position at which storage must truncate first. */
   takeEntries(): { entries: Entry<D>[]; truncateTo: Position | null } {
     const entries = this.unstable.takeEntries()
     if (entries.length === 0) return { entries, truncateTo: null }
@@ -283,7 +284,7 @@ export class RaftLog<D> {
     return snapshot
   }
 
-  /** Forgets the log in favour of a snapshot, which is committed by nature. */
+  /** Replaces the log by a snapshot, whose contents are always committed. */
   restore(snapshot: Snapshot): void {
     this.committed = snapshot.position
     this.confPosition = snapshot.confPosition
@@ -299,7 +300,7 @@ export class RaftLog<D> {
   }
 
   #findConfigEntries(from: Position, end: Position): void {
-    // After a start-position hand-over the configuration may be newer than the log is long.
+    // After a snapshot that holds only the log start, `confPosition` may be past the end of the log.
     if (from >= end) return
     let at = from > this.start() ? this.boundaryAtOrBelow(from) : this.start()
     while (at < end) {

@@ -60,6 +60,6 @@ test('defects of configurations from outside are named', () => {
   assert.match(confStateDefect({ ...good, voters: [2, 1] })!, /sorted/)
   assert.match(confStateDefect({ ...good, learners: [2] })!, /both voter and learner/)
   assert.match(confStateDefect({ ...good, learnersNext: [1] })!, /outgoing/)
-  assert.match(confStateDefect({ ...good, autoLeave: true })!, /leave/)
+  assert.match(confStateDefect({ ...good, autoLeave: true })!, /autoLeave/)
   assert.match(confStateDefect({ ...good, voters: [] })!, /no voters/)
 })

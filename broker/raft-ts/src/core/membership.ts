@@ -97,9 +97,9 @@ export function confStateDefect(confState: ConfState): string | null {
   if (voters.length === 0 && votersOutgoing.length + learners.length > 0) return 'members, but no voters'
   for (const id of learners) if (isVoter(confState, id)) return `${id} is both voter and learner`
   for (const id of learnersNext) {
-    if (!votersOutgoing.includes(id)) return `${id} is to become a learner but is no outgoing voter`
+    if (!votersOutgoing.includes(id)) return `${id} is in learnersNext but is not an outgoing voter`
   }
-  if (votersOutgoing.length === 0 && confState.autoLeave) return 'nothing to leave'
+  if (votersOutgoing.length === 0 && confState.autoLeave) return 'autoLeave is set, but the configuration is not joint'
   return null
 }
 

@@ -27,20 +27,20 @@ export interface AppendMessage<D> extends Envelope {
   readonly prevTerm: Term
   readonly entries: readonly Entry<D>[]
   readonly commit: Position
-  /** Answers a recovering follower: its round, and the end of the leader's log. */
+  /** The response to a recovering follower: its recovery round, and the end of the leader's log. */
   readonly recovery?: { readonly round: number; readonly end: Position }
 }
 
-/** Follower to leader: my log matches yours up to `end`, durably. A leader also sends it to itself. */
+/** Follower to leader: the follower's log durably matches up to `end`. A leader also sends this to itself. */
 export interface AppendAcceptedMessage extends Envelope {
   readonly type: 'append-accepted'
   readonly end: Position
 }
 
 /**
- * Follower to leader: no entry of mine ends at `prev` with that term; the logs may match at `hint`.
+ * Follower to leader: the follower has no entry that ends at `prev` with the given term; the logs may match at `hint`.
  *
- * With `hint` > `prev` it answers `quiesce`: your log ends at `prev`, but mine at `hint`.
+ * With `hint` > `prev` it is a response to `quiesce`: the leader's log ends at `prev`, but the follower's at `hint`.
  */
 export interface AppendRejectedMessage extends Envelope {
   readonly type: 'append-rejected'
@@ -48,13 +48,13 @@ export interface AppendRejectedMessage extends Envelope {
   readonly hint: Position
   /** Term of the sender's log at `hint`; 0 when not known. */
   readonly hintTerm: Term
-  /** The logs match, but the sender does not know the members: it needs a hand-over first. */
+  /** The logs match, but the sender does not know the members and needs a snapshot with the configuration first. */
   readonly unconfigured: boolean
-  /** The sender may lack entries that it has accepted, and asks what it must have; > 0. See recovery.ts. */
+  /** The sender's recovery round (> 0) if it may have lost accepted entries and requests a target; see recovery.ts. */
   readonly recovery?: number
 }
 
-/** To the leader of an older term: there is a newer one. */
+/** Notifies the leader of an older term that a newer term exists. */
 export interface StaleTermMessage extends Envelope {
   readonly type: 'stale-term'
 }
@@ -136,7 +136,7 @@ export interface ForwardProposalMessage<D> extends Envelope {
   readonly change: ConfChange | null
 }
 
-/** Follower to leader: which position must I have applied before I answer this read? */
+/** Follower to leader: requests the position that must be applied before a read is served (ReadIndex). */
 export interface ReadRequestMessage extends Envelope {
   readonly type: 'read-request'
   readonly context: ReadContext

@@ -16,11 +16,11 @@ export interface RaftOptions<D> {
   heartbeatTicks: number
   /** Returns numbers in [0, 1). The only source of randomness: equal numbers and inputs give equal outputs. */
   random: () => number
-  /** Ask before raising the term (dissertation 9.6). Default true. */
+  /** Run a pre-vote before raising the term (dissertation 9.6). Default true. */
   preVote?: boolean
-  /** A leader without answers of a majority steps down after an election timeout. Default true. */
+  /** A leader steps down if a majority has not responded within an election timeout. Default true. */
   checkQuorum?: boolean
-  /** Largest append message, its first entry excepted; >= 0. Default 1 MiB. */
+  /** Maximum size of an append message, unless its first entry alone is larger; >= 0. Default 1 MiB. */
   maxBytesPerMessage?: number
   /** Append messages in flight to one follower; >= 1. Default 256. */
   maxInflightMessages?: number
@@ -30,7 +30,10 @@ export interface RaftOptions<D> {
   maxUncommittedBytes?: number
   /** Largest single proposal, refused above as `too-large`. Default unlimited. */
   maxProposalBytes?: number
-  /** Bytes of committed entries that were returned and not reported as applied, at least one entry. Default unlimited. */
+  /**
+   * Maximum bytes of committed entries that were returned but not yet reported as applied. At least one entry is always
+   * returned. Default unlimited.
+   */
   maxApplyingBytes?: number
   /** Reads waiting for confirmation; refused above as `overloaded`. Default 100,000. */
   maxPendingReads?: number
@@ -52,11 +55,11 @@ export interface RaftOptions<D> {
    */
   catchUp?: 'snapshot' | 'start-position'
   /**
-   * Hand out committed entries before this node has them on disk. Application state derived from them, above all the
+   * Return committed entries before this node has them on disk. Application state derived from them, especially the
    * configuration, must not become durable before the entries. Default false.
    */
   applyBeforePersisted?: boolean
-  /** `lease` answers reads without asking a majority and trusts clocks; needs checkQuorum. Default `quorum`. */
+  /** `lease` serves reads without contacting a majority, relying on clocks; needs checkQuorum. Default `quorum`. */
   readOnly?: 'quorum' | 'lease'
   /**
    * Combine proposals between two Readys into one append per follower. Without it each is sent by itself, as the
@@ -75,8 +78,8 @@ export interface RaftOptions<D> {
    */
   contactTicks?: number
   /**
-   * Request a write if only the commit position changed. Without it, it is written with the next term, vote or
-   * configuration change; after a restart it is learned again. Default true.
+   * Request a write when only the commit position has changed. If false, the commit position is written with the next
+   * term, vote or configuration change, and is learned from the leader after a restart. Default true.
    */
   persistCommit?: boolean
   /** Followers forward proposals to the leader instead of refusing them. Default false. */
@@ -84,8 +87,8 @@ export interface RaftOptions<D> {
   /** A leader that is no longer a voter steps down. Default true. */
   stepDownOnRemoval?: boolean
   /**
-   * Check proposed membership changes against the current configuration. For tests of the later checks only. Default
-   * true.
+   * Check proposed membership changes against the current configuration. Disable it only to test the checks that run
+   * when a change is applied. Default true.
    */
   validateConfChanges?: boolean
   /**
@@ -100,13 +103,14 @@ export interface RaftOptions<D> {
    */
   mayStand?: () => boolean
   /**
-   * Whether a loss of power now would lose entries that were reported as persisted. Only entries with data may be
-   * reported so early, never a hard state, a truncation, a snapshot or a membership change. Default: never.
+   * Returns whether a power loss now would lose entries that were reported as persisted. Only data entries may be
+   * reported before they are synced, never a hard state, a truncation, a snapshot or a membership change. Default:
+   * always false.
    */
   mayForget?: () => boolean
   /**
-   * Ticks after which a recovering node that finds no leader votes like others, with what it has. 1..1e9. Default: 30
-   * times `electionTicks`.
+   * Ticks without a leader after which a recovering node ends its recovery and votes normally, based on its remaining
+   * log. 1..1e9. Default: 30 times `electionTicks`.
    */
   recoveryTicks?: number
   /** Position up to which the application has applied. Default: the start of the log. */
@@ -191,7 +195,7 @@ export function resolveOptions<D>(options: RaftOptions<D>): ResolvedOptions<D> {
 /** Settings of the most recently created node. */
 let latest: Settings | null = null
 
-/** Equal settings are one object: a host may have thousands of groups. */
+/** Reuses the previous settings object if it is equal, because a host may have thousands of groups. */
 function shared(settings: Settings): Settings {
   const known = latest
   const names = Object.keys(settings) as (keyof Settings)[]

@@ -10,7 +10,7 @@ function progress(match: number, next: number): Progress {
   return peer
 }
 
-test('a probe pauses until it is answered', () => {
+test('a probe pauses replication until its response arrives', () => {
   const peer = progress(0, 5)
   peer.sentEntries(8, 10)
   assert.ok(peer.paused())
@@ -20,7 +20,7 @@ test('a probe pauses until it is answered', () => {
   assert.equal(peer.next, 8)
 })
 
-test('the entries of a probe are sent again after one answer to a heartbeat, then two more, then four', () => {
+test('the entries of a probe are resent after one heartbeat response, then two more, then four', () => {
   const peer = progress(0, 5)
   peer.sentEntries(8, 10)
   const repeats = Array.from({ length: 16 }, (_, i) => (peer.mayRepeatProbe() ? [i + 1] : [])).flat()
@@ -40,7 +40,7 @@ test('replication moves ahead until the window is full', () => {
   assert.equal(peer.paused(), false)
 })
 
-test('only the answer to the latest probe moves it back', () => {
+test('only the rejection of the latest probe decreases next', () => {
   const peer = progress(2, 9)
   assert.equal(peer.maybeDecrease(7, 4), false)
   assert.ok(peer.maybeDecrease(9, 4))

@@ -20,22 +20,22 @@ export class Progress {
   next: Position
   state: ProgressState = 'probe'
   learner: boolean
-  /** Sent something since the last quorum check. Always true for the leader itself. */
+  /** Whether the replica has sent a message since the last quorum check. Always true for the leader itself. */
   recentActive: boolean
-  /** Leader's tick count at its last message; new members count as heard from. */
+  /** The leader's tick count at the replica's last message. New members count as just heard from. */
   heardAt: number
-  /** No appends until the next answer: a probe is out, or the window is full. */
+  /** Appends are paused until the next response, because a probe is in flight or the window is full. */
   flowPaused = false
   /** The replica has no disk space for entries: it gets only empty appends and snapshots. */
   heldOff = false
-  /** It is sent each commit position by itself, also with `commitNews: 'carried'`. */
+  /** The replica is sent each new commit position immediately, even with `commitNews: 'carried'`. */
   wantsCommits = false
   /** End of the latest probe. */
   probeEnd: Position = 0
-  /** Heartbeat answers after which a probe's entries are repeated, and how many are still missing. */
+  /** Heartbeat responses between two repeats of a probe's entries, and how many remain until the next repeat. */
   #probePause = 1
   #probeWait = 1
-  /** Position of the running snapshot, 0 if there is none. */
+  /** Position of the snapshot in flight; 0 if there is none. */
   pendingSnapshot: Position = 0
   /** Leader's tick count when a start position was sent; Infinity for a snapshot, whose delivery is reported. */
   handOverAt: number = Number.POSITIVE_INFINITY
@@ -47,9 +47,9 @@ export class Progress {
   readRound = 0
   /** The entries to send next are being loaded from storage. */
   awaitsStorage = false
-  /** It was sent `quiesce` and has not responded. */
+  /** The replica was sent `quiesce` and has not responded. */
   hushed = false
-  /** The replica is recovering and waits for an answer to this round; 0 if not. */
+  /** The recovery round for which the replica awaits a response; 0 if there is none. */
   recoveryRound = 0
   #restartedAt = -1
   readonly inflights: Inflights
@@ -60,11 +60,11 @@ export class Progress {
     this.next = next
     this.learner = learner
     this.inflights = inflights
-    // New members count as active, or the next quorum check could depose the leader before they can answer.
+    // New members count as active, or the next quorum check could depose the leader before they can respond.
     this.recentActive = true
   }
 
-  /** Resets to a new leader's knowledge: only its own log end. */
+  /** Resets the progress for a new leader, which knows only its own log end. */
   reset(logEnd: Position): void {
     this.match = 0
     this.next = logEnd
@@ -85,12 +85,12 @@ export class Progress {
   }
 
   /**
-   * The replica has lost entries: nothing is known to match, and it is probed from `hint` on. Unless it answers the
-   * latest probe, only once a tick, or repeated messages would multiply.
-   * @returns false for a replica that needs no append now.
+   * Resets the progress of a replica that has lost entries, and probes it from `hint`. To keep duplicate messages from
+   * multiplying, this happens at most once per tick unless the rejection is for the latest probe.
+   * @returns whether an append must be sent now.
    */
   restart(rejected: Position, hint: Position, recoveryRound: number, tick: number): boolean {
-    // A snapshot on its way replaces the whole log of the replica, which then asks again.
+    // The snapshot in flight replaces the replica's whole log. The replica then repeats its request.
     if (this.state === 'snapshot') return false
     const isAnswer = this.state === 'probe' && this.match === 0 && this.next === rejected
     if (!isAnswer && this.#restartedAt === tick) return false
@@ -142,7 +142,7 @@ export class Progress {
         this.next = end
         this.inflights.add(end, bytes)
       }
-      // A message that fills the window is a probe: wait for an answer.
+      // Once the window is full, wait for a response.
       this.flowPaused = this.inflights.full()
     } else {
       this.probeEnd = end
@@ -151,8 +151,9 @@ export class Progress {
   }
 
   /**
-   * Called when a heartbeat is answered during a probe. Returns whether to repeat its entries: after one answer, then
-   * after two more, four, and so on, as on a slow link they take longer than many heartbeats and would fill it.
+   * Called for each heartbeat response during a probe. Returns whether to resend the probe's entries: after one
+   * response, then after two more, four, and so on. On a slow link the entries take many heartbeat intervals to arrive,
+   * and resending them each time would saturate it.
    */
   mayRepeatProbe(): boolean {
     if (--this.#probeWait > 0) return false
@@ -191,9 +192,9 @@ export class Progress {
   }
 
   /**
-   * The replica has no entry that ends at `rejected`.
-   * @param hint boundary of the leader's log, below `rejected`, at which the logs may match. @returns false for an
-   * outdated rejection.
+   * Handles a rejection: the replica has no entry that ends at `rejected`.
+   * @param hint boundary of the leader's log, below `rejected`, at which the logs may match.
+   * @returns false for an outdated rejection.
    */
   maybeDecrease(rejected: Position, hint: Position): boolean {
     if (this.state === 'replicate') {
@@ -203,7 +204,7 @@ export class Progress {
       this.sentCommit = Math.min(this.sentCommit, this.next)
       return true
     }
-    // While probing, only an answer to the latest probe counts.
+    // While probing, only a response to the latest probe counts.
     if (this.next !== rejected) return false
     this.next = Math.max(hint, this.match)
     this.sentCommit = Math.min(this.sentCommit, this.next)

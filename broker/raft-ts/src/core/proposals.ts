@@ -1,7 +1,7 @@
 /**
  * Appends proposals at the leader: data and membership changes.
- * Invariant: at most one membership change is unapplied in the log (dissertation 4.1), judged by the latest that this
- * leader knows. Invariant: uncommitted bytes are limited; a single proposal is always accepted if nothing else waits.
+ * Invariant: the log has at most one unapplied membership change (dissertation 4.1), as far as this leader knows.
+ * Invariant: uncommitted bytes are limited, but a proposal is always accepted if no other is uncommitted.
  */
 import { type ConfChange, type ConfState, isLeaveJoint } from './conf-change.ts'
 import type { Entry, EntryKind } from './entry.ts'
@@ -17,12 +17,12 @@ import type { ProposeRefusal, ProposeResult } from './results.ts'
 export interface Proposal<D> {
   /** Offsets the entry covers; >= 1. */
   readonly length: number
-  /** Payload size, as limits count it; >= 0. */
+  /** Payload size, as counted against size limits; >= 0. */
   readonly bytes: number
   readonly data: D
 }
 
-/** On other nodes the proposal is refused or forwarded. */
+/** Appends data at the leader. Other nodes refuse or forward the proposal. */
 export function propose<D>(raft: Raft<D>, proposal: Proposal<D>): ProposeResult {
   const { length, bytes, data } = proposal
   if (!(Number.isSafeInteger(length) && length >= 1 && bytes >= 0)) {
@@ -46,7 +46,7 @@ export function proposeConfChange<D>(raft: Raft<D>, change: ConfChange): Propose
   return result
 }
 
-/** Leader: appends a forwarded proposal. If refused it is dropped, as the message could have been lost too. */
+/** Leader: appends a forwarded proposal. A refused one is dropped silently, since forwarding is best-effort. */
 export function takeForwarded<D>(raft: Raft<D>, message: ForwardProposalMessage<D>): void {
   if (message.change !== null) proposeConfChange(raft, message.change)
   else propose(raft, { length: message.length, bytes: message.bytes, data: message.data as D })
@@ -127,12 +127,12 @@ function changeConflict<D>(raft: Raft<D>, change: ConfChange): string | null {
   if (!joint && isLeaveJoint(change)) return 'not in a joint configuration'
   const result = changeMembership(raft.confState, change)
   if (result.kind === 'refused') return result.reason
-  return losesQuorum(raft, result.confState) ? 'too few of the remaining voters answer to make a majority' : null
+  return losesQuorum(raft, result.confState) ? 'too few of the remaining voters respond to form a majority' : null
 }
 
 /**
  * Removing live voters while others are down can leave a group without a majority permanently. So a smaller voter set
- * is accepted only if a majority of it answered within two election timeouts; new voters count as alive.
+ * is accepted only if a majority of it responded within two election timeouts; new voters count as alive.
  */
 function losesQuorum<D>(raft: Raft<D>, next: ConfState): boolean {
   const removes = raft.confState.voters.some((id) => !next.voters.includes(id))

@@ -5,9 +5,9 @@
  * followers and all stop their timers. Any message, proposal or read wakes a node. The caller must watch the nodes
  * themselves (once for all groups) and call `peerLost` and `peerFound`. Safety never depends on timers.
  *
- * A group that was woken without need is quiescent again after one round of heartbeats, and one with a reachable
- * majority does not wait for lost members: with 9,000 groups on a host, an outage would otherwise keep all of them
- * awake, at a cost that prevents any election.
+ * A group that was woken unnecessarily is quiescent again after one round of heartbeats, and a group with a reachable
+ * majority does not wait for lost members. With 9,000 groups on a host, an outage would otherwise keep all of them
+ * awake, and the load would prevent elections from completing.
  */
 import { NO_NODE, type NodeId } from './ids.ts'
 import { isJoint } from './membership.ts'
@@ -44,7 +44,7 @@ function becomeQuiescent<D>(raft: Raft<D>): void {
   if (raft.tracing) raft.trace({ kind: 'quiesced' })
 }
 
-/** A follower with another log answers, which wakes the leader. */
+/** A follower whose log differs responds, which wakes the leader. With `answer`, every follower responds. */
 function sendQuiesce<D>(raft: Raft<D>, to: NodeId, answer?: true): void {
   const { log, group, id: from, term } = raft
   const message = { type: 'quiesce', group, from, to, term, end: log.lastEnd(), endTerm: log.lastTerm() } as const
@@ -54,7 +54,8 @@ function sendQuiesce<D>(raft: Raft<D>, to: NodeId, answer?: true): void {
 /**
  * Sends `quiesce` to followers that are up to date; the leader becomes quiescent when all have responded. This takes
  * two messages per follower instead of eight, which matters when thousands of groups elect a leader or regain a
- * follower. @returns false if the group never becomes quiescent.
+ * follower.
+ * @returns false if quiescence is disabled.
  */
 export function hush<D>(raft: Raft<D>, followers: readonly Progress[]): boolean {
   if (raft.options.quiesceAfterTicks === 0) return false
@@ -76,7 +77,7 @@ export function isHushAnswer<D>(raft: Raft<D>, message: Message<D>): boolean {
   return raft.tracker.get(message.from)?.hushed === true && message.end === raft.log.lastEnd()
 }
 
-/** A follower has answered. */
+/** Records a follower's acknowledgement of `quiesce`. The leader becomes quiescent after the last one. */
 export function hushAnswered<D>(raft: Raft<D>, peer: Progress): void {
   if (!peer.hushed) return
   peer.hushed = false
@@ -85,11 +86,11 @@ export function hushAnswered<D>(raft: Raft<D>, peer: Progress): void {
   becomeQuiescent(raft)
 }
 
-/** Leader, at each tick. @returns whether it still waits for answers, with nothing else to do. */
+/** Leader, at each tick. @returns whether it is still waiting for `quiesce` acknowledgements and must skip the tick. */
 export function tickHush<D>(raft: Raft<D>): boolean {
   if (raft.hushTicks === 0) return false
   if (raft.hushTicks++ < HUSH_TICKS) return true
-  // An older release does not answer, or a message was lost.
+  // A follower runs an older release that does not acknowledge `quiesce`, or a message was lost.
   raft.wake()
   return false
 }
@@ -103,13 +104,13 @@ function idle<D>(raft: Raft<D>): boolean {
     // The peer must have responded since the wake-up; acknowledging a newer entry (checked below) proves that too.
     if (peer.heardAt <= raft.wokenAt && end <= raft.wokenEnd) return false
     if (raft.ticks - peer.heardAt > raft.options.electionTicks) return false
-    // The message that makes it quiescent also tells it that all is committed.
+    // The peer's commit position is not checked, because `quiesce` implies that the whole log is committed.
     if (peer.match !== end || peer.state !== 'replicate') return false
   }
   return raft.tracker.quorumInSight()
 }
 
-/** The caller cannot reach a node: groups that need it resume their timers. */
+/** Handles a node that the caller reports as unreachable. The timers resume if the group depends on that node. */
 export function peerLost<D>(raft: Raft<D>, id: NodeId): void {
   raft.tracker.setLost(id, true)
   if (raft.role === 'leader') {
@@ -129,7 +130,7 @@ export function peerLost<D>(raft: Raft<D>, id: NodeId): void {
   raft.electionTimeout = electionTicks + successionTicks(group, raft.confState, id, raft.id) + raft.priorityTicks()
 }
 
-/** The caller reaches the node again. Only its leader has to act, and brings it up to date if it lacks anything. */
+/** Handles a node that is reachable again. The leader brings it up to date if it is behind. */
 export function peerFound<D>(raft: Raft<D>, id: NodeId): void {
   if (!raft.tracker.has(id)) return
   raft.tracker.setLost(id, false)

@@ -6,7 +6,7 @@ import { jointVoteResult, majorityOf, reachedByMajority, voteResult } from './qu
 
 const positions = fc.array(fc.integer({ min: 0, max: 20 }), { minLength: 1, maxLength: 9 })
 
-test('what a majority has reached is the greatest value that enough have', () => {
+test('reachedByMajority returns the greatest value that a majority has', () => {
   fc.assert(
     fc.property(positions, (values) => {
       const reached = reachedByMajority(values.slice())

@@ -16,7 +16,7 @@ export function majorityOf(count: number): number {
 /**
  * The greatest value that a majority has reached. Sorts `values` in place.
  *
- * @param values what each voter has reached; a voter that was not heard of counts as 0.
+ * @param values each voter's value; 0 for a voter that has not responded.
  * @returns Infinity for no voters.
  */
 export function reachedByMajority(values: number[]): number {
@@ -35,7 +35,7 @@ export function reachedByMajority(values: number[]): number {
   return values[count - majorityOf(count)]!
 }
 
-/** Result of a vote among `voters`; those missing from `votes` have not answered. */
+/** Result of a vote among `voters`; those missing from `votes` have not responded. */
 export function voteResult(voters: readonly NodeId[], votes: ReadonlyMap<NodeId, boolean>): VoteResult {
   if (voters.length === 0) return 'won'
   let granted = 0

@@ -3,10 +3,10 @@
  *
  * Its behaviour is in one file per role (`follower`, `leader`; candidates in `step`) and per concept (`replication`,
  * `election`, `proposals`, `configuration`, `read-index`, `snapshots`, `quiescence`).
- * Invariant: `term` never decreases; `vote` is set at most once per term; `log.committed` never decreases. Invariant: a
- * message that makes a promise (a vote, an accepted append) stays in `afterPersist` until the state behind it is
- * durable; everything in `messages` may be sent immediately. Single-threaded, synchronous, without clock, randomness or
- * I/O.
+ * Invariant: `term` never decreases; `vote` is set at most once per term; `log.committed` never decreases.
+ * Invariant: a message that makes a promise (a vote, an accepted append) stays in `afterPersist` until the state that
+ * it depends on is durable; everything in `messages` may be sent immediately.
+ * Single-threaded and synchronous, without clock, randomness or I/O.
  */
 import type { ConfState } from './conf-change.ts'
 import { type GroupId, NO_NODE, type NodeId, type Position, type Term } from './ids.ts'
@@ -19,7 +19,7 @@ import type { InitialState } from './storage.ts'
 import type { TraceDetail, TraceListener } from './trace.ts'
 import { Tracker } from './tracker.ts'
 
-/** Waits for a round of heartbeats, or (round 0) for the leader's first commit. */
+/** A read that waits for a round of heartbeats or, with round 0, for the leader's first commit. */
 export interface PendingRead {
   readonly context: ReadContext
   /** The requesting node; the leader itself for local reads. */
@@ -40,7 +40,7 @@ export interface Recovery {
   readonly round: number
   /** The log end that it must reach, according to the leader of `term`; null until a leader has sent one. */
   target: { readonly term: Term; readonly end: Position } | null
-  /** Up to where its log matches that of the leader of `matchedTerm`. */
+  /** The position up to which the log matches that of the leader of `matchedTerm`. */
   matched: Position
   matchedTerm: Term
   /** Ticks without a target. */
@@ -99,7 +99,7 @@ export class Raft<D> {
    */
   snapshotsHeld = false
 
-  /** Leader: latest read round; its heartbeats may not have left yet while `readRoundOpen`. */
+  /** Leader: the latest read round. While `readRoundOpen`, its heartbeats are unsent and further reads can join it. */
   readRound = 0
   readRoundOpen = false
   pendingReads: PendingRead[] = []
@@ -112,9 +112,9 @@ export class Raft<D> {
   hushTicks = 0
   /** Tick count at the last proposal, read or change of role. */
   activeAt = 0
-  /** Tick count when this node was last woken; nodes heard from only before may be gone. */
+  /** Tick count when this node was last woken. A peer that has not been heard from since then may be down. */
   wokenAt = -1
-  /** End of the log at that moment. */
+  /** End of the log at `wokenAt`. */
   wokenEnd: Position = 0
 
   readonly #trace: TraceListener | null

@@ -1,10 +1,10 @@
 /**
- * Linearizable reads without log entries (dissertation 6.4): the leader notes its commit position, confirms that it
- * still leads, and returns the position; the requesting node answers once it has applied that far.
+ * Linearizable reads without log entries (dissertation 6.4): the leader records its commit position, confirms that it
+ * still leads, and returns the position. The requesting node serves the read once it has applied that far.
  *
- * Reads between two Readys share one round of heartbeats. A round answered by a majority confirms all reads of it and
- * of earlier ones.
- * Invariant: no read is answered by a leader that has not committed in its own term, as its commit position may be old.
+ * Reads between two Readys share one round of heartbeats. A round that a majority acknowledges confirms its reads and
+ * those of earlier rounds.
+ * Invariant: a leader serves no read before it has committed in its own term, because its commit position may be old.
  */
 import { NO_NODE, type NodeId } from './ids.ts'
 import type { ReadContext } from './messages.ts'
@@ -47,7 +47,7 @@ export function addRead<D>(raft: Raft<D>, context: ReadContext, from: NodeId): R
   return { kind: 'pending' }
 }
 
-/** Leader: answers reads that a majority has confirmed. */
+/** Leader: completes the reads that a majority has confirmed. */
 export function releaseReads<D>(raft: Raft<D>): void {
   if (raft.pendingReads.length === 0) return
   const confirmed = raft.tracker.confirmedReadRound(raft.id)
@@ -60,7 +60,7 @@ export function releaseReads<D>(raft: Raft<D>): void {
   if (count > 0) raft.pendingReads.splice(0, count)
 }
 
-/** Leader: the first entry of its term is committed, which some reads waited for. */
+/** Leader: starts the reads that waited for the first commit of its term. */
 export function startWaitingReads<D>(raft: Raft<D>): void {
   if (raft.pendingReads.length === 0 || raft.pendingReads[0]!.round !== 0) return
   const waiting = raft.pendingReads

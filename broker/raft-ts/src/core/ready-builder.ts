@@ -1,9 +1,9 @@
 /**
  * Builds the next Ready from a node's state, and applies finished writes to the state.
- * Invariant: persist requests finish in the order of their Readys; others are ignored. Invariant: a finished write
- * confirms the log up to (term, end) only if this node's term is unchanged, as then no running write can replace those
- * entries. Otherwise the next request confirms them again, and every change of term causes a request (this covers a
- * flush that completes after a truncation and a new append).
+ * Invariant: persist requests finish in the order of their Readys; out-of-order reports are refused.
+ * Invariant: a finished write confirms the log up to (term, end) only if this node's term is unchanged, because only
+ * then can no write in flight replace those entries. Otherwise the next request confirms them again, and every change
+ * of term causes a request. This covers a flush that completes after a truncation and a new append.
  */
 import type { Entry } from './entry.ts'
 import { NO_NODE, type NodeId, type Position, type Term } from './ids.ts'
@@ -17,7 +17,7 @@ import { ACCEPTED, type ReportResult } from './results.ts'
 import { step } from './step.ts'
 import type { HardState } from './storage.ts'
 
-/** Shared by all empty lists; never the one that is being filled. */
+/** The shared value for every empty list in a Ready. */
 const NOTHING: readonly never[] = Object.freeze([])
 
 /** Remembers what the last Readys had, to find what is new. */

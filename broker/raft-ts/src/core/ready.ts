@@ -17,9 +17,9 @@ export interface SoftState {
   readonly term: Term
 }
 
-/** The log end that a persist request confirms once it is done. Checked on completion by term, not only by position. */
+/** The log end that a persist request confirms on completion. It is then checked by term as well as by position. */
 export interface Attestation {
-  /** The node's term when the request was created: an older one confirms no entries. */
+  /** The node's term when the request was created. If the term has changed since, the request confirms no entries. */
   readonly nodeTerm: Term
   /** End of the log that is then durable. */
   readonly end: Position
@@ -59,7 +59,7 @@ export interface Committed<D> {
   readonly entries: readonly Entry<D>[]
 }
 
-/** A read that may be answered once `position` has been applied. */
+/** A read that may be served once `position` has been applied. */
 export interface ReadState {
   readonly context: ReadContext
   readonly position: Position

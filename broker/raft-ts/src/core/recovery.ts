@@ -4,21 +4,21 @@
  *
  * ```
  *  recovering follower                             leader
- *    append-rejected {recovery: round} ──────────▶ no longer counts on how far the logs matched
- *    ◀────── append {recovery: {round, end}}       end of its log, as of after the restart
+ *    append-rejected {recovery: round} ──────────▶ resets the follower's match position
+ *    ◀────── append {recovery: {round, end}}       its log end, after the follower's restart
  *    has the log up to there: recovered
  * ```
- * Invariant: whatever a recovering node votes is provisional. It counts towards no majority, only where every voter has
- * granted: then the log of the leader is at least as complete as each of those that are left. So acknowledged entries
- * are lost only if a majority of the voters forgets them before one of these has recovered.
+ * Invariant: every vote of a recovering node is provisional. It does not count towards a majority. It counts only if
+ * every voter has granted its vote, in which case the leader's log is at least as complete as every remaining log.
+ * Acknowledged entries are therefore lost only if a majority of the voters lose them before one of those has recovered.
  *
- * The end of the leader's log covers all that the node has acknowledged: to this leader, because it got the entries
- * from it; to earlier ones, because an elected leader has what is or will be committed of theirs. A response to an
- * earlier incarnation of the node does not count, as the leader's log may have been shorter: hence the round, drawn at
- * each start.
+ * The end of the leader's log covers everything that the node has acknowledged. Entries acknowledged to this leader
+ * came from its log. Entries acknowledged to earlier leaders are in its log if they are or will be committed. A
+ * response to an earlier incarnation of the node does not count, because the leader's log may have been shorter then.
+ * The round, a random number chosen at each start, identifies the incarnation.
  *
- * A node that finds no leader for `recoveryTicks` continues with what it has, or a group that has permanently lost a
- * voter would never have a leader again.
+ * A node that finds no leader for `recoveryTicks` ends its recovery with its remaining log. Otherwise a group that has
+ * permanently lost a voter could never elect a leader again.
  */
 import type { NodeId, Position } from './ids.ts'
 import type { AppendMessage } from './messages.ts'

@@ -1,7 +1,7 @@
 /**
  * The leader replicates its log: appends, heartbeats, snapshots, and the commit position.
- * Invariant: an append to a peer begins at `progress.next`, a boundary of the leader's log. Invariant: only entries of
- * the leader's own term are committed by counting (Raft §5.4.2, figure 8).
+ * Invariant: an append to a peer begins at `progress.next`, a boundary of the leader's log.
+ * Invariant: only entries of the leader's own term are committed by counting replicas (Raft §5.4.2, figure 8).
  */
 import { type Entry, entrySizeBytes } from './entry.ts'
 import type { NodeId, Position } from './ids.ts'
@@ -54,7 +54,7 @@ export function flushAppends<D>(raft: Raft<D>): void {
   }
 }
 
-/** Whether a peer learns the commit position without new entries. A membership change cannot wait. */
+/** Whether to send a peer the commit position in an empty append. A committed membership change is always sent. */
 function deservesCommitNews<D>(raft: Raft<D>, peer: Progress): boolean {
   const { committed, confChangedAt, configEntries } = raft.log
   if (!peer.canBumpCommit(committed)) return false
@@ -64,14 +64,14 @@ function deservesCommitNews<D>(raft: Raft<D>, peer: Progress): boolean {
 
 /**
  * Sends one append, or a snapshot if the next entries are compacted away.
- * @param evenIfEmpty also without entries: to probe, or to send the commit position. @returns whether a message was
- * queued.
+ * @param evenIfEmpty sends an append even without entries, as a probe or to carry the commit position.
+ * @returns whether a message was queued.
  */
 export function sendAppend<D>(raft: Raft<D>, peer: Progress, evenIfEmpty: boolean): boolean {
   return sendAppendOf(raft, peer, evenIfEmpty, true)
 }
 
-/** Repeats a probe without its entries, which may still be on the way. */
+/** Repeats a probe without its entries, which may still be in transit. */
 export function askAgain<D>(raft: Raft<D>, peer: Progress): void {
   sendAppendOf(raft, peer, true, false)
   peer.flowPaused = true
@@ -142,8 +142,8 @@ function currentSnapshot<D>(raft: Raft<D>): Snapshot | 'unavailable' {
   const snapshot = raft.log.storage.snapshot()
   if (snapshot === 'unavailable') return snapshot
   const { position, confPosition } = snapshot
-  // A node that started from it would use an old configuration, whose majorities need not overlap with the current
-  // ones.
+  // A node that restored an outdated configuration from this snapshot could form majorities that do not overlap with
+  // the current ones.
   invariant(
     position < raft.log.confChangedAt || confPosition >= raft.log.confChangedAt,
     () =>
@@ -167,7 +167,7 @@ export function broadcastHeartbeat<D>(raft: Raft<D>): void {
   }
 }
 
-/** Whether a heartbeat would say nothing new to a peer that has heard from this leader a moment ago. */
+/** Whether a peer was contacted recently and already has the commit position, so that it needs no heartbeat. */
 function isInContact<D>(raft: Raft<D>, peer: Progress): boolean {
   if (raft.ticks - peer.contactedAt >= raft.options.contactTicks || peer.state !== 'replicate') return false
   return peer.sentCommit >= Math.min(peer.match, raft.log.committed)
@@ -202,7 +202,7 @@ function releaseUncommitted<D>(raft: Raft<D>, committed: Position): void {
   else if (count > 0) spans.splice(0, count)
 }
 
-/** Entries were loaded: applies committed ones, and sends to the peers that waited for them. */
+/** Called when storage has loaded entries. Resumes applying, and sends to the peers that waited for the entries. */
 export function storageReady<D>(raft: Raft<D>): void {
   raft.log.loaded()
   if (raft.role !== 'leader') return

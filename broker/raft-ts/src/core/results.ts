@@ -15,10 +15,12 @@ export type ProposeRefusal =
   /** The change cannot follow the current configuration, or an earlier change is not applied yet. */
   | { readonly kind: 'conf-change-refused'; readonly detail: string }
 
-/** Answer to `propose` and `proposeConfChange`. Accepted means appended by this leader, not yet durable or committed. */
+/**
+ * Result of `propose` and `proposeConfChange`. Accepted means appended by this leader, not yet durable or committed.
+ */
 export type ProposeResult =
   | { readonly kind: 'accepted'; readonly base: Position; readonly end: Position; readonly term: Term }
-  /** Forwarded to the leader, without a promise (only with `forwardProposals`). */
+  /** Forwarded to the leader, without a delivery guarantee (only with `forwardProposals`). */
   | { readonly kind: 'forwarded'; readonly to: NodeId }
   | ProposeRefusal
 
@@ -37,10 +39,10 @@ export type StepResult =
       readonly detail: string
     }
 
-/** Answer to `persisted` and `applied`. */
+/** Result of `persisted` and `applied`. */
 export type ReportResult = { readonly kind: 'accepted' } | { readonly kind: 'refused'; readonly detail: string }
 
-/** Answer to `readIndex`. `pending` reads come back as read states in a Ready, or never if leadership is lost. */
+/** Result of `readIndex`. A `pending` read appears as a read state in a later Ready, or never if leadership is lost. */
 export type ReadIndexResult =
   | { readonly kind: 'pending' }
   | { readonly kind: 'not-leader'; readonly leaderId: NodeId | null }

@@ -1,5 +1,5 @@
 /**
- * Changes of role, and what each one forgets.
+ * Role transitions, and the state that each one resets.
  *
  *              timeout                 pre-vote won             vote won
  *   follower ───────────▶ pre-candidate ───────────▶ candidate ─────────▶ leader
@@ -45,7 +45,7 @@ export function becomeFollower<D>(raft: Raft<D>, term: Term, leaderId: NodeId): 
   if (raft.tracing) raft.trace({ kind: 'became-follower' })
 }
 
-/** Asks whether an election could be won; term and vote are unchanged. */
+/** Enters the pre-vote phase. Term and vote are unchanged. */
 export function becomePreCandidate<D>(raft: Raft<D>): void {
   invariant(raft.role !== 'leader', 'a leader cannot become a candidate')
   raft.role = 'pre-candidate'
@@ -64,7 +64,10 @@ export function becomeCandidate<D>(raft: Raft<D>): void {
   if (raft.tracing) raft.trace({ kind: 'became-candidate' })
 }
 
-/** Its first entry lets it commit earlier ones (Raft §8); over an empty log it may do without while no follower has more. */
+/**
+ * Becomes leader and appends an entry, which lets it commit entries of earlier terms (Raft §8). With `leaderEntry:
+ * 'unless-empty'` and an empty log, that entry is deferred until a follower reports a longer log.
+ */
 export function becomeLeader<D>(raft: Raft<D>): void {
   invariant(raft.role === 'candidate', () => `a ${raft.role} cannot become leader`)
   reset(raft, raft.term)

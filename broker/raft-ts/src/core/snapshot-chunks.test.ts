@@ -37,7 +37,7 @@ test('whatever is lost, repeated or reordered, the state arrives as it was', () 
   )
 })
 
-test('a receiver makes room for no more than it may, and for one state', () => {
+test('a receiver allocates at most bytesMax, for one state at a time', () => {
   const receiver = new SnapshotReceiver(10)
   const chunk = { position: 5, term: 1, offset: 0, totalBytes: 8, bytes: new Uint8Array(4) }
   assert.deepEqual(receiver.accept({ ...chunk, totalBytes: 11 }), {

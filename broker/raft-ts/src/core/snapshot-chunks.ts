@@ -1,10 +1,10 @@
 /**
  * Transfers a large snapshot in chunks.
  *
- * The sender splits the state and keeps a few chunks in flight; the receiver assembles them and answers where to
- * continue. Chunks may be lost, repeated and reordered; both sides may restart. Of Raft only the position and term that
- * identify a snapshot are known here.
- * Invariant: a receiver holds at most one state, of at most `bytesMax`, the newest that was offered.
+ * The sender splits the state and keeps a few chunks in flight. The receiver assembles them and responds with the next
+ * offset that it needs. Chunks may be lost, duplicated and reordered, and both sides may restart. This module uses
+ * nothing of Raft except the position and term that identify a snapshot.
+ * Invariant: a receiver holds at most one state, the newest that was offered, of at most `bytesMax`.
  */
 import { isPosition, isTerm, type Position, type Term } from './ids.ts'
 import { invariant } from './invariant.ts'
@@ -69,8 +69,8 @@ export class SnapshotSender {
   }
 
   /**
-   * Repeats from where the receiver is. Do not call it for every `gap`, as each chunk that overtook another causes one:
-   * once per `nextOffset` is enough, and again after a timeout.
+   * Resends from the receiver's offset. Do not call it for every `gap`, because each out-of-order chunk causes one.
+   * Call it once per `nextOffset`, and again after a timeout.
    */
   resumeAt(nextOffset: number): void {
     if (!isPosition(nextOffset) || nextOffset > this.#data.length) return

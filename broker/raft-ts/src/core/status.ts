@@ -19,7 +19,7 @@ export interface ProgressStatus {
   readonly recentlyActive: boolean
   readonly inflightCount: number
   readonly inflightFull: boolean
-  /** Position of the running snapshot; null if there is none. */
+  /** Position of the snapshot in flight; null if there is none. */
   readonly pendingSnapshot: Position | null
 }
 
@@ -44,7 +44,7 @@ export interface Status {
   readonly transferTarget: NodeId | null
   readonly uncommittedBytes: number
   readonly quiescent: boolean
-  /** It may lack entries that it has acknowledged, and its vote does not count towards a majority; see recovery.ts. */
+  /** The node may have lost acknowledged entries, and its vote does not count towards a majority; see recovery.ts. */
   readonly recovering: boolean
   /** Empty except on leaders; ordered by id. */
   readonly progress: readonly ProgressStatus[]

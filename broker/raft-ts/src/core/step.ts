@@ -78,7 +78,9 @@ function isLateVote<D>({ role, term }: Raft<D>, message: Message<D>): boolean {
   return isAnswer && role === 'leader' && message.term <= term
 }
 
-/** Adopts the message's term unless it is hypothetical. Returns whether to continue with the message. */
+/**
+ * Adopts the message's term, unless it is the prospective term of a pre-vote. Returns whether to handle the message.
+ */
 function meetHigherTerm<D>(raft: Raft<D>, message: Message<D>): boolean {
   if (message.type === 'vote-request' || message.type === 'pre-vote-request') {
     if (!message.transfer && leaderIsProtected(raft)) {
@@ -109,8 +111,8 @@ function meetLowerTerm<D>(raft: Raft<D>, message: Message<D>): void {
   const { checkQuorum, preVote } = raft.options
   const { type } = message
   if ((checkQuorum || preVote) && (type === 'append' || type === 'heartbeat' || type === 'quiesce')) {
-    // Its sender would not learn this term otherwise: votes are ignored in its favour, and pre-votes do not raise
-    // terms.
+    // The old leader would not otherwise learn this term, because its followers ignore vote requests and pre-votes do
+    // not raise terms.
     raft.sendAfterPersist({ type: 'stale-term', group, from: raft.id, to: message.from, term: raft.term })
     return
   }

@@ -1,5 +1,5 @@
 /**
- * The port through which the core reads stored state. Writes are persist requests in a Ready.
+ * The interface through which the core reads stored state. Writes are persist requests in a Ready.
  *
  * All methods are synchronous and reflect everything the storage has *accepted* for writing, including its own cache:
  * the core reads only what was reported with `persisted()`. The conformance suite in `raft-ts/testing` specifies the
@@ -24,7 +24,7 @@ export interface Snapshot<D = unknown> {
   /** Term of the entry that ends at `position`. */
   readonly term: Term
   readonly confState: ConfState
-  /** End of the last config entry contained in `confState`; may lie past `position` for a start-position hand-over. */
+  /** End of the last config entry contained in `confState`; may be past `position` if `data` is null. */
   readonly confPosition: Position
   /** The application's state, or a handle to it; null for a start position. */
   readonly data: D | null
@@ -68,7 +68,7 @@ export interface RaftStorage<D> {
    * @returns `compacted` below the start, `unavailable` past the end.
    */
   termAt(position: Position): Term | 'compacted' | 'unavailable'
-  /** Start of the log: the end of what was compacted away or handed over, 0 if nothing was. */
+  /** Start of the log: the position of the last compaction or restored snapshot; 0 if there was none. */
   startPosition(): Position
   /** End of the log. */
   endPosition(): Position

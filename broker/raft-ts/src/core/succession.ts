@@ -1,11 +1,11 @@
 /**
  * The order in which voters campaign when their leader's node is lost.
  *
- * All learn of the loss at about the same time, so random timeouts would only prolong the time without a leader:
- * without this order a quarter of the failures took more than 0.7 s. The order follows from the group's id and the
- * configuration, without messages. The first voter campaigns at its next tick; each later one leaves its predecessors
- * time to be elected. A voter that refuses one of them for lack of entries waits no longer. The hash of the group's id
- * varies the order, so that the groups of a lost node get different leaders.
+ * All voters detect the loss at about the same time, so random timeouts would only prolong the time without a leader:
+ * without this order, a quarter of the failovers took more than 0.7 s. The order is computed from the group's id and
+ * the configuration, without messages. The first voter campaigns at its next tick, and each later one gives its
+ * predecessors time to be elected. A voter that rejects a predecessor for its outdated log stops waiting. The hash of
+ * the group's id varies the order, so that the groups of a lost node get different leaders.
  *
  * Safety does not depend on it: voters with different configurations may campaign at the same time. Those that split
  * the votes between them campaign in this order again.
@@ -27,8 +27,8 @@ export function successionTicks(
   const heirs = [...new Set([...voters, ...votersOutgoing])].filter((voter) => voter !== lost).sort((a, b) => a - b)
   const place = heirs.indexOf(id)
   invariant(place >= 0, () => `node ${id} is not a voter, or is the lost one`)
-  // V8 represents the remainder of a large number as a float. In a node's timer, that would change the layout of all
-  // nodes and deoptimize their code.
+  // `| 0` keeps the result a small integer. V8 represents the remainder of a large number as a float, and storing one
+  // in a timer field would change the layout of all nodes and deoptimize their code.
   const turn = ((place + hashOf(String(group))) % heirs.length) | 0
   return 1 + STEP_TICKS * turn
 }

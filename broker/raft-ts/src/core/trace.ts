@@ -4,7 +4,7 @@ import type { NodeId, Position, Term } from './ids.ts'
 import type { MessageType } from './messages.ts'
 
 export type TraceEvent = TraceDetail & {
-  /** The node's own at that moment. */
+  /** The node's term at the time of the event. */
   readonly term: Term
 }
 

@@ -1,7 +1,7 @@
 /**
- * The configuration in force and, on a leader, the progress of its members, which change together.
- * Invariant: a leader has one progress for each voter of both halves and each learner, other nodes have none: a host may
- * have thousands of groups. The lists save look-ups and allocation on the hot path (commit, broadcast).
+ * The current configuration and, on a leader, the progress of its members. The two change together.
+ * Invariant: a leader has one Progress for each voter of both halves and each learner. Other nodes have none, to save
+ * memory on hosts with thousands of groups. The lists avoid lookups and allocation on the hot path (commit, broadcast).
  */
 import type { ConfState } from './conf-change.ts'
 import type { NodeId, Position } from './ids.ts'
@@ -13,7 +13,7 @@ import { jointVoteResult, reachedByMajority, type VoteResult } from './quorum.ts
 const NONE: readonly Progress[] = []
 const NO_NODES: readonly NodeId[] = []
 const NO_FRESH: ReadonlySet<NodeId> = new Set()
-/** Used within one call only. */
+/** Reusable buffer; its contents are valid only within one call. */
 const SCRATCH: number[] = []
 
 export class Tracker {
@@ -61,20 +61,20 @@ export class Tracker {
     return this.#lost.includes(id)
   }
 
-  /** Has no effect on nodes that are no members. */
+  /** Ignores nodes that are not members. */
   setLost(id: NodeId, isLost: boolean): void {
     if (this.isLost(id) === isLost || !this.has(id)) return
     this.#lost = isLost ? this.#lost.concat(id) : this.#lost.filter((other) => other !== id)
   }
 
-  /** This node leads from now on, and knows only its own log, which ends at `logEnd`. */
+  /** Creates the members' progress when this node becomes leader. It knows only its own log, which ends at `logEnd`. */
   lead(logEnd: Position): void {
     this.#leading = true
     this.#follow(NO_FRESH, logEnd)
     for (const peer of this.members) peer.reset(logEnd)
   }
 
-  /** This node does not lead any more. */
+  /** Drops the members' progress when this node stops leading. */
   rest(): void {
     this.#leading = false
     this.members = NONE
@@ -124,7 +124,7 @@ export class Tracker {
     return Math.min(incoming, reachedByMajority(this.#readRounds(this.#outgoing, self)))
   }
 
-  /** Whether a majority (of both halves) answered recently. */
+  /** Whether a majority (of both halves) has responded since the last quorum check. */
   quorumActive(): boolean {
     return isMajority(this.#incoming, isActive) && isMajority(this.#outgoing, isActive)
   }

@@ -39,7 +39,7 @@ test('entries are taken once, and those that replace them again', () => {
   assert.equal(ends(log.takeEntries()), '4@2')
 })
 
-test('a write attests only what is still there: the term counts, not the position alone', () => {
+test('a write confirms entries only if both position and term still match', () => {
   const log = new UnstableLog<string>(0)
   log.truncateAndAppend([entry(0, 1, 1), entry(1, 2, 1)])
   log.takeEntries()
@@ -51,7 +51,7 @@ test('a write attests only what is still there: the term counts, not the positio
   assert.equal(log.termAt(2), 3)
 })
 
-test('replacing from below what storage holds starts over there', () => {
+test('replacing stored entries moves the start of the unstable log back', () => {
   const log = new UnstableLog<string>(5)
   log.truncateAndAppend([entry(5, 6, 1)])
   log.truncateAndAppend([entry(3, 9, 2)])
@@ -77,7 +77,7 @@ test('many small entries come and go', () => {
   assert.equal(log.slice(950, 1000).length, 50)
 })
 
-test('a snapshot takes the place of everything', () => {
+test('a snapshot replaces all entries', () => {
   const log = new UnstableLog<string>(0)
   log.truncateAndAppend([entry(0, 3, 1)])
   const snapshot = { position: 9, term: 4, confState: confStateOf([1]), confPosition: 9, data: null }

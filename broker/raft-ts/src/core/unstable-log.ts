@@ -1,12 +1,12 @@
 /**
- * The tail of the log that storage has not confirmed yet, and a snapshot on its way there.
+ * The tail of the log that storage has not confirmed yet, and any snapshot that is waiting to be stored.
  *
  *   storage …────────┤from                                          lastEnd
  *                    ├────────── being written ──────────┤── new ────┤
  *                                             inProgressEnd
  *
  * Invariant: entries are contiguous from `from`; from <= inProgressEnd <= lastEnd.
- * Invariant: what lies at and above `from` here hides whatever storage holds there: a write that replaces it is on its way.
+ * Invariant: from `from` on, these entries take precedence over those in storage, which a pending write will replace.
  */
 import type { Entry } from './entry.ts'
 import type { Position, Term } from './ids.ts'
@@ -68,8 +68,8 @@ export class UnstableLog<D> {
     if (from === to) return []
     const first = this.#indexCovering(from + 1)
     const last = this.#indexCovering(to)
-    invariant(this.#entries[first]!.base === from, () => `${from} is no boundary of the unstable log`)
-    invariant(this.#entries[last]!.end === to, () => `${to} is no boundary of the unstable log`)
+    invariant(this.#entries[first]!.base === from, () => `${from} is not an entry boundary of the unstable log`)
+    invariant(this.#entries[last]!.end === to, () => `${to} is not an entry boundary of the unstable log`)
     return this.#entries.slice(first, last + 1)
   }
 
@@ -89,7 +89,7 @@ export class UnstableLog<D> {
     } else {
       invariant(base < end, () => `entries at ${base} leave a gap after ${end}`)
       const keep = this.#indexCovering(base) + 1
-      invariant(this.#entries[keep - 1]!.end === base, () => `${base} is no boundary of the unstable log`)
+      invariant(this.#entries[keep - 1]!.end === base, () => `${base} is not an entry boundary of the unstable log`)
       this.#entries = this.#entries.slice(this.#head, keep).concat(entries)
       this.#head = 0
       this.#inProgressEnd = Math.min(this.#inProgressEnd, base)

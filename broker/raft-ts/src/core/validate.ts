@@ -1,6 +1,6 @@
 /**
- * Validates messages from other nodes: well-formed, for this node, and from a node that may send them. The role that
- * handles a message checks its claims.
+ * Validates that a message from another node is well-formed, is addressed to this node, and comes from an allowed
+ * sender. The role that handles the message checks its contents against the log.
  */
 
 import type { Entry } from './entry.ts'
@@ -153,7 +153,7 @@ function snapshotDefect<D>(message: Extract<Message<D>, { type: 'snapshot' }>): 
   if (typeof snapshot !== 'object' || snapshot === null) return 'no snapshot'
   const defect = positions(snapshot.position, snapshot.confPosition) ?? term(snapshot.term)
   if (defect !== null) return defect
-  if (snapshot.term > message.term) return 'snapshot of a later term than its sender is in'
+  if (snapshot.term > message.term) return 'snapshot has a later term than its sender'
   if (typeof snapshot.confState !== 'object' || snapshot.confState === null) return 'snapshot without configuration'
   if (snapshot.confState.voters?.length === 0) return 'snapshot of a group without voters'
   return confStateDefect(snapshot.confState)

@@ -128,7 +128,7 @@ for (const told of ['append', 'heartbeat'] as const) {
   })
 }
 
-test('an old snapshot is answered with how far this log is', () => {
+test('the response to an old snapshot carries the position of this log', () => {
   const group = leaderGroup()
   const snapshot = { position: 1, term: 1, confState: confStateOf([1, 2, 3]), confPosition: 1, data: 'old' }
   assert.equal(
@@ -141,7 +141,7 @@ test('an old snapshot is answered with how far this log is', () => {
   assert.equal(group.at(2).storage.startPosition(), 0)
 })
 
-test('a storage that reports what it was not asked to write is refused', () => {
+test('a report of a write that was never requested is refused', () => {
   const group = leaderGroup()
   const { node, storage } = group.at(1)
   node.propose({ length: 1, bytes: 1, data: 'x' })

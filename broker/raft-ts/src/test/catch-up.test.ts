@@ -23,7 +23,7 @@ test('entries cover several offsets, and positions are their ends', () => {
   assert.equal(group.at(1).node.commit, 6)
 })
 
-test('a leader over an empty log appends nothing and is ready at once', () => {
+test('a leader with an empty log appends nothing and is ready immediately', () => {
   const raft = { leaderEntry: 'unless-empty', checkQuorum: false } as const
   const group = new MemoryGroup({ voters: [1, 2, 3], raft })
   group.elect(1)
@@ -181,7 +181,7 @@ test('followers of a lost leader campaign in order: one at the next tick, and a 
   assert.equal(behind.leader(), first === 2 ? 3 : 2)
 })
 
-test('a follower that stands before others have noticed the loss asks them again at its next tick', () => {
+test('a follower that campaigns before others have detected the loss repeats its pre-vote at the next tick', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3] })
   group.elect(1)
   group.isolate(1)
@@ -197,7 +197,7 @@ test('a follower that stands before others have noticed the loss asks them again
   assert.equal(group.leader(), first)
 })
 
-test('a follower that may not stand for a while asks again within two ticks, and waits no longer for later leaders', () => {
+test('a follower whose election is deferred retries within two ticks, without delaying later elections', () => {
   let askedCount = 0
   let mayStand = false
   const ask = (): boolean => {
@@ -336,7 +336,7 @@ test('an election waits until the shell allows it', () => {
   assert.notEqual(group.leader(), null)
 })
 
-test('two voters that stand at the same moment without the third one do not wait for an election timeout', () => {
+test('two voters that campaign at the same moment without the third one do not wait for an election timeout', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3] })
   group.elect(1)
   const { term } = group.at(1).node

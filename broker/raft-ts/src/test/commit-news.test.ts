@@ -9,7 +9,7 @@ function commitsOf(group: MemoryGroup): number[] {
   return [1, 2, 3].map((id) => group.at(id).node.commit)
 }
 
-test('commit news that is carried waits for the next append', () => {
+test('a piggybacked commit position waits for the next append', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3], raft: CARRIED })
   group.elect(1)
   group.tickAll()
@@ -21,7 +21,7 @@ test('commit news that is carried waits for the next append', () => {
   assert.deepEqual(commitsOf(group), [3, 2, 2])
 })
 
-test('commit news that is carried comes with the next heartbeat at the latest', () => {
+test('a piggybacked commit position arrives with the next heartbeat at the latest', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3], raft: CARRIED })
   group.elect(1)
   group.propose(1, 'a')
@@ -60,7 +60,7 @@ test('the commit of a membership change is still sent immediately', () => {
   assert.deepEqual(group.at(2).node.confState.voters, [1, 2])
 })
 
-test('a follower that was sent something a moment ago gets a heartbeat only if there is something to tell', () => {
+test('a recently contacted follower gets a heartbeat only if it carries new information', () => {
   const heartbeatsIn = (ticks: number, contactTicks: number): number => {
     const group = new MemoryGroup({ voters: [1, 2], raft: { ...CARRIED, contactTicks } })
     group.elect(1)

@@ -82,7 +82,7 @@ test('§5.2 election timeouts are drawn from [n, 2n) again for each election', (
   for (const wait of waits) assert.ok(wait >= 10 && wait < 20, `waited ${wait}`)
 })
 
-test('§5.2 a candidate with votes of a majority leads, and says so to all', () => {
+test('§5.2 a candidate with votes of a majority becomes leader and notifies all nodes', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3, 4, 5], raft: NO_PRE_VOTE })
   group.isolate(4, 5)
   group.elect(1)
@@ -195,7 +195,7 @@ test('4.2.3 a node that hears its leader ignores requests for votes', () => {
   assert.equal(group.at(2).node.status().term, 1)
 })
 
-test('3.10 a transfer brings the target up to date, then it campaigns at once', () => {
+test('3.10 a transfer brings the target up to date, then it campaigns immediately', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3] })
   group.elect(1)
   group.isolate(2)

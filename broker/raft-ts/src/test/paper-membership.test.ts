@@ -160,7 +160,7 @@ test('removing live voters while too many are down is refused', () => {
   assert.equal(group.at(1).node.proposeConfChange(change('auto', ['remove', 5])).kind, 'accepted')
 })
 
-test('two voters cannot be changed at once without a joint configuration', () => {
+test('two voters cannot be changed in one step without a joint configuration', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3], raft: { validateConfChanges: false } })
   group.elect(1)
   group.at(1).node.proposeConfChange(change('auto', ['remove', 2], ['remove', 3]))

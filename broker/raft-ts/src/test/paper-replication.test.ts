@@ -98,7 +98,7 @@ test('§5.3 entries that differ from the leader are replaced, those that agree a
   assert.deepEqual(termsOf(group, 1), [1, 1, 3, 3])
 })
 
-test('§5.3 a delayed append never cuts what came after it', () => {
+test('§5.3 a delayed append never truncates later entries', () => {
   const group = new MemoryGroup({ voters: [1, 2], hardStates: { 1: { term: 1, vote: null, commit: 0 } } })
   const all = logOf([1, 1, 1])
   const append = (count: number): Message<string> => ({
@@ -219,7 +219,7 @@ test('§5.5 requests may be repeated and lost: the log stays the same', () => {
   assert.deepEqual(dataOf(group, 2), ['a', 'b'])
 })
 
-test('§8 a new leader commits what came before with an entry of its own', () => {
+test('§8 a new leader commits earlier entries with an entry of its own', () => {
   const term = { term: 1, vote: null, commit: 0 }
   const group = new MemoryGroup({
     voters: [1, 2, 3],
@@ -241,7 +241,7 @@ test('6.4 a read waits for a majority to confirm the leader', () => {
   assert.deepEqual(group.at(1).readStates, [{ context: 'r', position: 1 }])
 })
 
-test('6.4 a deposed leader never answers a read', () => {
+test('6.4 a deposed leader never serves a read', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3], raft: PLAIN })
   group.elect(1)
   group.isolate(1)
@@ -255,7 +255,7 @@ test('6.4 a deposed leader never answers a read', () => {
   assert.deepEqual(group.at(1).readStates, [])
 })
 
-test('6.4 a leader answers no read before it has committed in its own term', () => {
+test('6.4 a leader serves no read before it has committed in its own term', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3] })
   group.at(1).node.campaign()
   group.pump(1)
@@ -269,7 +269,7 @@ test('6.4 a leader answers no read before it has committed in its own term', () 
   assert.deepEqual(group.at(1).readStates, [{ context: 'early', position: 1 }])
 })
 
-test('6.4 followers ask the leader, and answer once they have applied as far', () => {
+test('6.4 followers request a read position from the leader, and serve the read once they have applied it', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3] })
   group.elect(1)
   group.at(3).node.readIndex(7)

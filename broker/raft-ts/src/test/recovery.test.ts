@@ -41,7 +41,7 @@ test('a follower that lost an entry cannot elect a leader together with one that
   for (const id of VOTERS) assert.equal(group.at(id).node.endPosition, leader.node.endPosition)
 })
 
-test('a leader that still leads gives a follower back what it has forgotten', () => {
+test('a surviving leader resends the entries that a follower has lost', () => {
   const group = withLaggard()
   group.heal()
   losePower(group, 2, 0)
@@ -53,7 +53,7 @@ test('a leader that still leads gives a follower back what it has forgotten', ()
   assert.equal(group.at(2).node.commit, 2)
 })
 
-test('when all have forgotten, the one with the most entries leads, at once', () => {
+test('when all nodes have lost entries, the one with the longest log is elected immediately', () => {
   const group = new MemoryGroup({ voters: VOTERS })
   group.elect(1)
   for (const data of ['a', 'b', 'c']) group.propose(1, data)
@@ -70,7 +70,7 @@ test('when all have forgotten, the one with the most entries leads, at once', ()
   }
 })
 
-test('an only voter leads at once', () => {
+test('a sole voter is elected immediately', () => {
   const group = new MemoryGroup({ voters: [1] })
   group.elect(1)
   group.propose(1, 'x')
@@ -93,7 +93,7 @@ test('after a while the rest of a group continues without the node that may have
   assert.ok([2, 3].includes(group.leader()!))
 })
 
-test('an answer to an earlier life does not end a recovery', () => {
+test('a response to an earlier incarnation does not end a recovery', () => {
   const group = withLaggard()
   losePower(group, 2, 1)
   const { node } = group.at(2)

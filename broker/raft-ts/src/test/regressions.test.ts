@@ -10,7 +10,7 @@ import { MemoryStorage } from '../memory-storage.ts'
 import { RawNode } from '../raw-node.ts'
 import { logOf, MemoryGroup, type MemoryMember } from '../testing/memory-group.ts'
 
-test('what a Ready hands out is not what the next one is filled from', () => {
+test('the lists of a Ready are not reused for the next one', () => {
   const group = new MemoryGroup({ voters: [1, 2] })
   const { node } = group.at(1)
   node.campaign()
@@ -59,7 +59,7 @@ function snapshotOnDemand(member: MemoryMember): () => Snapshot {
   }
 }
 
-test('a snapshot for a new member is asked for once its configuration is known', () => {
+test('a snapshot for a new member is requested once its configuration is known', () => {
   const group = new MemoryGroup({ voters: [1, 2], spares: [3] })
   group.elect(1)
   for (const data of ['a', 'b']) group.propose(1, data)
@@ -126,7 +126,7 @@ test('a follower that has forgotten where entries end still replaces its tail', 
   assert.equal(group.at(3).node.commit, group.at(1).node.commit)
 })
 
-test('a snapshot of what a log has, forgotten boundaries or not, takes nothing away from it', () => {
+test('a snapshot that the log already covers removes no entries, even if boundaries are unknown', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3], logs: { 2: [1, 1, 1, 1] } })
   const { node, storage } = group.at(2)
   forgetBoundaries(storage)
@@ -136,7 +136,7 @@ test('a snapshot of what a log has, forgotten boundaries or not, takes nothing a
   assert.deepEqual([storage.startPosition(), storage.endPosition(), node.commit], [0, 4, 2])
 })
 
-test('a node of a later term gets the attention of a leader that only ever says that all is quiet', () => {
+test('a node with a later term responds to a leader that sends only quiesce messages', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3], raft: { preVote: false, quiesceAfterTicks: 1 } })
   group.elect(1)
   group.tickAll(5)
@@ -192,7 +192,7 @@ test('a follower with a longer log than its quiescent leader is found when it re
   assert.equal(logTerms(group, 3).includes(1), false)
 })
 
-test('the answer of a follower with a longer log may be lost, and may come late', () => {
+test('the response of a follower with a longer log may be lost or delayed', () => {
   const group = groupWithLongerLog()
   const isAnswer = ({ type }: Message<string>): boolean => type === 'append-rejected'
   group.at(1).node.campaign()
@@ -298,7 +298,7 @@ test('rejections from before the last match do not repeat the window', () => {
   assert.equal(node.status().progress.find((peer) => peer.id === 2)?.state, 'replicate')
 })
 
-test('a complaint from before the hand-over does not undo what came after it', () => {
+test('a rejection from before the hand-over does not undo later progress', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3] })
   group.elect(1)
   group.propose(1, 'a')
@@ -321,7 +321,7 @@ test('a complaint from before the hand-over does not undo what came after it', (
   assert.deepEqual({ match, next, state }, { match: 2, next: 2, state: 'replicate' })
 })
 
-test('a probe that takes a slow line long is not sent again with every heartbeat', () => {
+test('a probe on a slow link is not resent with every heartbeat', () => {
   const group = new MemoryGroup({ voters: [1, 2, 3] })
   group.elect(1)
   group.isolate(3)

@@ -53,7 +53,7 @@ export function logOf(terms: readonly Term[]): Entry<string>[] {
   }))
 }
 
-/** A small generator, seeded with the node's id: nodes wait differently, and every run is the same. */
+/** A small random number generator, seeded with the node's id, so that timeouts differ by node but not by run. */
 function drawsOf(seed: number): () => number {
   let state = (seed + 1) * 0x9e3779b1
   return () => {

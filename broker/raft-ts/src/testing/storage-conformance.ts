@@ -17,7 +17,7 @@ export interface StorageDriver<D> {
   write(request: PersistRequest<D>): Promise<void> | void
   /** Drops the log below a boundary; `null` for a storage that never does. */
   compactTo: ((position: Position) => Promise<void> | void) | null
-  /** Remembers the configuration in force after the config entry that ends at `end`; left out where members never change. */
+  /** Stores the configuration after the config entry that ends at `end`. Omit it if members never change. */
   saveConfState?(confState: ConfState, end: Position): Promise<void> | void
   /** The same storage after a restart of its process: everything written must be there. */
   reopen(): Promise<StorageDriver<D>> | StorageDriver<D>
@@ -38,7 +38,7 @@ export interface StorageHarness<D> {
   readonly snapshots?: boolean
 }
 
-/** One check; rejects with an Error that says what was seen. */
+/** One check. It rejects with an Error that describes the mismatch. */
 export interface StorageCheck {
   readonly name: string
   run(): Promise<void>
@@ -59,15 +59,15 @@ export function storageConformance<D>(harness: StorageHarness<D>): StorageCheck[
   })
   return [
     check('an empty log begins and ends at 0, term 0', emptyLog),
-    check('appended entries are read back as they were, spans and all', readBack),
+    check('appended entries are read back unchanged, including multi-offset spans', readBack),
     check('terms are known at every position, within spans too', terms),
-    check('boundaries round down, to the next one or, with only some of them known, to any', boundaries),
-    check('a read stops at maxBytes but never returns nothing', limits),
+    check('positions round down to the nearest boundary, or to a lower one if only some are known', boundaries),
+    check('a read stops at maxBytes but returns at least one entry', limits),
     check('truncation and append in one request replace the tail', replaceTail),
     check('hard state survives a restart, and so does the log', restart),
-    check('the configuration in force survives a restart, with its place in the log', configuration),
+    check('the current configuration and its log position survive a restart', configuration),
     check('replaced entries stay replaced after a restart', restartAfterReplace),
-    check('below a compacted start everything is compacted, but for the term at it', compaction),
+    check('compaction drops everything below the new start and keeps the term at the start', compaction),
     check('a start-position hand-over empties the log and begins it there', handOver),
     check('appending continues after a hand-over and a restart', appendAfterHandOver),
     check('a snapshot with state comes back', snapshotState),

@@ -1,5 +1,5 @@
 /**
- * `pnpm bench`: measures the core alone, to separate the library's cost from the broker's.
+ * `npm run bench`: measures the core alone, to separate the library's cost from the broker's.
  *
  * Runs a group of three in memory, with writes durable immediately and messages passed by reference: proposals per
  * second with 1, 16 and 256 in flight; then 10,000 idle groups ticking, with heartbeats and quiescent. Use Node's

@@ -1,8 +1,8 @@
 /**
  * The interaction scripts: whole groups, driven step by step, every Ready and message printed and compared.
  *
- * What etcd does in one `Advance`, or by messages from its storage threads, is done here with the same core functions that
- * RawNode uses, so that each response can be delivered when the script says.
+ * etcd's `Advance` and the messages from its storage threads are emulated with the core functions that RawNode uses,
+ * so that the script controls when each response is delivered.
  */
 import { startElection } from '../../core/election.ts'
 import { forgetLeader } from '../../core/follower.ts'
@@ -318,7 +318,7 @@ export class InteractionSuite {
     const before = this.#output.level
     if (level !== undefined) this.#output.setLevel(level)
     while (this.#stabilizeOnce(nodes)) {
-      // Until a fixed point.
+      // Repeat until nothing changes.
     }
     this.#output.level = before
     return null

@@ -1,4 +1,4 @@
-/** `pnpm conformance [name]`: runs etcd/raft's scripts against raft-ts and prints both scores. */
+/** `npm run conformance [name]`: runs etcd/raft's scripts against raft-ts and prints both scores. */
 import { runScripts, scriptsDirectory } from './score.ts'
 
 const directory = scriptsDirectory()

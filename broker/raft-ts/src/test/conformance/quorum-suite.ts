@@ -47,7 +47,7 @@ function runCommitted(ids: NodeId[], outgoing: NodeId[], known: Map<NodeId, stri
   return `${chart(all, known)}${position === Number.POSITIVE_INFINITY ? '∞' : position}`
 }
 
-/** The same by brute force: the greatest position that enough voters of each half have reached. */
+/** Computes the commit position by brute force: the greatest position that enough voters of each half have reached. */
 function byCounting(ids: Set<NodeId>, outgoing: Set<NodeId>, known: Map<NodeId, string>): number {
   const least = (voters: Set<NodeId>): number => {
     if (voters.size === 0) return Number.POSITIVE_INFINITY

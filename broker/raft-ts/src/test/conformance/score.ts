@@ -1,6 +1,6 @@
 /**
- * Runs the conformance scripts and counts: *semantic* leaves out the library's own log lines, which are etcd's wording;
- * *strict* compares every byte.
+ * Runs the conformance scripts and scores the output. The *semantic* score ignores log lines, which are specific to
+ * etcd; the *strict* score compares every byte.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -77,7 +77,7 @@ function suiteOf(folder: string): (directive: Directive) => string {
   return (directive) => suite.run(directive)
 }
 
-/** Log lines are dropped, and with them the difference between "only log lines" and "ok". */
+/** Drops log lines, so that an output of only log lines equals "ok". */
 function withoutLog(text: string): string {
   const lines = text.split('\n').filter((line) => !/^\s*(DEBUG|INFO|WARN|ERROR) /.test(line))
   const rest = trimmed(lines.join('\n'))

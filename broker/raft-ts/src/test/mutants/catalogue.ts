@@ -5,7 +5,6 @@ import { MEMBERSHIP_MUTANTS } from './membership-mutants.ts'
 import type { Mutant } from './mutant.ts'
 import { RECOVERY_MUTANTS } from './recovery-mutants.ts'
 
-/** In the order of the table. */
 export const MUTANTS: readonly Mutant[] = [
   ...ELECTION_MUTANTS,
   ...LOG_MUTANTS,

@@ -1,7 +1,6 @@
 /** Mutants of elections, terms and votes. */
 import { type Mutant, plant } from './mutant.ts'
 
-/** See the file's header. */
 export const ELECTION_MUTANTS: readonly Mutant[] = [
   plant(
     'vote-not-synced',

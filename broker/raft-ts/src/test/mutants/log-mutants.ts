@@ -1,7 +1,6 @@
 /** Mutants of the log: appending, truncating, confirming and committing entries. */
 import { type Mutant, plant } from './mutant.ts'
 
-/** See the file's header. */
 export const LOG_MUTANTS: readonly Mutant[] = [
   plant(
     'commits-an-older-term-by-counting',

@@ -1,7 +1,6 @@
 /** Mutants of membership changes, snapshots and reads. */
 import { type Mutant, plant } from './mutant.ts'
 
-/** See the file's header. */
 export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
   plant(
     'acknowledges-a-change-without-remembering-the-last',

@@ -5,7 +5,7 @@ import { applyEdit, testPlantedBugs } from '../../testing/index.ts'
 import { MUTANTS, QUICK_MUTANTS } from './catalogue.ts'
 import { MUTANT_HUNT } from './mutant-hunt.ts'
 
-test('there are planted bugs for every part of the core', () => {
+test('there are mutants for every part of the core', () => {
   assert.ok(MUTANTS.length >= 40, `${MUTANTS.length} planted bugs`)
 })
 

@@ -11,7 +11,6 @@ const FOCUS: Mutant['focus'] = {
   proposeEveryMs: 50,
 }
 
-/** See the file's header. */
 export const RECOVERY_MUTANTS: readonly Mutant[] = [
   plant(
     'votes-without-what-it-has-forgotten',

@@ -1,5 +1,5 @@
 /**
- * Our own scripts: commands to a group in memory, and the whole trace of what it does as the expected output.
+ * Runs raft-ts's own scripts. Each sends commands to an in-memory group and lists the expected trace.
  *
  *   group voters=(1,2,3) quiesce=20 …   a new group                 campaign 1 · propose 1 length=3 · read 2
  *   settle                              until nothing moves         tick 1 count=5 · tick-all count=5

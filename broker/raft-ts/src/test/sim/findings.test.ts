@@ -59,7 +59,7 @@ test('with the votes of all others, a candidate still waits for its own to be du
   assert.equal(node.isLeader, true)
 })
 
-test('votes are asked for only with a log that a crash cannot take back', () => {
+test('votes are requested only once the log is durable', () => {
   const storage = new MemoryStorage<string>({ confState: confStateOf([1, 2, 3]) })
   const node = start(storage)
   node.step(append(0, 0, [entry(0, 1)]))

@@ -5,7 +5,6 @@
  * here, and the mutants in `../mutants` cover these classes of bugs permanently.
  */
 
-/** One finding. */
 export interface RegressionSeed {
   readonly seed: number
   readonly found: string

@@ -28,7 +28,7 @@ test('a fixed set of seeds violates nothing, and is worth running', async () => 
   assert.ok(totals.recoveries > FIXED_COUNT / 2, `${totals.recoveries} recoveries`)
 })
 
-test('seeds that once found something violate nothing', async () => {
+test('regression seeds violate no invariant', async () => {
   await runAll(raftSimulator.regressionSeeds)
 })
 
@@ -46,7 +46,7 @@ test('the same seed gives the same hash, another seed another', () => {
   assert.equal(new Set(hashes).size, seeds.length)
 })
 
-test('the command line says what to run, or how to call it', () => {
+test('the command line selects seeds, and invalid arguments print the usage', () => {
   const parse = (...argv: string[]) => {
     const { seeds, ...how } = parseSeedArguments(argv, raftSimulator)
     const first: number[] = []

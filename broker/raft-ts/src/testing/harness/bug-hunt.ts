@@ -18,7 +18,7 @@ export interface BugHunt<Focus> {
 
 export interface HuntResult {
   readonly bug: PlantedBug<unknown>
-  /** Name of the violated invariant; `stuck` or `exception` when it did not get that far; null when not caught. */
+  /** Name of the violated invariant; `stuck` for a timeout, `exception` for another failure; null if not caught. */
   readonly invariant: string | null
   /** Seed that caught it, or the last one that was tried. */
   readonly seed: number

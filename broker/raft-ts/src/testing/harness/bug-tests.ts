@@ -1,4 +1,7 @@
-/** The tests of a catalogue of mutants: every edit still fits the sources, and a simulation catches a sample, or all if `TEST_DEPTH` is above 1. */
+/**
+ * Defines the tests for a catalogue of mutants: every edit still matches the sources, and the simulation catches a
+ * sample of the mutants (all of them if `TEST_DEPTH` is above 1).
+ */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { IS_DEEP, scaled } from '@stratalog/test-support'
@@ -7,7 +10,7 @@ import { type BugHunt, checkBug, huntBug } from './bug-hunt.ts'
 export interface BugTests<Focus> extends BugHunt<Focus> {
   /** Names of the sampled mutants, which are caught quickly. */
   readonly sample: readonly string[]
-  /** For each mutant, multiplied by `TEST_DEPTH`. */
+  /** Time limit per mutant, multiplied by `TEST_DEPTH`. */
   readonly budgetMs: number
 }
 

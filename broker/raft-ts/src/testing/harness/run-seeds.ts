@@ -46,8 +46,14 @@ ${command} --regressions          seeds that once found a bug
   const text = { type: 'string' } as const
   const flag = { type: 'boolean', default: false } as const
   const options = {
-    ...{ seed: text, seeds: text, minutes: text, from: text },
-    ...{ trace: flag, twice: flag, regressions: flag, broker: flag },
+    seed: text,
+    seeds: text,
+    minutes: text,
+    from: text,
+    trace: flag,
+    twice: flag,
+    regressions: flag,
+    broker: flag,
   }
   const count = (value: string): number => {
     if (!/^\d+$/.test(value) || !Number.isSafeInteger(Number(value))) throw new Error(`not a whole number: ${value}`)

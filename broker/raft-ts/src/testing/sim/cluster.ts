@@ -100,7 +100,7 @@ export class Cluster {
     return node
   }
 
-  /** Ids of the nodes that run now. */
+  /** The nodes that are currently up. */
   running(): SimNode[] {
     const running: SimNode[] = []
     for (const node of this.nodes.values()) if (node.up) running.push(node)
@@ -238,7 +238,7 @@ export class Cluster {
     }
   }
 
-  /** The loop of the README. */
+  /** Handles all pending Readys of a node, like the loop in the README. */
   pump(node: SimNode): void {
     for (let round = 0; node.raw?.hasReady() === true; round++) {
       hold(round < READY_ROUNDS_MAX, 'ready-terminates', () => `${node.id} never runs out of work`)
@@ -267,7 +267,11 @@ export class Cluster {
       this.network.send(message)
     }
     const { sentCount } = this.network
-    hold(sentCount < MESSAGE_COUNT_MAX, 'answers-die-out', () => `${sentCount} messages, and no end of it`)
+    hold(
+      sentCount < MESSAGE_COUNT_MAX,
+      'answers-die-out',
+      () => `${sentCount} messages were sent, which indicates a feedback loop`,
+    )
     for (const read of ready.readStates) this.#readDone(node, read.context as number, read.position)
     if (ready.committed === null) return
     this.hash.add(ready.committed.to)
@@ -367,8 +371,8 @@ export class Cluster {
     app.confState = confState
     app.confPosition = end
     node.disk.written.saveConfState(confState, end)
-    // Never durable before the entry itself, or a restart would treat the remains of another log as committed up to
-    // there.
+    // The configuration must not be durable before its entry, or a restart would treat an older, uncommitted log as
+    // committed up to that position.
     const mayLast = raw.status().persistedPosition >= end
     if (this.#weather.chance(0.7) && mayLast) node.disk.durable.saveConfState(confState, end)
     this.observer.commit(node)
@@ -446,7 +450,7 @@ export class Cluster {
 
   #snapshotDone(message: SnapshotMessage, ok: boolean): void {
     const sender = this.nodes.get(message.from)!
-    this.note(sender.id, () => `has ${ok ? 'brought' : 'failed to bring'} its state to ${message.to}`)
+    this.note(sender.id, () => `has ${ok ? 'sent' : 'failed to send'} its snapshot to ${message.to}`)
     this.input(sender, (raw) => raw.reportSnapshot(message.to, ok))
   }
 }

@@ -36,10 +36,10 @@ export class Healing {
   /** Runs until the group has recovered. Returns how long it took, in milliseconds. */
   run(): number {
     const from = this.#cluster.timeline.now
-    // Sometimes everything restarts, so that an election has to be held with whatever each has on its disk.
+    // Sometimes restart all nodes, so that the election depends only on their durable state.
     if (this.#cluster.random.chance(0.3)) for (const node of this.#cluster.running()) this.#cluster.crash(node)
     this.#mend()
-    if (this.#cluster.options.restsFirst) this.#await('fall silent with what it has', () => this.#isAtRest())
+    if (this.#cluster.options.restsFirst) this.#await('quiesce without new proposals', () => this.#isAtRest())
     this.#await('recover', () => this.#recovered())
     const tookMs = this.#cluster.timeline.now - from
     if (this.#cluster.random.chance(0.5)) this.#removeLeader()
@@ -89,7 +89,7 @@ export class Healing {
     const { timeline } = this.#cluster
     const until = timeline.now + durationMs
     while (timeline.now < until && timeline.step()) {
-      // One event after the other.
+      // Each step runs one event.
     }
   }
 
@@ -153,7 +153,7 @@ export class Healing {
     return [...this.#cluster.nodes.values()].filter((node) => isMember(confState, node.id) && !node.wiped)
   }
 
-  /** A leader that is removed leads until that is committed, and not for longer. */
+  /** Checks that a removed leader leads until its removal is committed, and no longer. */
   #removeLeader(): void {
     const old = this.#operator.leader()!
     const { voters, votersOutgoing } = old.app.confState
@@ -165,7 +165,7 @@ export class Healing {
     this.#await('replace its leader', () => this.#operator.leader() !== old && this.#recovered())
   }
 
-  /** Another fresh proposal has to be committed. */
+  /** Makes the next recovery check require a newly committed proposal. */
   #startOver(): void {
     this.#freshCommitted = false
     this.#freshPayload = 0
@@ -191,11 +191,11 @@ export class Healing {
     if (members.length < voters.length + learners.length) return
     // A learner woken by a delayed message stays awake but sends nothing, because it does not campaign.
     const isQuiet = (): boolean => members.every((node) => !isVoter(leader.app.confState, node.id) || isSilent(node))
-    // Messages that were late when the group was healed, and those that crossed the last one, may wake it once more.
+    // Delayed messages from before the healing, and messages that crossed the last `quiesce`, may wake the group again.
     this.#pass(LATE_MAX_MS)
-    this.#await('fall silent', isQuiet)
+    this.#await('quiesce', isQuiet)
     this.#pass(STEP_MS)
-    this.#await('fall silent', isQuiet)
+    this.#await('quiesce', isQuiet)
     this.#staySilent()
     if (voters.length < 3) return
     this.#doWithout(this.#operator.leader()!, members)
@@ -214,7 +214,7 @@ export class Healing {
     hold(
       network.sentCount === sent,
       'quiescent-silence',
-      () => `${network.sentCount - sent} messages in a silent group`,
+      () => `${network.sentCount - sent} messages in a quiescent group`,
     )
   }
 
@@ -230,10 +230,10 @@ export class Healing {
     this.#staySilent()
     this.#clients.propose(leader, 1)
     this.#pass(STEP_MS)
-    this.#await('fall silent without a follower', () => isSilent(leader))
+    this.#await('quiesce without a follower', () => isSilent(leader))
     this.#find(lost, others)
     this.#startOver()
-    this.#await('take a follower back', () => this.#recovered())
+    this.#await('recover after a follower returns', () => this.#recovered())
   }
 
   #recoveredWithout(lost: SimNode, others: readonly SimNode[]): boolean {
@@ -242,7 +242,7 @@ export class Healing {
     return this.#recovered()
   }
 
-  /** A node runs again, and the others see it. */
+  /** Restarts a lost node and reports it to the others as reachable. */
   #find(lost: SimNode, others: readonly SimNode[]): void {
     this.#cluster.start(lost)
     for (const node of others) this.#cluster.input(node, (raw) => raw.peerFound(lost.id))

@@ -28,7 +28,7 @@ export interface CommitRecord {
   readonly end: Position
 }
 
-/** Omniscient bookkeeping of one run. */
+/** The global state of one run, which no single node can see. */
 export class Ledger {
   readonly leaders: Map<Term, NodeId> = new Map()
   readonly commits: CommitRecord[] = []
@@ -62,7 +62,7 @@ export class Ledger {
     return this.#committed.get(this.committedEnd)!
   }
 
-  /** Extends the committed log. Returns false if the payload is committed already, further down. */
+  /** Extends the committed log. Returns false if the payload was already committed at an earlier position. */
   commit(entry: Entry<number>): boolean {
     const hash = hashOf(this.committedPoint.hash, entry)
     this.#committed.set(entry.end, { entry, term: entry.term, hash })

@@ -41,7 +41,7 @@ export class Nemesis {
     })
   }
 
-  /** No more faults; those in force end with `Cluster`'s healing. */
+  /** Stops injecting faults. Active faults last until the healing phase. */
   stop(): void {
     this.#running = false
     this.#partition++
@@ -80,7 +80,7 @@ export class Nemesis {
     }
   }
 
-  /** Any node that runs, the leader more often than others. */
+  /** Picks a running node, with a bias towards leaders. */
   #victim(): SimNode | null {
     const nodes = this.#cluster.running().filter((node) => !node.stalled)
     if (nodes.length === 0) return null

@@ -59,7 +59,7 @@ export class Observer {
   readonly #proposalsMayRepeat: boolean
   readonly #messageMaxBytes: number
   readonly #electionTicks: number
-  /** Quiescent groups have no ticks to count by. */
+  /** False with quiescence, because the check counts ticks and quiescent groups have none. */
   readonly #checksQuorum: boolean
   /** The term that each node last reported, to check that a pre-vote does not change it. */
   readonly #softTerms: Map<number, number> = new Map()

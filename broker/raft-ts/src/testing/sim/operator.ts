@@ -20,7 +20,7 @@ const PLAUSIBLE_COUNT = 12
 export class Operator {
   readonly #cluster: Cluster
   readonly #random: Random
-  /** Configurations that were proposed lately and may come into force, or may not. */
+  /** Recently proposed configurations, any of which may still take effect. */
   #plausible: ConfState[] = []
   #nextId: NodeId
 
@@ -99,8 +99,8 @@ export class Operator {
   }
 
   /**
-   * Whether a disk, or entries on it, may be lost: in every configuration that may come, enough others are left that
-   * have lost nothing.
+   * Whether a node may lose its disk or entries on it: every current or proposed configuration must keep a majority of
+   * voters that have lost nothing.
    */
   mayLose(id: NodeId): boolean {
     const nodes = [...this.#cluster.nodes.values()]
@@ -108,7 +108,7 @@ export class Operator {
     return [...confStates, ...this.#plausible].every((confState) => this.#canDecide(confState, id))
   }
 
-  /** Puts a new node in the place of one whose disk is gone: first as a learner, so that it does not count yet. */
+  /** Replaces a node whose disk is lost by a new one, which joins as a learner first. */
   replace(lost: NodeId): void {
     const id = this.#nextId++
     this.#provide(id)
@@ -186,7 +186,7 @@ export class Operator {
     }
   }
 
-  /** A node that was a member once, or a new one. */
+  /** Picks a non-member: a former member or a new node. */
   #outsider(confState: ConfState): NodeId {
     const former = [...this.#cluster.nodes.values()].filter((node) => !node.wiped && !isMember(confState, node.id))
     return former.length > 0 && this.#random.chance(0.6) ? this.#random.pick(former).id : this.#nextId++

@@ -12,7 +12,7 @@ export function isolate(ids: readonly NodeId[], victim: NodeId, cut: Cut): void 
   for (const id of ids) if (id !== victim) both(cut, id, victim)
 }
 
-/** Two sides that do not hear each other; the smaller one has at least one node. */
+/** Splits the nodes into two disconnected sides; the smaller one has at least one node. */
 export function halves(ids: readonly NodeId[], random: Random, cut: Cut): void {
   const order = random.shuffled(ids)
   const size = Math.max(1, order.length >> 1)
@@ -32,14 +32,14 @@ export function ring(ids: readonly NodeId[], random: Random, cut: Cut): void {
   }
 }
 
-/** Two halves that only hear each other through one node that is in both. */
+/** Splits the nodes into two halves and one node that is connected to both. */
 export function bridge(ids: readonly NodeId[], random: Random, cut: Cut): void {
   const order = random.shuffled(ids)
   const size = (order.length - 1) >> 1
   for (let i = 1; i <= size; i++) for (let j = size + 1; j < order.length; j++) both(cut, order[i]!, order[j]!)
 }
 
-/** One node is not heard, or does not hear, while the other direction works. */
+/** Cuts either all outgoing or all incoming links of one node. */
 export function oneWay(ids: readonly NodeId[], victim: NodeId, random: Random, cut: Cut): void {
   const mute = random.chance(0.5)
   for (const id of ids) {

@@ -2,10 +2,11 @@
  * A simulated disk: what was written, what is durable, and what a crash does to the difference.
  *
  * Invariant: `durable` is what `written` was after some request, or lags behind it; writes become durable in order.
- * Invariant: after a crash exactly `durable` is left, and of the writes in flight a prefix, the last of it perhaps
- * torn. Log and hard state lie in different files: term and vote may get further than the log, or less far. A request
- * that needs no sync counts as done before it is durable, and may be lost. With entries that are acknowledged from
- * memory, "durable" is what outlives the process; a power loss loses more.
+ * Invariant: a crash leaves `durable` plus a prefix of the writes in flight, the last of which may be torn.
+ *
+ * Log and hard state are in different files, so term and vote may be ahead of the log or behind it. A request that
+ * needs no sync counts as done before it is durable, and may be lost. When entries are acknowledged from memory,
+ * "durable" means that they survive a process crash; a power loss may still lose them.
  */
 import { invariant } from '../../core/invariant.ts'
 import type { PersistRequest } from '../../core/ready.ts'
@@ -24,7 +25,7 @@ export class SimDisk {
   #unsynced: HardState | null = null
   /** Whether entries that a power loss may lose are reported as durable. */
   readonly #memoryAcks: boolean
-  /** End of the log that a loss of power leaves in any case. */
+  /** End of the part of the log that is guaranteed to survive a power loss. */
   #syncedEnd: number
 
   constructor(content: MemoryStorage<number>, memoryAcks: boolean, syncedEnd: number = content.endPosition()) {
@@ -83,7 +84,7 @@ export class SimDisk {
     else if (request.truncateTo !== null) this.#syncedEnd = Math.min(this.#syncedEnd, request.truncateTo)
   }
 
-  /** The host has lost power: after {@link crash}, entries are gone that were acknowledged from memory. */
+  /** Simulates a power loss: like {@link crash}, but entries that were acknowledged from memory may also be lost. */
   losePower(random: Random, survival: number): SimDisk {
     const left = this.crash(random, survival).durable
     const start = left.startPosition()
@@ -104,7 +105,7 @@ export class SimDisk {
   }
 
   /**
-   * The node has stopped without warning. Returns the disk that it finds when it comes back.
+   * Simulates a crash. Returns the disk that the node sees after its restart.
    *
    * @param survival probability that each write in flight survives; the first that does not may be torn.
    */

@@ -88,7 +88,9 @@ export class SimNode {
     return this.backlog !== null
   }
 
-  /** The application's state as a snapshot; `unavailable` while the log cannot name the term there. */
+  /**
+   * The application's state as a snapshot; `unavailable` at position 0 or if the log lacks the term at its position.
+   */
   snapshot(log: { termAt(position: Position): Term | 'compacted' | 'unavailable' }): Snapshot | 'unavailable' {
     const { position, hash, confState, confPosition } = this.app
     const term = log.termAt(position)

@@ -70,7 +70,7 @@ export interface SimOptions {
   readonly priorities: boolean
   /** The storage serves reads from what is still being written, instead of only from what is durable. */
   readonly readsSeeCache: boolean
-  /** Probability that a read of entries has to be waited for. */
+  /** Probability that a read of entries returns `pending`. */
   readonly coldReads: number
   /** The storage knows only some of the boundaries between entries. */
   readonly coarseBoundaries: boolean
@@ -82,11 +82,11 @@ export interface SimOptions {
   readonly groupCommit: boolean
   /** Probability that a write in flight survives a crash, in whole or torn. */
   readonly survival: number
-  /** Entries are acknowledged from memory, and forgotten by fewer than a majority at a time. */
+  /** Entries are acknowledged from memory. Only a minority of the voters loses them at a time. */
   readonly memoryAcks: boolean
   /** A lost message is sometimes noticed by its sender. */
   readonly reportsUnreachable: boolean
-  /** Probability that a node is kept from an election that is due. */
+  /** Probability that `mayStand` defers an election that is due. */
   readonly heldBack: number
   /** A node restarts knowing how far it had applied, instead of applying its log again. */
   readonly rememberApplied: boolean

@@ -36,7 +36,7 @@ export interface TransferEnds {
   note(node: NodeId, text: () => string): void
 }
 
-/** One attempt to bring one state to one node. */
+/** One attempt to transfer a snapshot to a node. */
 export class SnapshotTransfer {
   readonly #ends: TransferEnds
   readonly #message: SnapshotMessage
@@ -116,7 +116,7 @@ export class SnapshotTransfer {
     hold(
       isStateOf(result.data, data as number),
       'snapshot-whole',
-      () => `${receiver.id} puts ${position}@${term} together wrongly`,
+      () => `${receiver.id} reassembles ${position}@${term} incorrectly`,
     )
     this.#ends.complete(this.#message)
     return result
@@ -152,7 +152,7 @@ export class SnapshotTransfer {
   }
 }
 
-/** The application's state in bytes: its hash, and what follows from it. */
+/** The application's state as bytes. Length and content are derived from its hash. */
 function stateOf(hash: number): Uint8Array {
   const bytes = new Uint8Array((hash >>> 0) % (STATE_BYTES_MAX + 1))
   for (let i = 0; i < bytes.length; i++) bytes[i] = byteOf(hash, i)

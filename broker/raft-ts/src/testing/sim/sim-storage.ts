@@ -13,9 +13,9 @@ export interface SimStorageSource {
   readonly log: MemoryStorage<number>
   /** The newest state of the application as a snapshot, if one can be made now. */
   snapshot(): Snapshot | 'unavailable'
-  /** Whether this read has to be waited for; then `loaded` is called later. */
+  /** Whether this read returns `pending`. If so, `loaded` is called later. */
   mustLoad(): boolean
-  /** It knows only some of the boundaries between entries. */
+  /** Whether the storage knows only some of the boundaries between entries. */
   readonly coarse: boolean
 }
 
@@ -55,7 +55,7 @@ export class SimStorage implements RaftStorage<number> {
     return log.entries(from, to, maxBytes)
   }
 
-  /** Ends what `loaded` began: reads may have to wait again. */
+  /** Undoes `loaded`, so that reads may return `pending` again. */
   cool(): void {
     this.#warm = false
   }

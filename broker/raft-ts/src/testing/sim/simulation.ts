@@ -47,7 +47,7 @@ export function simulate(seedOrOptions: number | SimOptions, trace: SimTrace | n
     clients.start()
     nemesis.start()
     while (cluster.timeline.now < options.faultyMs && cluster.timeline.step()) {
-      // One event after the other.
+      // Each step runs one event.
     }
     clients.stop()
     nemesis.stop()

@@ -113,7 +113,7 @@ export function linearizableRead(node: SimNode, position: Position, floor: Posit
   hold(
     position >= floor,
     'linearizable-read',
-    () => `${node.id} answers a read at ${position}, when ${floor} had been acknowledged before it was asked`,
+    () => `${node.id} serves a read at ${position}, but ${floor} was acknowledged before the read began`,
   )
 }
 
@@ -122,6 +122,6 @@ export function quiescentIsLevel(node: SimNode, leader: SimNode): void {
   hold(
     node.writtenEnd === leader.writtenEnd && node.commit === leader.commit,
     'quiescent-is-level',
-    () => `${node.id} is silent at ${node.commit} of ${node.writtenEnd}, its leader at ${leader.commit}`,
+    () => `${node.id} is quiescent at ${node.commit} of ${node.writtenEnd}, its leader at ${leader.commit}`,
   )
 }

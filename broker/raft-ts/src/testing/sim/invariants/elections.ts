@@ -56,7 +56,7 @@ export function leaderHearsMajority(node: SimNode, electionTicks: number): void 
   )
 }
 
-/** Whether a leader has lately heard from a majority of these voters, or cannot have yet. */
+/** Whether a leader has recently heard from a majority of these voters. Voters without a recorded contact count too. */
 export function hearsMajority(node: SimNode, voters: readonly NodeId[], electionTicks: number): boolean {
   let heard = 0
   for (const id of voters) {
@@ -119,7 +119,7 @@ function hasCommitted(ledger: Ledger, node: SimNode, term: Term, end: Position):
   )
 }
 
-/** A node votes for one candidate in a term, whatever happens to it in between. */
+/** A node votes for at most one candidate per term, even across restarts. */
 export function voteOncePerTerm(ledger: Ledger, voter: NodeId, term: Term, candidate: NodeId): void {
   const known = ledger.voteOf(voter, term)
   hold(

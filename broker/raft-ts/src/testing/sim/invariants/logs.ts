@@ -7,8 +7,8 @@ import type { SimNode } from '../sim-node.ts'
 import { hold } from '../violation.ts'
 
 /**
- * Two logs that have an entry of one end and term are the same up to there. By induction it is enough that such an entry
- * is always the same one, over the same term before it.
+ * Two logs that have an entry with the same end and term are identical up to that entry. By induction, it suffices to
+ * check that such entries are equal and are preceded by the same term.
  */
 export function logMatching(ledger: Ledger, node: SimNode, entries: readonly Entry<number>[]): void {
   if (entries.length === 0) return
@@ -79,7 +79,7 @@ export function promiseIsDurable(
     hold(
       term >= message.term,
       'promise-durable',
-      () => `${node.id} answers in term ${message.term}, its disk has ${term}`,
+      () => `${node.id} responds in term ${message.term}, its disk has ${term}`,
     )
   }
   if (message.type !== 'append-accepted') return
@@ -123,7 +123,7 @@ export function promisedIsRecovered(ledger: Ledger, node: SimNode): void {
   hold(has >= expected, 'promise-durable', () => `${node.id} counts as recovered with ${has} of ${expected}`)
 }
 
-/** A leader sends from no earlier than what it knows to match, and knows of no more than it has. */
+/** For each peer, match <= next <= the end of the leader's log. */
 export function progressConsistent(node: SimNode): void {
   const { progress, endPosition } = node.raw!.status()
   for (const { id, match, next } of progress) {
@@ -143,7 +143,7 @@ export function flushedWithinWritten(node: SimNode): void {
     persistedPosition <= endPosition && persistedPosition <= durable.endPosition(),
     'flushed-within-written',
     () =>
-      `${node.id} takes ${persistedPosition} of ${endPosition} for durable, its disk ends at ${durable.endPosition()}`,
+      `${node.id} considers ${persistedPosition} of ${endPosition} durable, its disk ends at ${durable.endPosition()}`,
   )
   // Nothing of the log counts as durable while a snapshot that replaces it is being written.
   if (persistedPosition < Math.max(durable.startPosition(), written.startPosition())) return
@@ -152,11 +152,11 @@ export function flushedWithinWritten(node: SimNode): void {
   hold(
     flushed === expected,
     'flushed-within-written',
-    () => `${node.id} takes ${persistedPosition}@${expected} for durable, its disk has term ${flushed} there`,
+    () => `${node.id} considers ${persistedPosition}@${expected} durable, its disk has term ${flushed} there`,
   )
 }
 
-/** A leader sends no more than the window allows, and no message above the size that was set. */
+/** An append with more than one entry does not exceed the configured message size. */
 export function boundedWindow(node: SimNode, message: Message<number>, maxBytes: number): void {
   if (message.type !== 'append' || message.entries.length < 2) return
   let bytes = 0

@@ -11,7 +11,7 @@ import type { SimNode } from '../sim-node.ts'
 import { hold } from '../violation.ts'
 import { hearsMajority } from './elections.ts'
 
-/** The configuration that an entry makes is the same on every node. */
+/** A config entry results in the same configuration on every node. */
 export function configurationsAgree(ledger: Ledger, node: SimNode, confState: ConfState, end: Position): void {
   const { configs } = ledger
   for (let i = configs.length - 1; i >= 0; i--) {
