@@ -275,7 +275,7 @@ export class BrokerCore {
     if (registration.storageLost) this.#rebuild.begin()
     const departed = this.#directory.departed()
     if (departed.length > 0)
-      logger.warn({ departed }, 'the setting controllers names brokers that have left the cluster')
+      logger.warn({ departed }, 'the controllers setting lists brokers that have left the cluster')
     this.#leaderships.reportTopic(null)
     this.#startCoordinator()
     this.#teardown.add('clients', () => this.clients.close())

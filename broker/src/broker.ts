@@ -205,7 +205,7 @@ export class Broker {
     this.logger.info({ graceMs }, 'stopping')
     if (isMember) await this.#core.transferLeaderships(Math.min(graceMs / 2, LEADERSHIP_TRANSFER_MS))
     const hasDrained = await this.#server.drain(Math.max(0, graceMs - (performance.now() - startedMs)))
-    if (!hasDrained) this.logger.warn({ graceMs }, 'streams did not end in time and are closed forcibly')
+    if (!hasDrained) this.logger.warn({ graceMs }, 'streams did not finish within the grace period; closing them')
     await this.#server.stop(Math.max(0, graceMs - (performance.now() - startedMs)))
     await this.#teardown.run()
     this.logger.info({ tookMs: Math.round(performance.now() - startedMs) }, 'stopped')

@@ -139,7 +139,12 @@ function brokerMetrics({ config, port, core, clients: budgets, certificates, clo
       rack: settings['broker.rack'],
       diskReserveBytes: settings['disk.reserve.bytes'] === -1 ? null : settings['disk.reserve.bytes'],
     },
-    ...{ environment, registry, clock, cluster: status, access: clients.access, quotas: clients.quotas },
+    environment,
+    registry,
+    clock,
+    cluster: status,
+    access: clients.access,
+    quotas: clients.quotas,
     produce: clients.produce,
     fetchSessions: clients.fetchSessions.counts,
     groups: clients.groups,
@@ -158,7 +163,7 @@ function mustLogIn({ settings }: BrokerConfig): boolean {
   return settings.tls === 'required' && settings['tls.client.certificates'] === 'required'
 }
 
-/** Requests other than Produce contain mostly names; 100,000 of them fit. */
+/** Size limit for requests other than Produce. They contain mostly names, and 100,000 names fit. */
 const OTHER_REQUEST_BYTES_MAX = 8 * 1024 * 1024
 
 function kafkaLimits({ settings }: BrokerConfig): KafkaProtocolOptions['limits'] {

@@ -54,7 +54,7 @@ function mayReplicate(peer: Partial<PeerIdentity>, image: MetadataImage = IMAGE)
   return directory.mayReplicate({ ...identity, ...peer })
 }
 
-test('a peer may replicate if its folder has the run that the metadata names, or the metadata names none', () => {
+test('a peer may replicate if its data directory has the run that the metadata names, or the metadata names none', () => {
   assert.equal(mayReplicate({}), true)
   assert.equal(mayReplicate({ runs: ['second', 'third', 'fourth'] }), true)
   assert.equal(mayReplicate({ brokerId: 3, directoryId: 'another', runs: ['any'] }), true)
@@ -66,7 +66,7 @@ test('a peer of another founding never replicates, however far its own metadata 
   assert.equal(mayReplicate({ foundingId: 'second', brokerId: 3 }), false)
 })
 
-test('a peer whose folder has lost data may not replicate before it has registered', () => {
+test('a peer whose data directory has lost data may not replicate before it has registered', () => {
   for (const forgetful of [{ directoryId: 'wiped', runs: ['new'] }, { runs: ['second', 'again'] }]) {
     assert.equal(mayReplicate(forgetful), false)
     assert.equal(mayReplicate({ ...forgetful, registeredAt: METADATA_OFFSET }), false, 'the image knows it better')
@@ -105,7 +105,7 @@ test('the address of a broker comes from the settings first, then from its regis
   assert.deepEqual(addresses([], { ...IMAGE, brokers: everywhere })[0], [2, { host: '0.0.0.0', port: 9502 }])
 })
 
-test('a broker that has left the cluster has no address, and its data folder counts no more', () => {
+test('a broker that has left the cluster has no address, and its data directory is rejected', () => {
   const removed = { brokerId: 3, metadataGeneration: 0, directoryIds: ['gone'] }
   const image = { ...IMAGE, removedBrokers: new Map([[3, removed]]) }
   assert.deepEqual(

@@ -21,7 +21,7 @@ export interface BrokerDirectoryOptions {
   readonly brokerId: number
   /** From this broker's settings. */
   readonly configured: ReadonlyMap<number, PeerAddress>
-  /** Addresses from the response to this broker's registration; empty once the image has caught up with it. */
+  /** Addresses from the response to this broker's registration; empty once the image includes that registration. */
   readonly introduced: () => ReadonlyMap<number, PeerRoute>
   readonly image: () => MetadataImage
   /** Null while this broker belongs to no cluster. */
@@ -65,7 +65,7 @@ export class BrokerDirectory {
     return [...configured.keys()].filter((id) => removedBrokers.has(id) && !brokers.has(id))
   }
 
-  /** See PeerListener. */
+  /** Returns the reason to reject a connecting peer, or null to accept it. See PeerListener. */
   refusal(peer: PeerIdentity): Rejection | null {
     const { brokerId, clusterId, image } = this.#options
     const code = 'BROKER_NOT_AVAILABLE'
@@ -80,11 +80,13 @@ export class BrokerDirectory {
   }
 
   /**
-   * Whether a peer's Raft messages are accepted. A data directory that was wiped or restored from an old backup has
-   * lost votes and acknowledged records, so its broker must register first, which gives its replicas new ids. A broker
-   * that has only restarted knows the run that is recorded in this image. One that registered after this image is
-   * trusted, because its messages may carry that part of the metadata log. Brokers of another founding are never
-   * accepted, because their offsets are not comparable.
+   * Whether a peer's Raft messages are accepted.
+   * - A broker whose data directory was wiped or restored from an old backup has lost votes and acknowledged records.
+   *   It must register first, which gives its replicas new ids.
+   * - A broker that has only restarted is accepted. It presents the run id that this image records for it.
+   * - A broker whose registration is newer than this image is accepted, because its messages may carry the missing
+   *   part of the metadata log.
+   * - A broker with a different founding id is never accepted, because its offsets are not comparable.
    */
   mayReplicate(peer: PeerIdentity): boolean {
     const foundingId = this.#options.foundingId()

@@ -57,7 +57,7 @@ export function reportBroker(
     replicaCount++
     logBytes += description.logBytes
     if (partition.isServing) leaderCount++
-    if (description.diskFull) add(`partition ${partition.topic}-${partition.partition} takes no writes: DISK_FULL`)
+    if (description.diskFull) add(`partition ${partition.topic}-${partition.partition} rejects writes: DISK_FULL`)
   }
   if (problemCount > PROBLEMS_MAX) problems.push(`${problemCount - PROBLEMS_MAX} more problems`)
   const health = { lost, room, damaged: damaged.slice(0, PROBLEMS_MAX), damagedCount: damaged.length, rebuild, others }
@@ -69,7 +69,10 @@ export function isCorrupt({ reason }: DamagedReplica): boolean {
   return reason.startsWith('PARTITION_DAMAGED')
 }
 
-/** Adds the problem `damaged` to partitions of which a broker reports a corrupt replica. A leader cannot know that, and there may be none. */
+/**
+ * Adds the problem `damaged` to each partition for which a broker reports a corrupt replica. The leader's report cannot
+ * include it, because the leader does not see other brokers' disks and the partition may have no leader.
+ */
 export function withCorruption(
   partitions: readonly PartitionStatus[],
   brokers: readonly BrokerStatus[],

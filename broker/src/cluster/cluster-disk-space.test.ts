@@ -50,7 +50,7 @@ class Brokers {
   }
 }
 
-test('all brokers know whose disk is full, and that it is so no longer', async () => {
+test('all brokers learn when a disk is full and when it has space again', async () => {
   const brokers = new Brokers([1, 2, 3])
   const [one, two] = [brokers.rooms.get(1)!, brokers.rooms.get(2)!]
   await brokers.clock.advance(1000)
@@ -81,7 +81,7 @@ test('all brokers know whose disk is full, and that it is so no longer', async (
   ])
 })
 
-test('what a broker said that is gone is forgotten, and one that does not listen does no harm', async () => {
+test('the report of a stopped broker expires, and a broker that does not accept reports is ignored', async () => {
   const brokers = new Brokers([1, 2])
   brokers.free(2, 0.5 * GIB)
   await brokers.clock.advance(1000)

@@ -76,7 +76,7 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
     return this.#own.space
   }
 
-  /** The space level of this broker's disk, and since when it has been below `ample`, in ms since 1970. */
+  /** The space level of this broker's disk, and the time at which it fell below `ample`, in ms since 1970. */
   get level(): { readonly level: DiskSpaceLevel; readonly sinceMs: number | null } {
     return { level: this.#own.level, sinceMs: this.#shortSinceMs }
   }

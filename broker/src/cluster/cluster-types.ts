@@ -50,7 +50,7 @@ export interface BrokerLiveness {
 export interface BrokerReport {
   readonly isStopping: boolean
   readonly pid: number
-  /** Its release, such as 0.1.0. */
+  /** The broker's release, such as 0.1.0. */
   readonly version: string
   /** ms since 1970. */
   readonly startedAtMs: number
@@ -58,7 +58,7 @@ export interface BrokerReport {
   readonly replicaCount: number
   /** Bytes of segment files. */
   readonly logBytes: number
-  /** One sentence each. */
+  /** Problem descriptions, one sentence each. */
   readonly problems: readonly string[]
   /** The disk of its data directory; omitted by release 0.1.0. */
   readonly disk?: DiskSpace | undefined
@@ -73,7 +73,7 @@ export interface BrokerHealth {
   readonly lost: readonly LostBroker[]
   /** Null until the disk was measured. */
   readonly room: DiskOutlook | null
-  /** Replicas that it should serve but cannot; truncated if there are many. */
+  /** Replicas that the broker should serve but cannot; truncated if there are many. */
   readonly damaged: readonly DamagedReplica[]
   readonly damagedCount: number
   /** A sentence on why all of its replicas are being rebuilt; null if they are not. */
@@ -90,7 +90,7 @@ export interface LostBroker {
 
 export interface DiskOutlook {
   readonly level: DiskSpaceLevel
-  /** Since when the space level has been below `ample`, in ms since 1970; otherwise null. */
+  /** Time at which the space level fell below `ample`, in ms since 1970; null while it is `ample`. */
   readonly sinceMs: number | null
   /** Estimated time at which the broker will reject writes, in ms since 1970; null if the disk is not filling up. */
   readonly fullAtMs: number | null
@@ -105,9 +105,9 @@ export interface DamagedReplica {
 
 export interface BrokerStatus extends BrokerLiveness {
   readonly brokerId: number
-  /** The highest feature level that it supports; null while it is down. */
+  /** The highest feature level that the broker supports; null while it is down. */
   readonly featureLevelMax: number | null
-  /** Null if it did not respond in time. */
+  /** Null if the broker did not respond in time. */
   readonly report: BrokerReport | null
 }
 
@@ -123,7 +123,7 @@ export interface ReplicaStatus {
   /** Lag behind the leader, in offsets; null if unknown. */
   readonly lagOffsets: number | null
   readonly isLive: boolean
-  /** Has all of the log except what is being replicated now. */
+  /** Whether the replica has the whole log, except for entries in flight. */
   readonly isCaughtUp: boolean
 }
 

@@ -57,7 +57,7 @@ export interface ClusterViewOptions {
   readonly troubles: () => BrokerTroubles
 }
 
-/** Longer than the request type's timeout, because no client waits for it and links may be slow. */
+/** Longer than the default for METADATA_END, because no client waits for this query and links may be slow. */
 const APPLIED_OFFSET_TIMEOUT_MS = 5000
 
 /** Each broker has one instance. */
@@ -97,8 +97,7 @@ export class ClusterView implements PartitionLeaders {
   }
 
   /**
-   * Returns the last leader that announced itself. It serves requests, which a newly elected Raft leader may not do
-   * yet.
+   * Returns the last leader that announced itself. Unlike a newly elected Raft leader, it is known to serve requests.
    */
   servingLeaderOf(topicId: string, partition: number): PartitionLeader {
     return this.#ifUp(this.#options.leaders.get(topicId, partition))
@@ -120,8 +119,8 @@ export class ClusterView implements PartitionLeaders {
     const { groups } = this.#options
     const group = groups.get(raftGroupKey(topicId, partition))
     if (group !== undefined) groups.inform(group)
-    // Without a local replica it is unknown whether the partition is dormant; the other broker knows more in either
-    // case.
+    // Without a local replica, this broker cannot know whether the partition is dormant. Either way, a broker that has
+    // a replica is the better contact.
     if (group?.isDormant === false) return leader
     return { leaderId: standInOf(topicId, placed, (id) => this.#isUp(id)), leaderEpoch: leader.leaderEpoch }
   }
@@ -211,8 +210,8 @@ export class ClusterView implements PartitionLeaders {
   }
 
   /**
-   * Queries the leaders. Sorted by topic name and partition. Never rejects. @param timeoutMs for other brokers'
-   * responses.
+   * Queries the leaders. Sorted by topic name and partition. Never rejects.
+   * @param timeoutMs timeout for the responses of other brokers.
    */
   async partitionStatuses(filter: PartitionFilter = {}, timeoutMs?: number): Promise<readonly PartitionStatus[]> {
     const { image } = this.#context
@@ -250,7 +249,10 @@ export class ClusterView implements PartitionLeaders {
     return this.leaderRequests.transferLeadership(topicId, partition, toBrokerId)
   }
 
-  /** Deletes records at the partition's leader. Errors: as of RecordDeletion.delete; LEADER_NOT_AVAILABLE, UNKNOWN_TOPIC_ID. */
+  /**
+   * Deletes records at the partition's leader.
+   * Errors: those of RecordDeletion.delete; LEADER_NOT_AVAILABLE, UNKNOWN_TOPIC_ID.
+   */
   deleteRecords(order: DeletionOrder): Promise<DeletionOutcome> {
     return this.leaderRequests.deleteRecords(order)
   }

@@ -43,7 +43,7 @@ async function handOverAll(clock: ManualClock, led: readonly Led[]): Promise<num
   return (await done) - begunMs
 }
 
-test('a broker waits until the others lead what it led', async () => {
+test('a stopping broker waits until its leaderships are transferred', async () => {
   const clock = new ManualClock()
   const led = Array.from({ length: 10 }, () => {
     return new Led((each) => clock.schedule(50, () => Object.assign(each, { isLed: false })))

@@ -8,7 +8,7 @@ import type { BrokerContext } from './broker-context.ts'
 import { bestSuccessor } from './eligible-leaders.ts'
 
 const CHECK_INTERVAL_MS = 20
-/** The lowest priority at which a replica still runs for election if no other does. */
+/** The lowest election priority at which a replica still campaigns if no other replica does. */
 const LEAVING_PRIORITY = 1
 
 /** A leadership that this broker transferred, with the epoch in which it led. */

@@ -70,7 +70,8 @@ export class ControllerDuties {
     const waitedMs = nowMs - this.#foundingSinceMs
     const founded = ids.filter((id) => this.#options.foundingIdOf(id) !== null)
     if (founded.length > 0) {
-      // A new leader of that same founding gets here too, until it has applied its log.
+      // A newly elected leader of an existing cluster also reaches this point until it has applied its log, so the
+      // error is logged only after a delay.
       if (waitedMs >= FOUNDING_WAIT_MS) this.#reportEarlierFounding(founded)
       return
     }
@@ -86,7 +87,8 @@ export class ControllerDuties {
     if (this.#hasReportedEarlierFounding) return
     this.#hasReportedEarlierFounding = true
     const hint = 'Mount the data directories of the other controllers and restart them. See docs/runbook.md.'
-    const text = 'not founding a new cluster: a majority of the controllers is empty, but others still have metadata'
+    const text =
+      'not founding a new cluster: a majority of the controllers have no data, but others still have metadata'
     this.#context.logger.error({ controllerIds, hint }, text)
   }
 
@@ -106,7 +108,7 @@ export class ControllerDuties {
     // A controller that was replaced still votes until the Raft group has removed it.
     if (leaving === undefined || !isSettled) return
     const { brokerId } = leaving
-    this.#attempt(`broker ${brokerId} could not be emptied`, () => controller.maybeRemoveBroker(brokerId))
+    this.#attempt(`broker ${brokerId} could not be decommissioned`, () => controller.maybeRemoveBroker(brokerId))
   }
 
   /** Runs one step at a time. A failed step is retried in a later round. */

@@ -18,7 +18,7 @@ test('a disk that fills steadily is full when only the reserve is left', () => {
   assert.equal(forecastOf(950, steady).fullInMs(1000), 0)
 })
 
-test('what retention frees again is no trend', () => {
+test('space that retention frees again does not count as a trend', () => {
   const sawtooth = (minute: number): number => 10_000 - (minute % 90) * 10
   assert.equal(forecastOf(360, sawtooth).fullInMs(0), null)
   assert.equal(forecastOf(120, () => 500).fullInMs(0), null)

@@ -1,16 +1,22 @@
-/** Brokers that this one was recently in contact with and that belong to another cluster, or to another founding of its own. */
+/**
+ * Tracks recent contacts with foreign brokers: those that have a different cluster id, or the same cluster id with a
+ * different founding id.
+ */
 import { StratalogError } from '@stratalog/proto'
 import { quorumOf } from '../controller/commands.ts'
 import type { ForeignPeer } from '../peer/peer-port.ts'
 import type { Clock } from '../runtime/clock.ts'
 
-/** A refused broker usually exits, so it is reported for this long after the last contact. */
+/** How long a foreign broker is reported after the last contact. A rejected broker usually exits soon afterwards. */
 export const FOREIGN_BROKER_REPORT_MS: number = 10 * 60_000
 
-/** How long a foreign broker must respond at a controller's address. Meanwhile the controller's other addresses are tried. */
+/**
+ * How long a foreign broker must respond at a controller's address before that controller counts as replaced. The
+ * controller's other addresses are tried in the meantime.
+ */
 export const REPLACED_AFTER_MS = 3000
 
-/** Any process that reaches the peer port can claim any broker id. */
+/** Limit on tracked brokers, because any process that reaches the peer port can claim any broker id. */
 const BROKER_COUNT_MAX = 20
 
 interface Contact {
@@ -39,7 +45,7 @@ export class ForeignBrokers {
     if (this.#contacts.size > BROKER_COUNT_MAX) this.#contacts.delete(this.#contacts.keys().next().value!)
   }
 
-  /** A member of this cluster has connected under that id. */
+  /** Call when a member of this cluster has connected with that broker id. */
   remove(brokerId: number): void {
     this.#contacts.delete(brokerId)
   }
@@ -53,11 +59,12 @@ export class ForeignBrokers {
   }
 
   /**
-   * An error if foreign brokers have replaced so many controllers that the rest is no majority, else null. Brokers that merely
-   * connect to this one do not count.
+   * Returns an error if foreign brokers have replaced so many controllers that the rest are not a majority; otherwise
+   * null. Only outgoing connections to the controllers' addresses count.
    *
-   * A starting broker could never register then. A running one stops only for another founding, because clients would reach two
-   * clusters under one id; it outlasts a cluster with another id, which may have been given the addresses by accident.
+   * A starting broker always fails in that case, because it could never register. A running broker fails only for a
+   * different founding id, because clients would then reach two clusters with one cluster id. It keeps running if the
+   * cluster id differs, since the other cluster may have been given these addresses by accident.
    */
   replacedQuorum(controllerIds: readonly number[], phase: 'starting' | 'running'): StratalogError | null {
     const replacedIds = controllerIds.filter((id) => {

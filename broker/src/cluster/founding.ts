@@ -1,8 +1,9 @@
 /**
  * Binds this broker's data directory to one founding of its cluster (see metadata/founding-id.ts).
  *
- * Invariant: a broker that has applied metadata knows its founding id before it accepts or opens a peer connection, unless the start
- * of its metadata log is unreadable. Invariant: a founding id that is known never changes.
+ * Invariant: a broker that has applied metadata knows its founding id before it accepts or opens a peer connection,
+ * unless the start of its metadata log is unreadable.
+ * Invariant: once known, the founding id never changes.
  */
 import { InvariantError, StratalogError } from '@stratalog/proto'
 import { readFoundingId } from '../metadata/founding-id.ts'
@@ -39,7 +40,8 @@ export class Founding {
   async recover(): Promise<void> {
     const { identity, store, fileSystem, metadataDirectory, logger } = this.#options
     if (identity().foundingId !== null) return
-    // A founding that is only in the log may be uncommitted, and another leader may still replace it.
+    // Require an applied `cluster-founded` record. One that is only in the log may be uncommitted, and another leader
+    // may still replace it.
     if ((await new MetadataStore(store).load()).clusterId === null) return
     const directory = partitionDirectory(metadataDirectory, METADATA_TOPIC, METADATA_PARTITION)
     const foundingId = await readFoundingId(fileSystem, directory).catch((err: unknown) => {

@@ -1,6 +1,6 @@
 /**
- * Monitors the host resources that a broker can run out of: disk space, file handles and memory. It waits where that
- * helps, frees what it can, and reports the shortage.
+ * Monitors the host resources that a broker can run out of: disk space, file handles and memory. During a shortage
+ * it retries file operations, frees disk space and cached files, and reports a health problem.
  */
 import type { FileSystem, Shortage } from '../storage/file-system.ts'
 import { RetryingFileSystem } from '../storage/retrying-file-system.ts'
@@ -16,8 +16,8 @@ export interface HostResourcesOptions extends ClusterDiskSpaceOptions {
 }
 
 const SHORTAGES: Readonly<Record<Exclude<Shortage, 'disk'>, string>> = {
-  files: 'it has too few file handles and waits for some: raise the limit of open files (`ulimit -n`, LimitNOFILE)',
-  memory: 'the operating system denies it memory and it is waiting for some: give the host or its container more',
+  files: 'it has too few file handles and is retrying: raise the limit of open files (`ulimit -n`, LimitNOFILE)',
+  memory: 'it is out of memory and is retrying: give the host or its container more memory',
 }
 
 export class HostResources {

@@ -54,8 +54,8 @@ export class JoinCluster {
       directoryId: image().brokers.get(brokerId)?.directoryId ?? null,
       controllerIds: image().controllers.map((each) => each.brokerId),
     }))
-    // The feature level comes from the hello instead of the request, because a 0.1.0 leader would write an extra
-    // request field to the metadata log and then fail to read it.
+    // The feature level comes from the peer handshake instead of the request, because a 0.1.0 leader would write an
+    // extra request field to the metadata log and then fail to read it.
     requests.serve(REGISTER, async (registration, from) => {
       this.#checkFoundingKnown(from)
       const answer = await controller()
@@ -81,7 +81,7 @@ export class JoinCluster {
     })
   }
 
-  /** Addresses from the registration response, until the image has caught up with it. */
+  /** Addresses from the registration response; empty once the image includes that registration. */
   get introduced(): ReadonlyMap<number, PeerRoute> {
     const { metadataOffset, peers } = this.#introduction
     return this.#context.image().metadataOffset < metadataOffset ? peers : NOBODY
@@ -91,7 +91,10 @@ export class JoinCluster {
     return this.#addresses().length > 0
   }
 
-  /** @param storedGeneration of this broker's replica of the metadata log; null when there is none. Errors: see {@link planJoin}. */
+  /**
+   * Errors: see {@link planJoin}.
+   * @param storedGeneration the generation of this broker's stored replica of the metadata log; null if there is none.
+   */
   plan(storedGeneration: number | null): Promise<JoinPlan> {
     const { identity, controllers } = this.#options
     return planJoin({ identity: identity(), storedGeneration, controllers, ask: (address) => this.#whoAmI(address) })
@@ -114,7 +117,7 @@ export class JoinCluster {
     return registration
   }
 
-  /** See {@link RegistrationClient.renewMetadataReplica}. @param generation of the lost replica. */
+  /** See {@link RegistrationClient.renewMetadataReplica}. @param generation the lost replica's generation. */
   renewMetadataReplica(generation: number): Promise<number> {
     return this.#client.renewMetadataReplica({ brokerId: this.#options.identity().brokerId, generation })
   }
@@ -124,7 +127,10 @@ export class JoinCluster {
     this.#client.close(reason)
   }
 
-  /** A broker that has not applied the founding yet cannot tell whether it would forward the request to another founding. */
+  /**
+   * Rejects a peer that has a founding id while this broker has not applied `cluster-founded` yet. The request could
+   * otherwise be forwarded to a cluster with a different founding id.
+   */
   #checkFoundingKnown(from: PeerIdentity): void {
     const { brokerId, foundingId } = this.#options.identity()
     if (from.foundingId === null || foundingId !== null || this.#context.image().clusterId !== null) return

@@ -35,7 +35,7 @@ test('the configured controllers found the cluster, also when they do not reach 
   assert.deepEqual(await plan({}, founders), { kind: 'found', voters })
 })
 
-test('a controller that another one knows by another folder has lost its disk, and joins', async () => {
+test('a controller that is registered with a different data directory has lost its disk, and joins', async () => {
   assert.deepEqual(await plan({}, { 3: { ...EMPTY, clusterId: 'c', directoryId: 'older' } }), { kind: 'join' })
   assert.equal((await plan({}, { 3: { ...EMPTY, clusterId: 'c', directoryId: 'mine' } })).kind, 'found')
 })
@@ -44,7 +44,7 @@ test('controllers without their disks do not wait for one another', async () => 
   const knowing = { clusterId: 'c', directoryId: 'older', controllerIds: [1, 2, 3] }
   await assert.rejects(plan({}, { 2: EMPTY, 3: knowing }), (error) => {
     assert.ok(isStratalogError(error) && error.code === 'QUORUM_WOULD_BE_LOST')
-    assert.match(error.message, /mine, in place of older, .* 1, 2 of 1, 2, 3 have not\. Mount their disks/)
+    assert.match(error.message, /mine, in place of older, .* 1, 2 of 1, 2, 3 have lost it\. Mount their disks/)
     return true
   })
   const withClusterId = { ...EMPTY, clusterId: 'c', foundingId: null }

@@ -9,7 +9,7 @@
  *        │ yes
  *  known to the others with another data directory? ── yes ──> join (its disk was lost), unless too many controllers
  *        │ no                                                  have lost theirs to register it
- *  found: a voter of the initial configuration
+ *  bootstrap (`found`): start as a voter of the initial configuration
  * ```
  * A controller that lost its disk and cannot reach any other starts as an initial controller. This is safe: the others
  * ignore its Raft messages (BrokerDirectory.mayReplicate), and its subsequent registration gives it a new generation.
@@ -58,14 +58,17 @@ export async function planJoin(inputs: JoinPlanInputs): Promise<JoinPlan> {
   return { kind: 'found', voters: brokerIds.map((brokerId) => ({ brokerId, generation: 0 })) }
 }
 
-/** With `cluster.id` set, a controller has a cluster id even when its data directory is empty. */
+/**
+ * Whether a controller has no metadata. The founding id is checked too, because with `cluster.id` set, even a
+ * controller with an empty data directory has a cluster id.
+ */
 function isEmpty(controller: KnownBroker | null | undefined): boolean {
   return controller?.clusterId === null || controller?.foundingId === null
 }
 
 /**
- * Fails instead of letting controllers without their disks wait for each other, because registering a broker requires a
- * majority.
+ * Fails if the controllers that still have their data are not a majority. Registration requires a majority, so the
+ * others would wait indefinitely.
  */
 function checkControllersLeft(
   { brokerId, directoryId }: PeerIdentity,
@@ -77,7 +80,7 @@ function checkControllersLeft(
   if (!emptied.includes(brokerId) || controllerIds.length - emptied.length >= quorumOf(controllerIds.length)) return
   const text =
     `broker ${brokerId} has a new data folder, ${directoryId}, in place of ${knowing.directoryId}, and too few ` +
-    `controllers still have theirs: ${emptied.join(', ')} of ${controllerIds.join(', ')} have not. Mount their disks ` +
+    `controllers still have their data: ${emptied.join(', ')} of ${controllerIds.join(', ')} have lost it. Mount their disks ` +
     'and start them again'
   throw new StratalogError('QUORUM_WOULD_BE_LOST', text)
 }

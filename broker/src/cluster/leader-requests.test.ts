@@ -29,14 +29,14 @@ function asking(leaderId: number | null, answer: () => unknown) {
   return { leaders, asked }
 }
 
-test('a leader is asked where its log begins as the first release understands it', async () => {
+test('the query for the log start of a leader is compatible with release 0.1.0', async () => {
   const answer = { logStartOffset: 42, visibleEnd: 50, recordTimestampMs: null, offsetForTimestamp: null }
   const { leaders, asked } = asking(2, () => [answer])
   assert.equal(await leaders.leaderLogStart(PARTITION), 42)
   assert.deepEqual(asked, [[2, 'log-positions', [{ ...PARTITION, offset: null, timestampMs: null }]]])
 })
 
-test('without an answer nothing is known, and the leader does not ask itself', async () => {
+test('the log start is unknown without a response, and the leader does not query itself', async () => {
   assert.equal(await asking(2, () => [null]).leaders.leaderLogStart(PARTITION), 0)
   assert.equal(await asking(2, () => ({ error: 'what?' })).leaders.leaderLogStart(PARTITION), 0)
   const gone = asking(2, () => {
@@ -52,7 +52,7 @@ test('without an answer nothing is known, and the leader does not ask itself', a
   }
 })
 
-test('what only a leader can do fails while there is none, or it is gone', async () => {
+test('leader-only operations fail while there is no leader or it is down', async () => {
   const order = { ...PARTITION, beforeOffset: null, validateOnly: false }
   await assert.rejects(asking(null, () => null).leaders.deleteRecords(order), { code: 'LEADER_NOT_AVAILABLE' })
   await assert.rejects(asking(1, () => null).leaders.deleteRecords(order), { code: 'UNKNOWN_TOPIC_ID' })

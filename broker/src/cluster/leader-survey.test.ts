@@ -44,7 +44,7 @@ test('concurrent callers share one survey, whose results are cached for a second
   assert.equal(rounds, 2)
 })
 
-test('answers grow old, whatever is done to the date', async () => {
+test('cached results expire regardless of changes to the wall clock', async () => {
   const clock = new ManualClock()
   let dateMs = clock.nowMs()
   let rounds = 0

@@ -46,7 +46,9 @@ export class LeaderTable {
   }
 
   /**
-   * Drops deleted topics. @param exists whether the topic is in this broker's metadata. @param nowMs monotonic time.
+   * Drops deleted topics.
+   * @param exists whether the topic is in this broker's metadata.
+   * @param nowMs monotonic time.
    */
   retain(exists: (topicId: string) => boolean, nowMs: number): void {
     for (const [topicId, topic] of this.#topics) {

@@ -16,7 +16,7 @@ export type { LogPosition, PositionQuery } from './peer-requests.ts'
 
 /** Limited because each lookup may read from disk. */
 const CONCURRENT_READS_MAX = 8
-/** A larger batch is not decoded to find one record's timestamp; that of its first record is used instead. */
+/** For a batch above this size, the first record's timestamp is used instead of decoding the batch. */
 const DECODED_BYTES_MAX = 1024 * 1024
 
 /** Each broker has one instance. */

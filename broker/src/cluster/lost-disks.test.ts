@@ -55,7 +55,7 @@ test('brokers that lose their disks one after the other are rebuilt, controllers
   }
 })
 
-test('two brokers without their disks do not wait for each other: they are refused, and whole once those are mounted', async () => {
+test('two brokers without their disks do not wait for each other: they are rejected, and recover once the disks are mounted', async () => {
   const schedule = await started()
   const both = [4, 5]
   const isOnBoth = schedule

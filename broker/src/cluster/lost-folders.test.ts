@@ -12,7 +12,7 @@ class Log {
   readonly error = this.#add
 }
 
-test('a broker that is rebuilt says so in its log, and has a problem until the last replica counts again', () => {
+test('a broker logs its rebuild, and reports a problem until the last replica is a voter again', () => {
   const logger = new Log()
   const own = nodeOfReplica({ brokerId: 2, generation: 1 })
   const voters = [[1, 3], [own, 3], [1]]
@@ -45,7 +45,7 @@ function image(brokers: Partial<BrokerImage>[]): MetadataImage {
   return { ...EMPTY_IMAGE, brokers: new Map(entries) }
 }
 
-test('the active controller logs a lost folder once, and no earlier ones', () => {
+test('the active controller logs a lost data directory once, and no earlier ones', () => {
   const before = image([
     { brokerId: 1, run: 'a', storageLost: true },
     { brokerId: 2, run: 'a', storageLost: false },

@@ -76,7 +76,7 @@ export class RebuildNotice {
 /** Detects from the metadata that a broker has lost its data directory. The active controller logs it. */
 export class LostFolderWatch {
   readonly #logger: EventLog
-  /** Null before the first image, whose brokers were logged earlier. */
+  /** The brokers of the previous image. Null before the first image, whose losses were logged earlier. */
   #seen: ReadonlyMap<number, BrokerImage> | null = null
 
   constructor(logger: EventLog) {

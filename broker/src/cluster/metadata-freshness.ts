@@ -1,10 +1,11 @@
 /**
- * Tracks how long ago this broker last knew that its metadata was current, so that it does not authenticate and authorize from old
- * users, ACLs and revocations indefinitely.
+ * Tracks how long ago this broker last confirmed that its metadata was current, so that it does not indefinitely
+ * authenticate and authorize clients with outdated users, ACLs and revocations.
  *
- * An idle metadata log sends no messages, so silence proves nothing. The broker polls the controllers for their applied offsets instead.
- * When a majority has responded and this broker has applied the highest of those offsets, its metadata was current at the time of the
- * request. No leader is trusted, because one that was paused or partitioned may not know that it has been replaced.
+ * An idle metadata log sends no messages, so the absence of messages proves nothing. The broker polls the controllers
+ * for their applied offsets instead. When a majority has responded and this broker has applied the highest of those
+ * offsets, its metadata was current at the time of the request. The leader's response alone is not enough, because a
+ * leader that was paused or partitioned may not know that it has been replaced.
  */
 import { StratalogError } from '@stratalog/proto'
 import { quorumOf } from '../controller/commands.ts'
@@ -40,9 +41,9 @@ export class MetadataFreshness {
   #confirmedAtMs: number | null = null
   /** The oldest result of a poll that this broker has not applied yet. */
   #pending: { readonly requestedAtMs: number; readonly metadataOffset: number } | null = null
-  /** The limit that was seen last. */
+  /** The last observed age limit, to detect changes of the setting. */
   #knownLimitMs = 0
-  /** Until then a changed limit does not make the metadata stale. */
+  /** End of the grace period after a change of the limit. The metadata is not stale before then. */
   #graceEndMs = Number.NEGATIVE_INFINITY
   #isPolling = false
   #wasStale = false
@@ -60,7 +61,7 @@ export class MetadataFreshness {
     return clock.every(TICK_MS, () => this.#tick())
   }
 
-  /** Null if it is not tracked. */
+  /** Time since the metadata was last confirmed as current; null if it is not tracked. */
   get ageMs(): number | null {
     const { brokerId, image, clock } = this.#options
     if (this.#confirmedAtMs === null) return null
@@ -70,20 +71,23 @@ export class MetadataFreshness {
     return isOnlyController ? 0 : clock.monotonicMs() - this.#confirmedAtMs
   }
 
-  /** Does not depend on a timer, so it is right immediately after a pause of the process. */
+  /** Computed from the clock on each call, so it is correct immediately after a pause of the process. */
   get isStale(): boolean {
     return this.#remainingMs() < 0
   }
 
   /**
-   * The error for a request that has not begun; null unless the metadata is stale. It has no code of its own, because clients of
-   * earlier releases do not retry after an unknown one.
+   * The error for a new request; null unless the metadata is stale. There is no dedicated error code, because clients
+   * of earlier releases do not retry after an unknown one.
    */
   refusal(): StratalogError | null {
     return this.isStale ? this.#error('BROKER_NOT_AVAILABLE') : null
   }
 
-  /** The error for a stream or request in progress. Producers take BROKER_NOT_AVAILABLE to mean that nothing was written. */
+  /**
+   * The error for a stream or request in progress; null unless the metadata is stale. It is not BROKER_NOT_AVAILABLE,
+   * which producers take to mean that nothing was written.
+   */
   interruption(): StratalogError | null {
     return this.isStale ? this.#error('NETWORK_EXCEPTION') : null
   }
@@ -107,8 +111,9 @@ export class MetadataFreshness {
   }
 
   /**
-   * The time until the metadata is stale. The last confirmation dates from the polling interval of the previous limit, so a new limit
-   * counts from the change, but never grants more time than the previous one had left unless it is higher.
+   * The time until the metadata is stale. A changed limit gets a grace period, because the last confirmation was polled
+   * at the interval of the previous limit. The grace period is the shorter of the new limit and the time that remained
+   * under the previous one.
    */
   #remainingMs(): number {
     const { ageMs } = this
@@ -151,7 +156,7 @@ export class MetadataFreshness {
     const offsets = responses.filter((offset) => offset !== null)
     if (offsets.length < quorumOf(controllers.length)) return
     const result = { requestedAtMs, metadataOffset: Math.max(...offsets) }
-    // Under constant changes a newer result might never be reached, so an older one is kept.
+    // Keep an older pending result, because under constant changes this broker might never catch up with the newest.
     if (this.#pending === null || result.metadataOffset <= image().metadataOffset) this.#pending = result
     this.#update()
   }

@@ -25,7 +25,7 @@ import type {
 } from './cluster-types.ts'
 
 export interface Registration extends RegistrationAnswer {
-  /** Null if the broker that responds does not know it, or runs a release before 0.3.0. */
+  /** Null if the responding broker does not know the founding id, or runs a release before 0.3.0. */
   readonly foundingId: string | null
   /** The brokers of the cluster. */
   readonly peers: readonly (readonly [brokerId: number, address: PeerRoute])[]
@@ -35,7 +35,7 @@ export interface Registration extends RegistrationAnswer {
 export interface KnownBroker {
   /** The responding broker's cluster; null while it has none. */
   readonly clusterId: string | null
-  /** Null while it has no metadata; absent before release 0.3.0. */
+  /** Null while the responding broker has no metadata; absent before release 0.3.0. */
   readonly foundingId?: string | null | undefined
   /** The data directory id registered for the requesting broker; null if it is unknown. */
   readonly directoryId: string | null
@@ -56,7 +56,8 @@ export interface LogPosition {
   readonly logStartOffset: number
   readonly visibleEnd: number
   /**
-   * Offsets up to it may be committed, because only control batches follow the visible end. Null from release 0.1.0.
+   * Consumers may commit offsets up to this one, because only control batches follow the visible end. Null if the
+   * leader runs release 0.1.0.
    */
   readonly highWatermark: number | null
   /** Timestamp of the first record at or after the query's offset; null if there is none or it was not requested. */
@@ -126,7 +127,7 @@ export const TRANSFER_LEADER: PeerRequestType<
   answer: jsonBody(v.object({ chosen: count })),
 }
 
-/** To a partition's leader, which waits up to 10 s for the commit. */
+/** Requests a record deletion from a partition's leader, which waits up to 10 s for the commit. */
 export const DELETE_RECORDS: PeerRequestType<DeletionOrder, DeletionOutcome> = {
   kind: 'delete-records',
   timeoutMs: 12_000,
@@ -134,7 +135,7 @@ export const DELETE_RECORDS: PeerRequestType<DeletionOrder, DeletionOutcome> = {
   answer: jsonBody(v.object({ logStartOffset: count, previousLogStartOffset: count, visibleEnd: count })),
 }
 
-/** To a partition's leader: the offset (exclusive) below which every replica has the log on disk. */
+/** Queries a partition's leader for the offset (exclusive) below which every replica has the log on disk. */
 export const REPLICATED_END: PeerRequestType<TopicIdPartition, number> = {
   kind: 'held-end',
   timeoutMs: 2000,
@@ -142,7 +143,7 @@ export const REPLICATED_END: PeerRequestType<TopicIdPartition, number> = {
   answer: jsonBody(count),
 }
 
-/** To the leader of the listed partitions; the result is null for those that it does not lead. */
+/** Queries a leader for positions in its partitions. The result is null for a partition that it does not lead. */
 export const LOG_POSITIONS: PeerRequestType<readonly PositionQuery[], readonly (LogPosition | null)[]> = {
   kind: 'log-positions',
   timeoutMs: 2000,
@@ -217,7 +218,7 @@ const PROBLEMS: ReadonlySet<string> = new Set<PartitionProblemKind>([
 const isPartitionProblem = (text: string): text is PartitionProblemKind => PROBLEMS.has(text)
 const leaderFields = { leaderId: number.nullable(), leaderEpoch: number }
 
-/** The partitions that a broker leads, of some topics or of all. */
+/** Queries a broker for the status of the partitions that it leads, in the given topics or (null) in all. */
 export const LED_PARTITIONS: PeerRequestType<
   { readonly topics: readonly string[] | null },
   readonly PartitionStatus[]
@@ -250,7 +251,7 @@ export const LED_PARTITIONS: PeerRequestType<
   ),
 }
 
-/** To the leader of the metadata log: its replicas. */
+/** Queries the leader of the metadata log for the status of the log's replicas. */
 export const QUORUM: PeerRequestType<null, QuorumStatus> = {
   kind: 'quorum',
   timeoutMs: 1000,
@@ -260,7 +261,7 @@ export const QUORUM: PeerRequestType<null, QuorumStatus> = {
   ),
 }
 
-/** To a controller: how far it has applied the metadata log. */
+/** Queries a controller for the offset up to which it has applied the metadata log. */
 export const METADATA_END: PeerRequestType<null, { readonly metadataOffset: number }> = {
   kind: 'metadata-end',
   timeoutMs: 1000,

@@ -86,7 +86,7 @@ export class QuorumMember {
     return this.#join.introduced
   }
 
-  /** Errors, here and below: LEADER_NOT_AVAILABLE while the broker starts. */
+  /** This getter and the next two throw LEADER_NOT_AVAILABLE while the broker starts. */
   get controller(): ControllerClient {
     return available(this.#controller)
   }
@@ -164,7 +164,10 @@ export class QuorumMember {
     return registration
   }
 
-  /** Presents a new founding id to the connected brokers immediately: those of another founding then close their connections. */
+  /**
+   * Adopts a founding id. A new one is sent to the connected brokers immediately, so that those with a different
+   * founding id close their connections.
+   */
   #adoptFounding(foundingId: string): Promise<void> {
     const { founding, identity, network } = this.#options
     const isNew = identity().foundingId === null
@@ -214,7 +217,10 @@ export class QuorumMember {
     const isOther = (broker: BrokerImage): boolean => broker.brokerId !== brokerId
     const controller = new ControllerClient({
       ...this.#options,
-      ...{ brokerId, clock, requests, metadataLog },
+      brokerId,
+      clock,
+      requests,
+      metadataLog,
       isBrokerUp: (broker) => !isOther(broker) || isUpAs(broker.brokerId, broker.run),
       isRunUp: (broker) =>
         isOther(broker) ? isUpAs(broker.brokerId, broker.run) : broker.run === identity().runs.at(-1),

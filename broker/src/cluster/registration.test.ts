@@ -80,7 +80,7 @@ test('a non-retriable error fails immediately', async () => {
   assert.equal(await removed.outcome, 'BROKER_DECOMMISSIONED')
 })
 
-test('a broker that stops before it registers does not ask itself', async () => {
+test('a broker that stops before it registers sends no request to itself', async () => {
   const context = { clock: new ManualClock(), logger: pino({ level: 'silent' }) }
   const client = new RegistrationClient(
     { ...context, requests: new PeerRequests(() => rawIdentity(2), noPeers()) },

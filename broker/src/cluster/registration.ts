@@ -1,9 +1,10 @@
 /**
  * Registers this broker at every start, through any broker that responds, and retries until the cluster accepts it.
  *
- * A non-retriable error, such as for a removed broker or an id in use, is final. Two of them are checked again first.
- * One address may now belong to another cluster while the others are still correct. And the process that holds this
- * broker's id may be its own predecessor, whose exit not every broker has noticed yet.
+ * A non-retriable error, such as for a removed broker, is final, with two exceptions. INCONSISTENT_CLUSTER_ID is final
+ * only if all addresses return it, because one address may have been reassigned to another cluster.
+ * DUPLICATE_BROKER_REGISTRATION is retried for a while, because the id may be held by this broker's previous process,
+ * whose exit not every broker has detected yet.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { BrokerRegistration } from '../controller/commands.ts'
@@ -39,7 +40,7 @@ export class RegistrationClient {
   /**
    * Resolves when the broker is registered.
    *
-   * @param here sends the request to this broker itself if it leads the metadata log; otherwise null.
+   * @param here returns a function that registers locally if this broker leads the metadata log, and otherwise null.
    * Errors: INCONSISTENT_CLUSTER_ID, DUPLICATE_BROKER_REGISTRATION and other non-retriable errors; SHUTTING_DOWN.
    */
   register(
@@ -51,7 +52,7 @@ export class RegistrationClient {
 
   /**
    * Gets the next generation for this broker's replica of the metadata log, which it cannot open.
-   * Errors: PARTITION_DAMAGED when it is the only one, and others that are not retriable; SHUTTING_DOWN.
+   * Errors: PARTITION_DAMAGED if there is no other replica; other non-retriable errors; SHUTTING_DOWN.
    */
   async renewMetadataReplica(lost: ReplicaId): Promise<number> {
     return (await this.#untilAnswered(RENEW_METADATA_REPLICA, lost, () => null)).generation

@@ -22,7 +22,7 @@ async function holding(topic: string) {
   return { core, fileSystem, release }
 }
 
-test('a topic that takes long to be made holds up no other, nor what else the metadata is asked for', async () => {
+test('a slow topic creation blocks neither other topics nor other metadata changes', async () => {
   const { core, release } = await holding('big')
   let isMade = false
   const making = core.createTopic('big', 100).then(() => {

@@ -1,9 +1,10 @@
 /**
  * The replicas of this broker that are not served, including those that were lost and are not rebuilt yet.
  *
- * A corrupt replica is replaced within milliseconds by an empty one of the next generation, which looks healthy by itself. The
- * partition still lacks that replica until a leader has filled it, and without a majority there is no such leader. So the loss is
- * reported until the new replica is a member of its Raft group again. That follows from the metadata, and so outlasts a restart.
+ * A corrupt replica is replaced within milliseconds by an empty one of the next generation, which looks healthy in
+ * isolation. But the partition lacks that replica until a leader has filled it, and without a majority there is no
+ * leader. The loss is therefore reported until the new replica is a member of its Raft group. This state is derived
+ * from the metadata, so it survives a restart.
  */
 import { StratalogError } from '@stratalog/proto'
 import { replicaOfPartition, replicaOn } from '../metadata/metadata-image.ts'
@@ -46,7 +47,7 @@ export class ReplicaProblems {
     this.#losses.set(raftGroupKey(lost.topicId, lost.partition), lost)
   }
 
-  /** At most one for each replica. Corruption comes first, so that a truncated list never hides it. */
+  /** Returns at most one problem per replica. Corruption comes first, so that a truncated list never hides it. */
   all(): PartitionProblem[] {
     const problems = new Map<string, PartitionProblem>()
     for (const problem of [...this.#corrupt(), ...this.#context.registry.problems()]) {
@@ -68,7 +69,7 @@ export class ReplicaProblems {
       const isLeaving = wanted.target !== null && replicaOn(wanted.target, brokerId) === undefined
       if (isLeaving || replica.members().voters.includes(nodeOfReplica(own))) continue
       const loss = this.#lossBefore(replica, own.generation)
-      // The target of a move has a new generation too, and has lost nothing.
+      // A replica that is being moved here also has a new generation, but has lost no data.
       const isArriving = replicaOn(wanted.replicas, brokerId) === undefined
       if (loss !== null || !(isArriving || isDirectoryLost)) yield rebuilding(replica, loss)
     }
@@ -92,7 +93,7 @@ export class ReplicaProblems {
     if (!members.includes(nodeOfReplica({ brokerId, generation }))) yield rebuilding(replica, loss)
   }
 
-  /** The loss that the replica of `generation` makes up for; null if this process has not detected it. */
+  /** Returns the loss that caused `generation` to be created; null if this process did not detect it. */
   #lossBefore({ topicId, partition }: Partition, generation: number): LostReplica | null {
     const loss = this.#losses.get(raftGroupKey(topicId.toString('hex'), partition))
     return loss?.generation === generation - 1 ? loss : null

@@ -26,7 +26,7 @@ export class ReplicaReplacer {
   report(lost: LostReplica): void {
     const { topic, partition, generation, error: err } = lost
     const fields = { topic, partition, generation, err }
-    this.#context.logger.error(fields, 'this replica is lost and is to be rebuilt from the others')
+    this.#context.logger.error(fields, 'this replica is lost and will be rebuilt from the other replicas')
     this.#ask(lost)
   }
 

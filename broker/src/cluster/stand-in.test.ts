@@ -15,7 +15,7 @@ function assertShared(chosen: readonly (number | null)[], brokerIds: readonly nu
   for (const count of counts) assert.ok(Math.abs(count - even) <= even / 5, `shares of ${counts.join(', ')}`)
 }
 
-test('the preferred replica stands in while it is up', () => {
+test('clients are sent to the preferred replica while it is up', () => {
   for (let partition = 0; partition < 10; partition++) {
     assert.equal(
       standInOf(TOPIC_ID, placed(partition, [3, 1, 2]), (id) => id !== 1),
@@ -41,7 +41,7 @@ test('so are topics of one partition', () => {
   assertShared(chosen, [2, 3])
 })
 
-test('there is no stand-in without a majority', () => {
+test('no replica is selected without a majority', () => {
   assert.equal(
     standInOf(TOPIC_ID, placed(0, [1, 2, 3]), (id) => id === 1),
     null,

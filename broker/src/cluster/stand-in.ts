@@ -7,7 +7,7 @@ import type { PartitionImage } from '../metadata/metadata-image.ts'
 
 /**
  * Returns the preferred replica or, if that is down, another one, spreading a lost broker's partitions over the rest.
- * Brokers that see the same live set choose the same replica. Null if too few are up to elect a leader.
+ * Brokers that agree on which brokers are up choose the same replica. Null if too few are up to elect a leader.
  */
 export function standInOf(
   topicId: string,

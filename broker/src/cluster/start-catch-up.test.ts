@@ -4,7 +4,7 @@ import { isStratalogError } from '@stratalog/proto'
 import { ManualClock } from '../testing/manual-clock.ts'
 import { catchUpAtStart } from './start-catch-up.ts'
 
-test('a start that no broker sends the metadata logs what it waits for, and can be aborted', async () => {
+test('a starting broker that receives no metadata logs a warning, and the wait can be aborted', async () => {
   const clock = new ManualClock()
   const warnings: unknown[] = []
   const stop = new AbortController()

@@ -105,7 +105,7 @@ export class ActiveController {
     if (asked.type === 'register-broker' && lacksStorage(metadataLog.image, asked.registration)) await askLeaders()
     if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
     if (this.#pending.size >= PENDING_COUNT_MAX) {
-      throw new StratalogError('OVERLOADED', `${PENDING_COUNT_MAX} changes of metadata are waiting already`)
+      throw new StratalogError('OVERLOADED', `${PENDING_COUNT_MAX} metadata changes are already pending`)
     }
     const { promise, resolve, reject } = withResolvers<ControllerAnswer>()
     const waiting: Waiting = { ...command, resolve, reject }
@@ -154,7 +154,7 @@ export class ActiveController {
     return metadataOffset >= this.#barrier.endOffset
   }
 
-  /** Decides on the first queued commands and appends their records. It must not await between the two. */
+  /** Decides on the first queued commands and appends their records. There must be no await between these two steps. */
   #decideNext(): void {
     const { metadataLog, clock } = this.#options
     const { outcomes, records, clusterId } = this.#decide(metadataLog.image)
@@ -166,7 +166,7 @@ export class ActiveController {
     if (place !== null) this.#barrier = place
     committed
       .then(async () => {
-        invariant(place !== null, 'what is committed has a place')
+        invariant(place !== null, 'a committed batch has a log position')
         await metadataLog.reached(place.endOffset)
         settle(outcomes, clusterId, place.endOffset)
       })
@@ -202,7 +202,7 @@ export class ActiveController {
       const encoded = encodeRecords(decision.records)
       const addedBytes = encoded.reduce((sum, record) => sum + record.length + RECORD_OVERHEAD_BYTES, 0)
       if (addedBytes > METADATA_BATCH_BYTES_MAX - SHARED_BYTES_MAX - BATCH_OVERHEAD_BYTES) {
-        const text = `the change takes ${addedBytes} bytes of metadata at once; split it`
+        const text = `the change needs ${addedBytes} bytes of metadata, too many for one batch; split it`
         outcomes.push({ kind: 'error', waiting, error: new StratalogError('INVALID_REQUEST', text) })
         continue
       }
@@ -249,7 +249,7 @@ function asNotController(error: unknown, metadataLog: MetadataLog): unknown {
 }
 
 function timedOut({ command, timeoutMs }: PendingCommand): StratalogError {
-  const text = `${command.type} was not committed within ${timeoutMs} ms; it may take effect yet`
+  const text = `${command.type} was not committed within ${timeoutMs} ms; it may still take effect`
   const hint =
     'Check whether the change took effect before you retry. See `cluster health`: a majority of the controllers must be up and have free disk space.'
   return new StratalogError('REQUEST_TIMED_OUT', text, { hint })

@@ -79,7 +79,7 @@ test('steps are taken only in a round that is not paused, and only where nothing
   assert.deepEqual(cluster.balance(STEP, STEP, ...others), ['partition-reassigned'])
 })
 
-test('what an operator moves during a round stays there until it ends', () => {
+test('a partition moved manually during a round stays in place until the round ends', () => {
   const cluster = new Cluster()
   const byHand = { type: 'move-partition', topic: 't', partition: 0, brokerIds: [2, 1] } as const
   assert.deepEqual(cluster.run(byHand), ['partition-reassigned'])
@@ -97,7 +97,7 @@ test('what an operator moves during a round stays there until it ends', () => {
   assert.deepEqual(imageOfRows(rowsOf(cluster.image)).balance, cluster.image.balance)
 })
 
-test('a move by hand takes the place of one that balancing has begun, not of another one by hand', () => {
+test('a manual move replaces a balancing move, but not another manual move', () => {
   const cluster = new Cluster()
   cluster.register(4)
   assert.deepEqual(cluster.balance(STEP), ['partition-reassigned'])

@@ -82,8 +82,8 @@ export function decideMoveByHand(
 }
 
 /**
- * Returns the records that start a round after a broker joined or left; none if there is nothing to move or a broker
- * could not read them.
+ * Returns the records that start a round after a broker joined or left; none if there are no topics or the feature
+ * level is too low for balancing.
  */
 export function balancingAfterChange({ featureLevel, topicsById }: MetadataImage): readonly BalanceRecord[] {
   const isPossible = topicsById.size > 0 && featureGate(() => featureLevel).allows('balancing')

@@ -39,14 +39,14 @@ export function decideFoundCluster(image: MetadataImage, command: CommandOf<'fou
   if (image.clusterId !== null) return otherCluster(image.clusterId, clusterId)
   const ids = new Set(controllers.map(({ brokerId }) => brokerId))
   if (clusterId === '' || controllers.length === 0 || ids.size < controllers.length) {
-    return invalid('a cluster is founded with an id and at least one controller, each once')
+    return invalid('a new cluster needs an id and at least one controller, without duplicates')
   }
   if (featureLevel > FEATURE_LEVEL_MAX)
-    return invalid(`feature level is ${featureLevel}; this release knows up to ${FEATURE_LEVEL_MAX}`)
+    return invalid(`feature level is ${featureLevel}; this release supports up to ${FEATURE_LEVEL_MAX}`)
   return accepted([{ type: 'cluster-founded', clusterId, controllers, featureLevel }])
 }
 
-/** Number of former runs kept per broker. No registration is delayed for that many restarts. */
+/** Number of former run ids kept per broker. A delayed registration is assumed to arrive within this many restarts. */
 const FORMER_RUN_COUNT_MAX = 100
 
 /**
@@ -233,7 +233,7 @@ function replicaCount(image: MetadataImage, brokerId: number): number {
   return count
 }
 
-/** In the order of topic names. */
+/** Yields all partitions, ordered by topic name. */
 function* partitionsOf(image: MetadataImage): Generator<readonly [topic: TopicImage, partition: PartitionImage]> {
   const topics = [...image.topicsByName.values()].sort((left, right) => (left.name < right.name ? -1 : 1))
   for (const topic of topics) {
@@ -273,7 +273,7 @@ function checkDecommission(image: MetadataImage, brokerId: number, context: Deci
   }
   const refusal =
     checkOnlyReplicas(image, brokerId, isUp) ??
-    checkQuorums(image, brokerId, isUp, `broker ${brokerId} is to be emptied`)
+    checkQuorums(image, brokerId, isUp, `broker ${brokerId} is decommissioned`)
   if (refusal !== null) return refusal
   const placer = placerWithout(image, brokerId, context)
   for (const [topic, { partition, replicas, target }] of partitionsOf(image)) {
@@ -299,8 +299,8 @@ function checkOnlyReplicas(
   if (only.length === 0) return null
   const more = only.length > NAMED_COUNT_MAX ? ` and ${only.length - NAMED_COUNT_MAX} more` : ''
   const names = `${only.slice(0, NAMED_COUNT_MAX).join(', ')}${more}`
-  const text = `broker ${brokerId} is down and has the only replica of ${names}: start it again, or delete what you can miss`
-  return new StratalogError('QUORUM_WOULD_BE_LOST', text, { hint: `The records of ${names} are nowhere else.` })
+  const text = `broker ${brokerId} is down and has the only replica of ${names}: restart it, or delete these topics if their data is not needed`
+  return new StratalogError('QUORUM_WOULD_BE_LOST', text, { hint: `The records of ${names} exist on no other broker.` })
 }
 
 function placerWithout(image: MetadataImage, brokerId: number, { isBrokerUp }: DecisionContext): ReplicaPlacer {

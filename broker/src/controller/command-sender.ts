@@ -178,6 +178,6 @@ function leadershipOf({ isLeader, leaderId, leaderEpoch }: MetadataLog): string 
 }
 
 function notApplied(metadataOffset: number): StratalogError {
-  const text = `the change is made, but this broker has not applied the metadata up to offset ${metadataOffset} yet`
+  const text = `the change is committed, but this broker has not applied the metadata up to offset ${metadataOffset} yet`
   return new StratalogError('REQUEST_TIMED_OUT', text)
 }

@@ -85,7 +85,7 @@ export type Command =
     }
   /** Creates `__consumer_offsets`, or adds the replicas that it lacks; see offsets-topic.ts. */
   | { readonly type: 'ensure-offsets-topic'; readonly partitionCount: number }
-  /** The same for `__transaction_state`. */
+  /** Creates `__transaction_state`, or adds the replicas that it lacks. */
   | { readonly type: 'ensure-transactions-topic' }
   /** With `topicId`, deletes the topic only if it has that id. The id is not sent to release 0.1.0. */
   | { readonly type: 'delete-topic'; readonly name: string; readonly topicId?: string | undefined }
@@ -148,7 +148,7 @@ export type Command =
   | { readonly type: 'request-balancing' }
   | { readonly type: 'pause-balancing'; readonly paused: boolean }
   | { readonly type: 'balance-partitions'; readonly steps: readonly PartitionStep[] }
-  /** Carries the image's request count from when the cluster was found to be balanced. */
+  /** `requestCount` is the image's value at the time when the cluster was found to be balanced. */
   | { readonly type: 'complete-balancing'; readonly requestCount: number }
   /** Sets dynamic settings of one broker or of all, and resets others to their startup values. */
   | {
@@ -193,11 +193,11 @@ export interface DecisionContext {
   readonly isRunUp: (broker: BrokerImage) => boolean
   /** Whether the partition's leader reports a majority of voters, not counting `withoutBrokerId`. */
   readonly hasLeader: (topicId: string, partition: number, withoutBrokerId: number) => boolean
-  /** Whether the broker has since tried to register without its previous storage. */
+  /** Whether the broker has tried to register without its previous storage since its last registration. */
   readonly comesWithoutStorage: (broker: BrokerImage) => boolean
   /** The highest feature level that the registered process supports; null while it is down. */
   readonly featureLevelMaxOf: (broker: BrokerImage) => number | null
-  /** 32 hexadecimal digits, never used before. */
+  /** Returns a new, unique id of 32 hexadecimal digits. */
   readonly newTopicId: () => string
 }
 
@@ -231,7 +231,7 @@ export function findPartition(topic: TopicImage, partition: number): PartitionIm
 
 export function findBroker(image: MetadataImage, brokerId: number): BrokerImage | StratalogError {
   const known = [...image.brokers.keys()].sort((a, b) => a - b)
-  const text = `there is no broker ${brokerId}; registered are ${known.join(', ')}`
+  const text = `there is no broker ${brokerId}; the registered brokers are ${known.join(', ')}`
   return image.brokers.get(brokerId) ?? new StratalogError('BROKER_ID_NOT_REGISTERED', text)
 }
 

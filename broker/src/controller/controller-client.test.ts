@@ -23,7 +23,7 @@ async function assertRefused(refused: Promise<unknown>, code: string, text: RegE
   })
 }
 
-test('commands are refused with the error that names what is wrong, on the leader and elsewhere', async () => {
+test('invalid commands fail with a specific error, on the leader and on other brokers', async () => {
   const cluster = await ControllerCluster.founded([1, 2])
   await cluster.controller(1).createTopic(command('orders', 3))
   for (const controller of [cluster.controller(1), cluster.controller(2)]) {
@@ -56,7 +56,7 @@ test('commands are refused with the error that names what is wrong, on the leade
   assert.deepEqual([...cluster.controller(1).image.topicsByName.keys()], ['orders'])
 })
 
-test('validate only answers as if, and changes nothing', async () => {
+test('validateOnly returns the result and changes nothing', async () => {
   const cluster = await ControllerCluster.founded([1, 2])
   for (const brokerId of [1, 2]) {
     const topic = await cluster.controller(brokerId).createTopic(command('orders', 3), true)
@@ -65,7 +65,7 @@ test('validate only answers as if, and changes nothing', async () => {
   }
 })
 
-test('what was answered is there after a power loss; what could not be stored never shows', async () => {
+test('acknowledged changes survive a power loss; changes that could not be stored never become visible', async () => {
   const cluster = await ControllerCluster.founded([1])
   const first = cluster.node(1)
   await first.controller.createTopic(command('orders', 2, 1, { 'retention.ms': '5' }))
@@ -99,7 +99,7 @@ test('commands that arrive together are executed one after another', async () =>
   )
 })
 
-test('many commands share few batches, and each has its answer', async () => {
+test('many commands share few batches, and each gets its own response', async () => {
   const cluster = await ControllerCluster.founded([1])
   const before = cluster.log.batches.length
   const names = Array.from({ length: 200 }, (_, i) => `topic-${i}`)
@@ -124,7 +124,7 @@ test('the queue of commands is bounded, and an overload passes', async () => {
   assert.equal(cluster.controller(1).image.topicsByName.size, names.length)
 })
 
-test('producer ids are never given out twice, whatever broker gives them and crashes', async () => {
+test('producer ids are never issued twice, across brokers and crashes', async () => {
   const cluster = await ControllerCluster.founded([1, 2])
   const seen = new Set<number>()
   for (let round = 0; round < 3; round++) {
@@ -156,7 +156,7 @@ test('epochs are raised until they are used up, also by a broker that does not k
   assert.deepEqual(await raised, { producerId, producerEpoch: 1 })
   const fresh = await leader.nextProducerEpoch(producerId, 32_767)
   assert.deepEqual([fresh.producerId === producerId, fresh.producerEpoch], [false, 0])
-  await assertRefused(leader.nextProducerEpoch(10 ** 9, 0), 'UNKNOWN_PRODUCER_ID', /never given out/)
+  await assertRefused(leader.nextProducerEpoch(10 ** 9, 0), 'UNKNOWN_PRODUCER_ID', /never issued/)
   await assertRefused(leader.nextProducerEpoch(producerId, -1), 'INVALID_REQUEST', /0 to 32767/)
 })
 

@@ -57,7 +57,7 @@ export interface FeatureLevelChange {
 }
 
 const COMMAND_TIMEOUT_MS = 15_000
-/** As in the audit log. */
+/** Maximum length of a recorded user name, the same as in the audit log. */
 const USER_CHARS_MAX = 256
 /** Format of client-supplied command ids. */
 const COMMAND_ID = /^[\w-]{8,64}$/
@@ -105,8 +105,9 @@ export class ControllerClient {
   }
 
   /**
-   * Attributes a change to a user. @param change synchronously calls one method of this class.
+   * Attributes a change to a user.
    * @param user null for no user.
+   * @param change must synchronously call one method of this class.
    */
   changeAs<Result>(user: string | null, change: () => Promise<Result>): Promise<Result> {
     this.#user = user?.slice(0, USER_CHARS_MAX)
@@ -144,8 +145,8 @@ export class ControllerClient {
    * Registers a starting broker, local or remote. A retry writes nothing.
    *
    * Errors: INCONSISTENT_CLUSTER_ID, DUPLICATE_BROKER_REGISTRATION, BROKER_DECOMMISSIONED; INVALID_REQUEST, also for a
-   * broker that does not support the cluster's feature level. @param featureLevelMax the highest level that it
-   * supports.
+   * broker that does not support the cluster's feature level.
+   * @param featureLevelMax the highest level that the broker supports.
    */
   async registerBroker(registration: BrokerRegistration, featureLevelMax: number): Promise<RegistrationAnswer> {
     const answer = await this.#execute({ type: 'register-broker', registration, featureLevelMax })
@@ -170,7 +171,8 @@ export class ControllerClient {
 
   /**
    * Creates `__consumer_offsets` unless it exists, and adds missing replicas once there are brokers for them; see
-   * offsets-topic.ts. @param partitionCount applies if the topic is created.
+   * offsets-topic.ts.
+   * @param partitionCount applies if the topic is created.
    *
    * Errors: INVALID_PARTITIONS; INVALID_REPLICATION_FACTOR while no broker accepts replicas.
    */
@@ -178,7 +180,10 @@ export class ControllerClient {
     return this.#topic(await this.#execute({ type: 'ensure-offsets-topic', partitionCount }), OFFSETS_TOPIC)
   }
 
-  /** The same for `__transaction_state`. Errors: INVALID_REPLICATION_FACTOR, INVALID_REQUEST below the feature level. */
+  /**
+   * Like {@link ensureOffsetsTopic}, for `__transaction_state`.
+   * Errors: INVALID_REPLICATION_FACTOR; INVALID_REQUEST below the required feature level.
+   */
   async ensureTransactionsTopic(): Promise<TopicImage> {
     return this.#topic(await this.#execute({ type: 'ensure-transactions-topic' }), TRANSACTIONS_TOPIC)
   }
@@ -245,7 +250,7 @@ export class ControllerClient {
       )
     }
     if (!(await this.#wasGivenOut(producerId))) {
-      throw new StratalogError('UNKNOWN_PRODUCER_ID', `producer id ${producerId} was never given out`)
+      throw new StratalogError('UNKNOWN_PRODUCER_ID', `producer id ${producerId} was never issued`)
     }
     if (producerEpoch === PRODUCER_EPOCH_MAX) return this.allocateProducerId()
     return { producerId, producerEpoch: producerEpoch + 1 }
@@ -360,8 +365,8 @@ export class ControllerClient {
   }
 
   /**
-   * Ends the round, unless another was requested. @param requestCount its value when the cluster was found to be
-   * balanced.
+   * Ends the round, unless another was requested.
+   * @param requestCount the image's request count at the time when the cluster was found to be balanced.
    */
   async completeBalancing(requestCount: number): Promise<void> {
     await this.#execute({ type: 'complete-balancing', requestCount })
@@ -391,7 +396,7 @@ export class ControllerClient {
     if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
     const { clusterId } = this.image
     if (clusterId !== null && from.clusterId !== null && from.clusterId !== clusterId) {
-      const text = `broker ${from.brokerId} is of cluster ${from.clusterId}; this is cluster ${clusterId}`
+      const text = `broker ${from.brokerId} belongs to cluster ${from.clusterId}; this is cluster ${clusterId}`
       throw new StratalogError('INCONSISTENT_CLUSTER_ID', text)
     }
     if (!this.isLeader && request.mayForward) return await this.#sender.forward(request)
@@ -430,7 +435,7 @@ export class ControllerClient {
     this.#producerIds = { next: Number(result['firstProducerId']), end: Number(result['endProducerId']) }
   }
 
-  /** This broker may not have applied the reservation of that block yet. */
+  /** Catches up before it returns false, because this broker may not have applied the id's reservation yet. */
   async #wasGivenOut(producerId: number): Promise<boolean> {
     if (!Number.isSafeInteger(producerId) || producerId < 0) return false
     if (producerId < this.image.nextProducerId) return true

@@ -49,7 +49,7 @@ function ensureTopic(
     return accepted(raised(existing, replicationFactor, placer), { topicId: existing.topicId })
   }
   if (replicationFactor === 0) {
-    const text = `no broker takes the replicas of ${name}: all are down, drained or being decommissioned`
+    const text = `no broker can host the replicas of ${name}: all are down, drained or being decommissioned`
     return new StratalogError('INVALID_REPLICATION_FACTOR', text, { topic: name })
   }
   const error = checkPartitionCount(name, partitionCount)

@@ -130,7 +130,7 @@ test('a partition counts as moved once a move is completed; for release 0.1.0 on
   }
 })
 
-test('an old copy of a disk, or another disk, costs the broker all its replicas and its seat', () => {
+test('an old backup or a different disk gives all replicas of a broker a new generation, including that of the metadata log', () => {
   for (const changes of [
     { runs: ['other'] },
     { runs: ['first', 'again', 'other'] },
@@ -184,7 +184,7 @@ test('a second broker under an id that is up is refused', () => {
   cluster.refused(registration({ brokerId: 2, runs: ['first', 'third'] }), 'DUPLICATE_BROKER_REGISTRATION', /running/)
 })
 
-test('a copy of the data folder does not take the place of the broker that runs', () => {
+test('a copy of the data directory cannot replace the running broker', () => {
   const cluster = Cluster.of(3)
   cluster.register({ brokerId: 2, runs: ['first', 'fifth'] })
   const clone = registration({ brokerId: 2, runs: ['first', 'fifth', 'clone'] })
@@ -194,7 +194,7 @@ test('a copy of the data folder does not take the place of the broker that runs'
   assert.deepEqual(cluster.run(clone).length, 2, 'the same folder, started again')
 })
 
-test('a broker without its folder is taken in only when the others can replace all that it had', () => {
+test('a broker without its data directory is registered only if the others can rebuild all its replicas', () => {
   const cluster = Cluster.of(3)
   cluster.create('a', 3)
   cluster.create('only', 1)
@@ -324,7 +324,7 @@ test('a lost replica is replaced once, unless there is no other', () => {
   assert.deepEqual(cluster.result(renew(2, 0)), { generation: 1 })
   assert.deepEqual(cluster.result(renew(2, 0)), { generation: 1 })
   assert.deepEqual(replicasOf(cluster.partition('a')).sort(), ['1 g0', '2 g1', '3 g0'])
-  cluster.refused(renew(2, 5), 'INVALID_REQUEST', /is 1; 5 cannot be lost/)
+  cluster.refused(renew(2, 5), 'INVALID_REQUEST', /cannot replace generation 5 .* current generation is 1/)
   cluster.refused(renew(9, 0), 'REPLICA_NOT_AVAILABLE', /no replica of a-0/)
   cluster.refused(renew(2, 0, 'f'.repeat(32)), 'UNKNOWN_TOPIC_ID', /ffff/)
   const [only] = ids(cluster.partition('b').replicas) as [number]
@@ -377,7 +377,7 @@ test('a broker that is down is emptied from the others, unless it has the only r
   const holder = cluster.partition('only').replicas[0]!.brokerId
   cluster.down.add(holder)
   const command = { type: 'decommission-broker', brokerId: holder, decommissioning: true } as const
-  cluster.refused(command, 'QUORUM_WOULD_BE_LOST', /is down and has the only replica of only-0: start it again/)
+  cluster.refused(command, 'QUORUM_WOULD_BE_LOST', /is down and has the only replica of only-0: restart it/)
   cluster.run({ type: 'delete-topic', name: 'only' })
   assert.ok(cluster.run(command).length > 0)
 })

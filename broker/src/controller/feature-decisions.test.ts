@@ -67,10 +67,7 @@ test('the level is raised permanently once every broker supports it', () => {
   const { records, result } = brokers.accept(upgrade())
   assert.deepEqual(records[0], { type: 'feature-level-raised', featureLevel: 2 })
   assert.deepEqual(result, { featureLevel: 2, previousFeatureLevel: 1 })
-  assert.throws(
-    () => checkFirstReleaseReads(records, []),
-    /release 0.1.0 does not read the record feature-level-raised/,
-  )
+  assert.throws(() => checkFirstReleaseReads(records, []), /release 0.1.0 .*not read the record feature-level-raised/)
   assert.deepEqual(brokers.accept(upgrade(2)), { records: [], result: { featureLevel: 2, previousFeatureLevel: 2 } })
   brokers.refuse(upgrade(1), 'FEATURE_UPDATE_FAILED', /at feature level 2; a level is never lowered/)
   brokers.refuse(
@@ -85,7 +82,11 @@ test('a cluster at level 2 stays there until its last broker of release 0.2.0 is
   for (const id of [1, 2]) brokers.register(id, 3)
   brokers.register(3, 2)
   assert.deepEqual(brokers.accept(upgrade()).records, [])
-  brokers.refuse(upgrade(3), 'FEATURE_UPDATE_FAILED', /broker 3 knows levels up to 2: install release 0.3.0 or later/)
+  brokers.refuse(
+    upgrade(3),
+    'FEATURE_UPDATE_FAILED',
+    /broker 3 supports levels up to 2: install release 0.3.0 or later/,
+  )
   brokers.register(3, 3)
   assert.deepEqual(brokers.accept(upgrade()).result, { featureLevel: 3, previousFeatureLevel: 2 })
   brokers.refuse(registration(4, 2), 'INVALID_REQUEST', /at feature level 3, and broker 4 knows levels up to 2/)
@@ -99,7 +100,7 @@ test('brokers that do not know the level, or are not up, are named', () => {
   brokers.refuse(
     upgrade(2),
     'FEATURE_UPDATE_FAILED',
-    /broker 2 knows levels up to 1: install release 0.2.0 or later on it/,
+    /broker 2 supports levels up to 1: install release 0.2.0 or later on it/,
   )
   brokers.refuse(upgrade(2), 'FEATURE_UPDATE_FAILED', /broker 3, a controller, has never been up: start it/)
   // The highest that all know is the present one.
@@ -132,7 +133,7 @@ test('a broker of an older release joins before the level is raised, or not at a
   brokers.accept(registration(4, 1))
   brokers.refuse(upgrade(), 'FEATURE_UPDATE_FAILED', /broker 4 is not up/)
   brokers.up.set(4, 1)
-  brokers.refuse(upgrade(2), 'FEATURE_UPDATE_FAILED', /broker 4 knows levels up to 1/)
+  brokers.refuse(upgrade(2), 'FEATURE_UPDATE_FAILED', /broker 4 supports levels up to 1/)
 })
 
 test('a cluster begins at the highest level that all its controllers know', () => {

@@ -33,7 +33,7 @@ export function decideUpgradeCluster(
 ): Decision {
   const { featureLevel: previousFeatureLevel } = image
   if (!Number.isSafeInteger(asked) || asked < 0 || asked > FEATURE_LEVEL_MAX) {
-    return refused(`feature level is ${asked}; the controllers' leader knows 1 to ${FEATURE_LEVEL_MAX}`)
+    return refused(`feature level is ${asked}; the active controller supports 1 to ${FEATURE_LEVEL_MAX}`)
   }
   const known = knownLevels(image, context)
   const highest = Math.min(FEATURE_LEVEL_MAX, ...[...known.values()].filter((level) => level !== null))
@@ -71,7 +71,7 @@ function knownLevels(image: MetadataImage, context: DecisionContext): Map<number
 function obstacle(image: MetadataImage, brokerId: number, known: number | null, featureLevel: number): string {
   if (!image.brokers.has(brokerId)) return `broker ${brokerId}, a controller, has never been up: start it`
   if (known === null) return `broker ${brokerId} is not up: start it, or decommission it`
-  return `broker ${brokerId} knows levels up to ${known}: install ${releaseFor(featureLevel)} on it`
+  return `broker ${brokerId} supports levels up to ${known}: install ${releaseFor(featureLevel)} on it`
 }
 
 /** Returns an error for a broker that could not read what the others write, otherwise null. */
@@ -90,8 +90,8 @@ export const FOUNDING_WAIT_MS = 5000
  * {@link FOUNDING_WAIT_MS} may run any release, so the cluster then starts at the lowest sufficient level and can be
  * upgraded later.
  *
- * @param known the level that each controller supports; null if it is down. @param waitedMs time since the first
- * founding attempt.
+ * @param known the level that each controller supports; null if it is down.
+ * @param waitedMs time since the first attempt to bootstrap the cluster.
  * @param neededLevel the level that this broker's settings require.
  * @returns null to keep waiting.
  */

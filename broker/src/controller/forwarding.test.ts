@@ -12,7 +12,7 @@ const topic = (name: string, partitionCount = 1, replicationFactor = 1) => {
   return { name, partitionCount, replicationFactor, configs: new Map<string, string>() }
 }
 
-test('a command is taken by any broker, and its own image shows it when it is answered', async () => {
+test('any broker accepts a command, and its image includes the change when it responds', async () => {
   const cluster = await ControllerCluster.founded([1, 2, 3])
   for (const brokerId of [1, 2, 3]) {
     const controller = cluster.controller(brokerId)
@@ -24,7 +24,7 @@ test('a command is taken by any broker, and its own image shows it when it is an
   assert.deepEqual(cluster.controller(2).image, cluster.controller(1).image)
 })
 
-test('a broker that is behind answers once it has caught up', async () => {
+test('a broker that is behind responds once it has caught up', async () => {
   const cluster = await ControllerCluster.founded([1, 2])
   const { controller, log } = cluster.node(2)
   log.setBehind(true)
@@ -40,7 +40,7 @@ test('a broker that is behind answers once it has caught up', async () => {
   assert.equal(controller.image.topicsByName.has('a'), true)
 })
 
-test('an answer that was lost is asked for again, and the command takes effect once', async () => {
+test('a command is retried after a lost response, and takes effect once', async () => {
   const cluster = await ControllerCluster.founded([1, 2])
   let losses = 3
   cluster.fault = () => (losses-- > 0 ? 'answer-lost' : null)
@@ -107,7 +107,7 @@ test('a new leader decides only once it has applied all that was committed befor
   await assert.rejects(cluster.within(refused), (error) => isStratalogError(error, 'TOPIC_ALREADY_EXISTS'))
 })
 
-test('while it is not known what becomes of a batch, nothing is decided', async () => {
+test('no decision is made while the outcome of a batch is unknown', async () => {
   const cluster = await ControllerCluster.founded([1])
   cluster.log.holdsCommits = true
   const first = cluster.controller(1).createTopic(topic('a'))
@@ -124,7 +124,7 @@ test('while it is not known what becomes of a batch, nothing is decided', async 
   assert.equal(cluster.controller(1).image.topicsByName.has('a'), true)
 })
 
-test('the broker that is asked forwards a request once', async () => {
+test('a request is forwarded at most once', async () => {
   const cluster = await ControllerCluster.founded([1, 2, 3])
   const registration = { ...registrationOf(9), clusterId: null }
   const request = {
@@ -149,7 +149,7 @@ test('the broker that is asked forwards a request once', async () => {
   )
 })
 
-test('a controller whose log is shorter than what it knows ends its broker', async () => {
+test('a controller whose log is shorter than its image stops its broker', async () => {
   const cluster = await ControllerCluster.founded([1])
   const { disk, metadataLog } = cluster.node(1)
   await metadataLog.close()
@@ -180,20 +180,20 @@ test('a leader of release 0.1.0 is sent nothing that it does not know', async ()
   assert.deepEqual(sentTo(2), command)
   assert.deepEqual(sentTo(1), { type: 'register-broker', registration: registrationOf(9) })
   // The leader's level is never guessed, because a new broker mistaken for an old one would be rejected permanently.
-  assert.throws(() => sentTo(null), /broker 1, which leads the controllers, is not connected/)
+  assert.throws(() => sentTo(null), /broker 1, the active controller, is not connected/)
 
   const byId = { type: 'delete-topic', name: 'orders', topicId: '1'.repeat(32) } as const
   assert.deepEqual(commandFor(1, 2, byId), byId)
   assert.deepEqual(commandFor(1, 1, byId), { type: 'delete-topic', name: 'orders' })
   const placed = { type: 'add-partitions', name: 'orders', partitionCount: 2, assignments: [[1]] } as const
   assert.deepEqual(commandFor(1, 2, placed), placed)
-  assert.throws(() => commandFor(1, 1, placed), /runs release 0.1.0, which takes no replica assignments/)
+  assert.throws(() => commandFor(1, 1, placed), /runs release 0.1.0, which does not support replica assignments/)
 
   const cluster = await ControllerCluster.founded([1, 2])
   cluster.featureLevelMaxOf = (brokerId) => (brokerId === 1 ? 1 : 2)
   await assert.rejects(cluster.controller(2).upgradeCluster(2), (error) => {
     assert.ok(isStratalogError(error, 'FEATURE_UPDATE_FAILED'))
-    assert.match(error.message, /broker 1, which leads the controllers, runs release 0.1.0/)
+    assert.match(error.message, /broker 1, the active controller, runs release 0.1.0/)
     return true
   })
   cluster.featureLevelMaxOf = () => 2
@@ -238,7 +238,7 @@ test('property: bytes are a request or INVALID_REQUEST, nothing else', () => {
   )
 })
 
-test('property: under lost requests and answers and changing leaders every command takes effect once or is refused', async () => {
+test('property: under lost requests, lost responses and leader changes, every command takes effect once or is refused', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(fc.tuple(fc.constantFrom(1, 2, 3), fc.nat(3), fc.nat(5)), { minLength: 1, maxLength: 12 }),

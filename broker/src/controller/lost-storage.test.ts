@@ -53,7 +53,7 @@ test('a broker comes in without its disk when others lead all that it had', () =
   assert.equal(check({ replicas: [2, 3, 4] }), null, 'it had nothing')
 })
 
-test('it asks again while the others may elect a leader, and the error says what that takes', () => {
+test('the broker retries while the others can elect a leader, and the error names the remedy', () => {
   checkRefused(
     { replicas: [1, 2, 3], down: [3] },
     'NOT_ENOUGH_REPLICAS',
@@ -63,18 +63,18 @@ test('it asks again while the others may elect a leader, and the error says what
   checkRefused(
     { replicas: [1, 2, 3] },
     'NOT_ENOUGH_REPLICAS',
-    /are up, so this takes a moment\. If it lasts, .* mount that/,
+    /are up, so a leader should be elected shortly\. If not, .* mount that/,
   )
 })
 
-test('it is refused when too few others have what it had', () => {
+test('the broker is rejected when too few others have its data', () => {
   checkRefused({ replicas: [1] }, 'QUORUM_WOULD_BE_LOST', /a new data folder, empty, in place of d1, and .* a-0: mount/)
   checkRefused({ replicas: [1, 2] }, 'QUORUM_WOULD_BE_LOST', /a-0: mount/)
 })
 
 test('brokers that have all lost their disks do not wait for one another', () => {
-  checkRefused({ replicas: [1, 2, 3], emptied: [3] }, 'QUORUM_WOULD_BE_LOST', /d1, broker 3 has lost theirs, too, and/)
-  checkRefused({ replicas: [1, 2, 3], emptied: [3, 2] }, 'QUORUM_WOULD_BE_LOST', /brokers 2, 3 have lost theirs/)
+  checkRefused({ replicas: [1, 2, 3], emptied: [3] }, 'QUORUM_WOULD_BE_LOST', /d1, broker 3 has also lost data, and/)
+  checkRefused({ replicas: [1, 2, 3], emptied: [3, 2] }, 'QUORUM_WOULD_BE_LOST', /brokers 2, 3 have also lost data/)
   assert.equal(check({ replicas: [1, 2, 3], emptied: [3], isLed: true }), null)
   assert.equal(check({ replicas: [2, 3, 4], emptied: [3] }), null)
 })
@@ -85,7 +85,7 @@ test('a replica that is still being moved to it counts, as it may vote already',
   checkRefused({ replicas: [1], target: [2, 3, 4] }, 'NOT_ENOUGH_REPLICAS', /once a-0 has a leader/)
 })
 
-test('storage is lacking when the folder is another one, or does not know the run that was registered', () => {
+test('storage counts as lost when the data directory differs or lacks the registered run id', () => {
   const image = imageOf({ replicas: [] })
   assert.equal(lacksStorage(image, registration), true)
   assert.equal(lacksStorage(image, { ...registration, directoryId: 'd1' }), true)

@@ -9,8 +9,8 @@
  * ```
  *  the partition                                               the broker
  *  has a leader, and a majority without this broker            is registered
- *  has none, and enough others have kept their storage         retries until they are up and have a leader
- *  has none, and too few others have                           is rejected: an operator must restore a disk
+ *  has no leader, and a majority has kept its storage          retries until they are up and have a leader
+ *  has no leader, and no majority has kept its storage         is rejected: an operator must restore a disk
  * ```
  * Invariant: brokers that have lost their storage do not wait for one another.
  */
@@ -30,17 +30,17 @@ const NAMED_COUNT_MAX = 5
 interface Findings {
   /** Names of the partitions that can elect a leader again. */
   readonly waiting: string[]
-  /** Names of the partitions that cannot. */
+  /** Names of the partitions that can never elect a leader again. */
   readonly lost: string[]
-  /** Brokers that have replicas of them, and are down. */
+  /** Brokers that hold replicas of these partitions and are down. */
   readonly down: Set<number>
-  /** Brokers that have replicas of them, and have lost their storage, too. */
+  /** Brokers that hold replicas of these partitions and have also lost their storage. */
   readonly emptied: Set<number>
 }
 
 /**
- * @returns null if every partition can be rebuilt from the other brokers. Errors: QUORUM_WOULD_BE_LOST if one never
- * can; NOT_ENOUGH_REPLICAS, which the broker retries, while one has no leader.
+ * @returns null if every partition can be rebuilt from the other brokers; QUORUM_WOULD_BE_LOST if a partition can never
+ * be rebuilt; NOT_ENOUGH_REPLICAS, which the broker retries, while a partition has no leader.
  */
 export function checkLostStorage(
   image: MetadataImage,
@@ -57,7 +57,7 @@ export function checkLostStorage(
       note(findings, `${name}-${partition.partition}`, partition, image, known, context)
     }
   }
-  const what = `broker ${brokerId} comes with ${folderOf(known, registration)}`
+  const what = `broker ${brokerId} started with ${folderOf(known, registration)}`
   if (findings.lost.length > 0) return refusal(what, findings)
   return findings.waiting.length > 0 ? postponement(what, findings) : null
 }
@@ -93,11 +93,10 @@ function note(
 }
 
 function refusal(what: string, { lost, emptied }: Findings): StratalogError {
-  const alike =
-    emptied.size === 0 ? '' : `, ${brokers(emptied)} ${emptied.size === 1 ? 'has' : 'have'} lost theirs, too`
+  const alike = emptied.size === 0 ? '' : `, ${brokers(emptied)} ${emptied.size === 1 ? 'has' : 'have'} also lost data`
   const text =
-    `${what}${alike}, and the other brokers cannot rebuild what it had of ${listed(lost)}: ` +
-    'mount the disk that has it and start the broker again. If that is permanently lost, delete these topics first, or ' +
+    `${what}${alike}, and the other brokers cannot rebuild its replicas of ${listed(lost)}: ` +
+    'mount the disk with that data and restart the broker. If that disk is permanently lost, delete these topics first, or ' +
     'start the broker under another id'
   return new StratalogError('QUORUM_WOULD_BE_LOST', text)
 }
@@ -105,9 +104,9 @@ function refusal(what: string, { lost, emptied }: Findings): StratalogError {
 function postponement(what: string, { waiting, down }: Findings): StratalogError {
   const remedy =
     down.size > 0
-      ? `start ${brokers(down)}, or mount the disk that it had`
-      : 'all brokers with other replicas are up, so this takes a moment. If it lasts, they lack what is on the disk that it ' +
-        'had: mount that, or delete these topics if it is permanently lost'
+      ? `start ${brokers(down)}, or mount its previous disk`
+      : 'all brokers with other replicas are up, so a leader should be elected shortly. If not, they lack data from its previous ' +
+        'disk: mount that disk, or delete these topics if it is permanently lost'
   const text =
     `${what}. Its replicas can be rebuilt once ${listed(waiting)} ` +
     `${waiting.length === 1 ? 'has a leader' : 'have leaders'}: ${remedy}`

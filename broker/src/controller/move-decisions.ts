@@ -59,7 +59,7 @@ export function decideCancelMove(image: MetadataImage, command: CommandOf<'cance
   return accepted([{ type: 'reassignment-cancelled', topicId, partition: partition.partition }])
 }
 
-/** No records when the target has changed meanwhile, or the topic is gone. */
+/** Writes no records if the target has changed in the meantime or the topic was deleted. */
 export function decideCompleteReassignment(
   image: MetadataImage,
   { topicId, partition, target }: CommandOf<'complete-reassignment'>,
@@ -102,7 +102,7 @@ function decideRenewMetadataReplica(image: MetadataImage, lost: ReplicaId): Deci
   return renewal(current, lost, where, METADATA_TOPIC_ID, image.controllers)
 }
 
-/** @param voters must not be the lost replica alone. */
+/** @param voters the current voters. The renewal is rejected if the lost replica is the only one. */
 function renewal(
   current: ReplicaId,
   lost: ReplicaId,
@@ -113,7 +113,7 @@ function renewal(
   const { brokerId } = lost
   if (current.generation > lost.generation) return accepted([], { generation: current.generation })
   if (current.generation < lost.generation || lost.generation >= GENERATION_MAX) {
-    const text = `generation of the replica on broker ${brokerId} is ${current.generation}; ${lost.generation} cannot be lost`
+    const text = `cannot replace generation ${lost.generation} of the replica on broker ${brokerId}; its current generation is ${current.generation}`
     return new StratalogError('INVALID_REQUEST', text, where)
   }
   const { topic, partition } = where
@@ -149,16 +149,16 @@ export function checkBrokerIds(
 ): StratalogError | null {
   const name = `${where.topic}-${where.partition}`
   const invalid = (text: string) => new StratalogError('INVALID_REPLICA_ASSIGNMENT', text, where)
-  if (brokerIds.length === 0) return invalid(`${name} is to have no replicas; it must have at least one`)
+  if (brokerIds.length === 0) return invalid(`${name} would have no replicas; it must have at least one`)
   for (const [i, brokerId] of brokerIds.entries()) {
-    if (brokerIds.indexOf(brokerId) !== i) return invalid(`${name} is to have two replicas on broker ${brokerId}`)
+    if (brokerIds.indexOf(brokerId) !== i) return invalid(`${name} would have two replicas on broker ${brokerId}`)
     const broker = findBroker(image, brokerId)
     if (broker instanceof StratalogError) return invalid(broker.message)
     if (broker.isDecommissioning) return invalid(`broker ${brokerId} is being decommissioned`)
     if (replicaOfPartition(partition, brokerId) !== undefined) continue
-    if (broker.isDrained) return invalid(`broker ${brokerId} is drained and takes no new replica`)
+    if (broker.isDrained) return invalid(`broker ${brokerId} is drained and accepts no new replicas`)
     if (!isBrokerUp(broker)) {
-      return new StratalogError('BROKER_NOT_AVAILABLE', `broker ${brokerId} is down and takes no new replica`, where)
+      return new StratalogError('BROKER_NOT_AVAILABLE', `broker ${brokerId} is down and accepts no new replicas`, where)
     }
   }
   return null

@@ -1,8 +1,8 @@
 /**
  * The wire format of commands to the active controller and of its responses.
  *
- * The founding command is never sent, because the first controller decides it locally. A body is a version byte
- * followed by JSON. Like the first release, this one rejects unknown fields.
+ * `found-cluster` is never sent, because the first active controller decides it locally. A body is a version byte
+ * followed by JSON. Unknown fields are rejected, as in release 0.1.0.
  */
 import * as v from '@badrap/valita'
 import { StratalogError } from '@stratalog/proto'
@@ -129,7 +129,7 @@ const answerSchema: v.Type<ControllerAnswer> = v.object({
   topic: topicSchema.nullable(),
 })
 
-/** To the active controller, or to a broker that passes the command on. */
+/** Sends a command to the active controller, or to a broker that forwards it. */
 export const CONTROLLER: PeerRequestType<ControllerRequest, ControllerAnswer> = {
   kind: 'controller',
   timeoutMs: 5000,
@@ -139,7 +139,7 @@ export const CONTROLLER: PeerRequestType<ControllerRequest, ControllerAnswer> = 
   },
   answer: {
     encode: (answer) => encodeVersioned({ ...answer, topic: answer.topic === null ? null : topicRow(answer.topic) }),
-    decode: (bytes) => decoded(bytes, answerSchema, "the controller's answer"),
+    decode: (bytes) => decoded(bytes, answerSchema, "the controller's response"),
   },
 }
 
@@ -156,7 +156,7 @@ export function commandFor(
   command: TravellingCommand,
 ): TravellingCommand {
   if (isKnownToAll(command)) return command
-  const receiver = `broker ${brokerId}, which leads the controllers,`
+  const receiver = `broker ${brokerId}, the active controller,`
   if (featureLevelMax === null) throw new StratalogError('BROKER_NOT_AVAILABLE', `${receiver} is not connected`)
   if (featureLevelMax > FEATURE_LEVEL_UNSAID) return command
   switch (command.type) {
@@ -165,11 +165,14 @@ export function commandFor(
     case 'delete-topic':
       return { type: command.type, name: command.name }
     case 'upgrade-cluster':
-      throw new StratalogError('FEATURE_UPDATE_FAILED', `${receiver} runs release 0.1.0, which knows no feature levels`)
+      throw new StratalogError(
+        'FEATURE_UPDATE_FAILED',
+        `${receiver} runs release 0.1.0, which does not support feature levels`,
+      )
     case 'change-security':
       throw new StratalogError(
         'INVALID_REQUEST',
-        `${receiver} runs release 0.1.0, which knows no users, ACLs or quotas`,
+        `${receiver} runs release 0.1.0, which does not support users, ACLs or quotas`,
       )
     case 'request-balancing':
     case 'pause-balancing':
@@ -182,7 +185,10 @@ export function commandFor(
         `${receiver} runs release 0.1.0, whose settings cannot be changed while it runs`,
       )
     default:
-      throw new StratalogError('INVALID_REQUEST', `${receiver} runs release 0.1.0, which takes no replica assignments`)
+      throw new StratalogError(
+        'INVALID_REQUEST',
+        `${receiver} runs release 0.1.0, which does not support replica assignments`,
+      )
   }
 }
 

@@ -145,7 +145,7 @@ test('brokers that are drained, being emptied or filtered out get nothing', () =
   assert.deepEqual(placeAll(placer, 3, 1), [[4], [4], [4]])
 })
 
-test('a broker that is left is replaced in its place, by one in a rack that has no replica yet', () => {
+test('a leaving broker is replaced at the same position, by one in a rack that has no replica yet', () => {
   const image = imageOf(['a', 'b', 'c', 'a', 'b'])
   const placer = new ReplicaPlacer(image, takesReplicas)
   assert.equal(placer.canReplace([1, 2, 3], 1), true)

@@ -51,7 +51,7 @@ export function decideDeleteTopic(
   if (isInternalTopic(name)) return internalTopic(name)
   const { topicId } = topic
   if (expectedId !== undefined && expectedId !== topicId) {
-    return new StratalogError('UNKNOWN_TOPIC_ID', `topic ${name} has another id by now`, { topic: name })
+    return new StratalogError('UNKNOWN_TOPIC_ID', `topic ${name} now has a different id`, { topic: name })
   }
   return accepted([{ type: 'topic-deleted', topicId }], { topicId })
 }
@@ -154,7 +154,7 @@ function checkFree(image: MetadataImage, name: string): StratalogError | null {
     : null
 }
 
-/** Null, or INVALID_PARTITIONS. */
+/** Returns INVALID_PARTITIONS for a count that is out of range, otherwise null. */
 export function checkPartitionCount(name: string, count: number): StratalogError | null {
   const allowed = Number.isInteger(count) && count >= 1 && count <= PARTITION_COUNT_MAX
   return allowed ? null : invalidPartitions(name, `partition count is ${count}; it must be 1 to ${PARTITION_COUNT_MAX}`)
@@ -179,7 +179,7 @@ function checkAssignments(
     const error = checkBrokerIds(image, newPartition(where.partition, []), brokerIds, where, context)
     if (error !== null) return error
     if (brokerIds.length === replicationFactor) continue
-    const text = `${name}-${where.partition} is to have ${brokerIds.length} replicas, and the topic's other partitions have ${replicationFactor}`
+    const text = `${name}-${where.partition} would have ${brokerIds.length} replicas, but the topic's other partitions have ${replicationFactor}`
     return new StratalogError('INVALID_REPLICA_ASSIGNMENT', text, where)
   }
   return null
@@ -193,7 +193,7 @@ function checkReplicationFactor(
 ): StratalogError | null {
   if (Number.isInteger(factor) && factor >= 1 && factor <= brokerCount) return null
   const rest = image.brokers.size - brokerCount
-  const others = rest === 0 ? '' : ` that take replicas (${rest} more are down, drained or being decommissioned)`
+  const others = rest === 0 ? '' : ` that accept replicas (${rest} more are down, drained or being decommissioned)`
   const text = `replication factor is ${factor}; it must be 1 to ${brokerCount}, the number of brokers${others}`
   return new StratalogError('INVALID_REPLICATION_FACTOR', text, { topic: name })
 }
@@ -206,7 +206,10 @@ function checkConfigs(configs: Readonly<Record<string, string>>): StratalogError
   return null
 }
 
-/** A conflict with the cluster's defaults does not block changes to other configs. */
+/**
+ * Checks the compaction lags only if one of them changes, so that a conflict with the cluster's defaults does not block
+ * changes to other configs.
+ */
 function checkConflicts(
   image: MetadataImage,
   configs: ReadonlyMap<string, string>,

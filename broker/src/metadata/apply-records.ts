@@ -102,7 +102,7 @@ function applyRecord(draft: Draft, record: MetadataRecord): void {
       applyTopicRecord(draft, record)
       return
     case 'producer-ids-allocated':
-      invariant(record.nextProducerId >= draft.nextProducerId, 'producer ids are never given back')
+      invariant(record.nextProducerId >= draft.nextProducerId, 'the next producer id never decreases')
       draft.nextProducerId = record.nextProducerId
       return
     case 'broker-registered':
@@ -202,8 +202,8 @@ function register(draft: Draft, record: RecordOf<'broker-registered'>): void {
 }
 
 /**
- * Returns a new broker's metadata generation: that of its controller seat, or the next after a removed broker with the
- * same id.
+ * Returns a new broker's metadata generation: its generation as a controller if it is one, or the next one after that
+ * of a removed broker with the same id.
  */
 function firstMetadataGeneration(draft: Draft, brokerId: number): number {
   const seat = replicaOn(draft.controllers, brokerId)
@@ -236,7 +236,7 @@ function putSettings(draft: Draft, broker: number | 'all', settings: ReadonlyMap
 
 function renewMetadataReplica(draft: Draft, { brokerId, generation }: RecordOf<'replica-renewed'>): void {
   const broker = brokerOf(draft, brokerId)
-  invariant(generation === broker.metadataGeneration + 1, 'generations follow one another')
+  invariant(generation === broker.metadataGeneration + 1, 'generations are consecutive')
   putBroker(draft, { ...broker, metadataGeneration: generation })
   draft.controllers = raised(draft.controllers, brokerId)
 }
@@ -303,7 +303,7 @@ function raised(replicas: readonly ReplicaId[], brokerId: number): readonly Repl
 }
 
 function next(generation: number): number {
-  invariant(generation < GENERATION_MAX, 'generations are used up')
+  invariant(generation < GENERATION_MAX, 'replica generations are exhausted')
   return generation + 1
 }
 
@@ -352,6 +352,6 @@ function changePartition(
 
 function checkIds(partitions: readonly PartitionRecord[], first: number): void {
   for (const [i, { partition }] of partitions.entries()) {
-    invariant(partition === first + i, () => `partition ${partition} where ${first + i} is due`)
+    invariant(partition === first + i, () => `expected partition ${first + i}, got ${partition}`)
   }
 }

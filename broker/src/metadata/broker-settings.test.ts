@@ -69,7 +69,7 @@ test('changes of settings are refused with the reason', () => {
     assert.equal(records.code, code)
     assert.match(records.message, text)
   }
-  refused(change(founded(2), 9, { 'log.level': 'debug' }), 'BROKER_ID_NOT_REGISTERED', /registered are 1, 2/)
+  refused(change(founded(2), 9, { 'log.level': 'debug' }), 'BROKER_ID_NOT_REGISTERED', /registered brokers are 1, 2/)
   refused(change(founded(2), 1, { 'log.level': 'loud' }), 'INVALID_CONFIG', /one of trace, debug/)
   refused(change(founded(1), 1, { 'log.level': 'debug' }), 'INVALID_REQUEST', /needs feature level 2/)
 })

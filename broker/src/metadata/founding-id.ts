@@ -1,9 +1,10 @@
 /**
- * The founding id: the random identity of one founding of a cluster.
+ * The founding id: a random id that is fixed when a cluster is founded (bootstrapped from empty data directories).
  *
- * The cluster id cannot tell two foundings apart, because `cluster.id` may fix it. The founding id is derived from the id of the
- * command that wrote `cluster-founded`. Every release has drawn that id at random and stored it next to the record, and the metadata
- * log is never trimmed. So clusters of earlier releases have a founding id too, and it needs neither a record nor a feature level.
+ * The cluster id cannot distinguish two bootstraps, because `cluster.id` may set the same value for both. The founding
+ * id is derived from the id of the command that wrote `cluster-founded`. Every release generates that command id at
+ * random and stores it next to the record, and the metadata log is never trimmed. So clusters of earlier releases have
+ * a founding id too, and it needs neither a new record type nor a feature level.
  */
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'
@@ -15,7 +16,10 @@ import type { MetadataRecord } from './metadata-records.ts'
 
 const FOUNDING_ID_DIGITS = 32
 
-/** The founding id, as 32 hexadecimal digits; null if the records do not include the founding. The derivation never changes. */
+/**
+ * Returns the founding id as 32 hexadecimal digits; null if the records do not include `cluster-founded`. The
+ * derivation must never change.
+ */
 export function foundingIdOf(records: readonly MetadataRecord[]): string | null {
   const foundedAt = records.findIndex(({ type }) => type === 'cluster-founded')
   if (foundedAt === -1) return null
@@ -25,9 +29,10 @@ export function foundingIdOf(records: readonly MetadataRecord[]): string | null 
 }
 
 /**
- * Reads the founding id from the files of a metadata replica that is not open. The caller must know that the founding is committed.
+ * Reads the founding id from the files of a metadata replica that is not open. The caller must know that the
+ * `cluster-founded` record is committed.
  *
- * @returns null if the replica is missing, or ends or is corrupt before the founding.
+ * @returns null if the replica is missing, or if it ends or is corrupt before that record.
  * Errors: those of the file system; MetadataError.
  */
 export async function readFoundingId(fileSystem: FileSystem, replicaDirectory: string): Promise<string | null> {

@@ -28,7 +28,7 @@ export function list<Item>(item: v.Type<Item>, countMin = 0): v.Type<readonly It
 
 const text = v.string()
 const count = wholeNumber(0)
-const topicId = text.assert((value) => /^[0-9a-f]{32}$/.test(value), 'not an id of a topic')
+const topicId = text.assert((value) => /^[0-9a-f]{32}$/.test(value), 'not a topic id')
 const texts = v.record(text)
 const brokerId = wholeNumber(0, 0xffff)
 const port = wholeNumber(0, 0xffff)
@@ -42,7 +42,7 @@ export const replicaSchema: v.Type<PartitionRecord['replicas'][number]> = v.obje
 })
 const replicas = list(replicaSchema, 1)
 
-/** The first release requires two more fields, which have always been null. */
+/** Release 0.1.0 requires the fields `lineage` and `fork`, which have always been null. */
 const partitions: v.Type<readonly PartitionRecord[]> = list(
   v
     .object({
@@ -117,7 +117,6 @@ const recordSchema: v.Type<MetadataRecord> = v.union(
   v.object({ type: v.literal('command-executed'), commandId: text, result: resultSchema }),
 )
 
-/** The record's bytes. */
 export function encodeMetadataRecord(record: MetadataRecord): Buffer {
   return encodeVersioned(
     'partitions' in record ? { ...record, partitions: storedPartitions(record.partitions) } : record,

@@ -16,7 +16,10 @@ export const REMEMBERED_COMMAND_COUNT = 1000
 
 export type PartitionImage = PartitionRecord
 
-/** A topic can be announced before its metadata arrives. One that is still missing after this time was deleted. */
+/**
+ * A leader can announce a topic before its metadata arrives. A topic that is still missing after this time counts as
+ * deleted.
+ */
 export const TOPIC_DELETED_AFTER_MS = 60_000
 
 export interface TopicImage {

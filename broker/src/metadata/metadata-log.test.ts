@@ -249,7 +249,7 @@ test('a change that cannot be applied ends it; one that takes long holds up noth
   assert.equal(failures.length, 1)
 })
 
-test('records that cannot be read end it, with what was before them intact', async () => {
+test('unreadable records fail the log and leave earlier changes intact', async () => {
   const bad: [Buffer, RegExp][] = [
     [raw('\u0003{}'), /version 3/],
     [raw('\u0002{"type":"from-the-future"}'), /does not know/],
@@ -287,7 +287,7 @@ test('a feature level from the future ends it', async () => {
   assert.match(String(failures[0]), /feature level 99/)
 })
 
-test('a store that fails ends it; a log that has failed does too; a damaged replica is replaced', async () => {
+test('a failed store or log stops the metadata log; a corrupt replica is replaced', async () => {
   const log = new MemoryLogCluster()
   const disk = new MemoryStore()
   const { metadataLog, failures } = await follow(log, disk)

@@ -83,7 +83,7 @@ export class MetadataLog implements ReplicatedState {
     })
   }
 
-  /** Loads the stored image and begins to apply the log. Errors: MetadataError for what is stored; StoreError. */
+  /** Loads the stored image and begins to apply the log. Errors: MetadataError for unreadable rows; StoreError. */
   static async open(options: MetadataLogOptions): Promise<MetadataLog> {
     const metadataLog = new MetadataLog(options, await options.store.load())
     metadataLog.#follower.start()
@@ -198,12 +198,12 @@ export class MetadataLog implements ReplicatedState {
     return this.#follower.close()
   }
 
-  /** Used by the follower, as are the members below. */
+  /** This member and the following ones implement ReplicatedState for the LogFollower. */
   get appliedEnd(): number {
     return this.#image.metadataOffset
   }
 
-  /** Without a subscriber a long log is applied in few synced writes. */
+  /** Until there is a subscriber, batches are combined so that a long log takes few synced writes. */
   get gathersBatches(): boolean {
     return this.#subscriber === null
   }
@@ -238,7 +238,7 @@ export class MetadataLog implements ReplicatedState {
     if (!isStratalogError(error)) return error
     const { code, message } = error
     if (code === 'CORRUPT_MESSAGE') {
-      return new MetadataError('METADATA_CORRUPT', `the metadata log is damaged: ${message}`, { cause: error })
+      return new MetadataError('METADATA_CORRUPT', `the metadata log is corrupt: ${message}`, { cause: error })
     }
     if (code !== 'OFFSET_OUT_OF_RANGE') {
       return new MetadataError('METADATA_STORAGE_FAILED', 'the metadata log cannot be read', { cause: error })
@@ -259,7 +259,7 @@ function* decodeRecords({ baseOffset, records }: DecodedBatch): Generator<Metada
   }
 }
 
-/** Records as the values of a batch. */
+/** Encodes each record as the value of one record in a batch. */
 export function encodeRecords(records: readonly MetadataRecord[]): Buffer[] {
   return records.map(encodeMetadataRecord)
 }

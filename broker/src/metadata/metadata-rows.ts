@@ -100,7 +100,7 @@ const commandSchema: v.Type<ExecutedCommand> = v.object({
 export function rowChanges(before: MetadataImage, next: MetadataImage): StoreOperation[] {
   const operations: StoreOperation[] = [put(APPLIED_KEY, { metadataOffset: next.metadataOffset })]
   const { clusterId, featureLevel, controllers } = next
-  // Founding writes all rows, because the store may contain those of another cluster.
+  // Rewrite the cluster-wide rows when the cluster id changes, because the store may contain those of another cluster.
   const isFounded = clusterId !== before.clusterId
   if (isFounded || featureLevel !== before.featureLevel || controllers !== before.controllers) {
     operations.push(put(CLUSTER_KEY, { clusterId, featureLevel, controllers }))
@@ -215,7 +215,7 @@ export function imageOfRows(rows: readonly (readonly [key: string, value: Buffer
 /** Errors: METADATA_TOO_NEW if this release does not support the cluster's level. */
 export function checkFeatureLevel(featureLevel: number): void {
   if (featureLevel <= FEATURE_LEVEL_MAX) return
-  const text = `the cluster is at feature level ${featureLevel}; this release knows up to ${FEATURE_LEVEL_MAX}`
+  const text = `the cluster is at feature level ${featureLevel}; this release supports up to ${FEATURE_LEVEL_MAX}`
   throw new MetadataError('METADATA_TOO_NEW', text)
 }
 

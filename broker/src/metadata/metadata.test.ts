@@ -161,7 +161,7 @@ function recordsOf(script: readonly Scripted[], upSeed: number): MetadataRecord[
 
 const scripts = fc.tuple(fc.array(scripted, { maxLength: 60 }), fc.nat(3))
 
-test('property: records survive their bytes, and replaying them one by one or at once gives the same image', () => {
+test('property: records survive their bytes, and replaying them one by one or together gives the same image', () => {
   fc.assert(
     fc.property(scripts, ([script, upSeed]) => {
       const decided = recordsOf(script, upSeed)

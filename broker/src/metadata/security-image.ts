@@ -49,8 +49,8 @@ export interface Acl {
 }
 
 /**
- * The entity of a quota: either an address, or a user, a client id or both. Null is the default for those without their
- * own quota.
+ * The entity of a quota: either an address, or a user, a client id or both. A null name selects the default quota,
+ * which applies to every user, client id or address without its own.
  */
 export interface QuotaEntity {
   readonly user?: string | null | undefined
@@ -157,7 +157,7 @@ export class SecurityDraft {
         remove(this.#change('quotas'), quotaKey(record))
         return
       case 'secret-made':
-        invariant(this.#image.secret === null, 'the secret of the cluster is made once')
+        invariant(this.#image.secret === null, 'the cluster secret is created only once')
         this.#image = { ...this.#image, secret: record.secret }
     }
   }

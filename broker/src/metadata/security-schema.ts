@@ -4,7 +4,7 @@ import type { Acl, Credential, Quota, SecurityRecord } from './security-image.ts
 
 const text = v.string()
 const name = text.assert((value) => value !== '', 'empty')
-const aclId = text.assert((value) => /^[0-9a-f]{32}$/.test(value), 'not an id of an ACL')
+const aclId = text.assert((value) => /^[0-9a-f]{32}$/.test(value), 'not an ACL id')
 const mechanism = v.union(v.literal('SCRAM-SHA-256'), v.literal('SCRAM-SHA-512'))
 
 const credential = {

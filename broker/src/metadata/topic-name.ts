@@ -15,7 +15,9 @@ const INTERNAL_TOPICS: ReadonlySet<string> = new Set([
 ])
 /** Reserved for future internal topics. No earlier release lets clients create such a name. */
 const RESERVED_TOPIC = /^__stratalog_[a-z_]*$/
-/** The names that release 0.2.0 treats as internal; release 0.1.0 does so with all that begin with two underscores. */
+/**
+ * The names that release 0.2.0 treats as internal. Release 0.1.0 reserves all names that begin with two underscores.
+ */
 const FORMERLY_RESERVED = /^__[a-z_]+$/
 
 /** Returns the error for an invalid topic name, or null. */

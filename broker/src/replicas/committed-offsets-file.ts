@@ -64,7 +64,7 @@ export class CommittedOffsetsFile {
     }
   }
 
-  /** The replica was opened, or its committed end or log start has moved. Cheap. */
+  /** Call when the replica was opened, or its committed end or log start has moved. Cheap. */
   advanced(replica: CommittedReplica): void {
     if (this.#isStopped) return
     this.#advanced.add(replica)
@@ -83,7 +83,7 @@ export class CommittedOffsetsFile {
     let hasLine = false
     for (const partition of partitions) if (this.#lines.delete(topicPartitionKey(topic, partition))) hasLine = true
     if (!hasLine) return
-    // A line without a directory looks like a lost replica, unless nothing was ever committed.
+    // Rewrite the file, because readers take a line without a directory for a lost replica (unless it had no commits).
     this.#hasChanged = true
     this.#schedule()
   }

@@ -28,7 +28,7 @@ interface ReplicaState {
 const PENALTY_MS_MAX = 600_000
 const TOMBSTONE_PAUSE_MS_MAX = 3_600_000
 
-/** Replicas are held weakly. */
+/** Holds replicas weakly, so closed ones need not be removed. */
 export class CompactionSchedule<Replica extends object> {
   readonly #backoffMs: Live<number>
   readonly #states = new WeakMap<Replica, ReplicaState>()

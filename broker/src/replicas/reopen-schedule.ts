@@ -14,7 +14,7 @@ interface Attempt {
   readonly dueMs: number
 }
 
-/** Bounded by the number of replicas that have failed. */
+/** Keeps one entry for each replica that has failed. */
 export class ReopenSchedule {
   readonly #random: () => number
   /** The next attempt for each replica. */

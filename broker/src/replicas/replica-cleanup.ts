@@ -44,7 +44,7 @@ export async function reportStrayDirectories(
   const stray = (await namesIn(context.fileSystem, topicsDirectory)).filter((name) => !known.has(folderOfReplica(name)))
   if (stray.length > 0) {
     const hint = 'Nothing was removed. Move the directories away if they are not needed.'
-    context.logger.warn({ folders: stray, hint }, 'folders of topics that do not exist')
+    context.logger.warn({ folders: stray, hint }, 'found directories of unknown topics')
   }
   return stray
 }

@@ -53,7 +53,7 @@ async function write(registry: ReplicaRegistry, ...partitions: readonly number[]
   }
 }
 
-test('only replicas of this broker are opened, and get a folder with the first record', async () => {
+test('only replicas of this broker are opened, and get a directory with the first record', async () => {
   const { registry, fileSystem } = await registryOn(new FakeFileSystem(), new MemoryStore())
   await registry.start([assignment([0, null, 0])])
   assert.deepEqual([codeAt(registry, 0), codeAt(registry, 1)], ['serving', 'NOT_LEADER_OR_FOLLOWER'])
@@ -63,7 +63,7 @@ test('only replicas of this broker are opened, and get a folder with the first r
   await registry.close()
 })
 
-test('a replica that is not assigned any more is removed with its folder and its votes', async () => {
+test('a replica that is not assigned any more is removed with its directory and its votes', async () => {
   const { registry, fileSystem, store } = await registryOn(new FakeFileSystem(), new MemoryStore())
   await registry.start([assignment([0, 0])])
   await write(registry, 0, 1)
@@ -93,7 +93,7 @@ test('a removal that a crash interrupts at any step is finished by the next star
   }
 })
 
-test('the folder of an abandoned replica is renamed and kept until the next one is a voter', async () => {
+test('the directory of an abandoned replica is renamed and kept until the next one is a voter', async () => {
   const { registry, fileSystem, store } = await registryOn(new FakeFileSystem(), new MemoryStore())
   await registry.start([assignment([0])])
   await write(registry, 0)

@@ -66,7 +66,7 @@ test('added partitions are opened, and records survive a power loss', async () =
   await core.stop()
 })
 
-test('a deleted topic loses its folders, and a new one of the same name is empty', async () => {
+test('a deleted topic loses its directories, and a new one of the same name is empty', async () => {
   const world = newWorld()
   const core = await BrokerCore.start(world)
   await core.createTopic('orders', 2)
@@ -118,7 +118,7 @@ test('a deletion that a crash interrupts at any step has not happened or is fini
   assert.ok(gone > 3 && whole > 0, `${gone} gone, ${whole} whole`)
 })
 
-test('a start removes the folders of interrupted deletions and no others', async () => {
+test('a start removes the directories of interrupted deletions and no others', async () => {
   let leftovers = 0
   for (let step = 1; ; step++) {
     const world = newWorld()
@@ -191,7 +191,7 @@ test('after a crash at any step of its first write a partition is open, with the
   assert.deepEqual([...ends].sort(), [0, 1])
 })
 
-test('a partition whose folder is gone after its first write is damaged, not empty', async () => {
+test('a partition whose directory is gone after its first write is corrupt, not empty', async () => {
   const world = newWorld()
   const core = await BrokerCore.start(world)
   await core.createTopic('orders', 2)
@@ -203,7 +203,7 @@ test('a partition whose folder is gone after its first write is damaged, not emp
   await restarted.stop()
 })
 
-test('folders of unknown topics are reported and not changed', async () => {
+test('directories of unknown topics are reported and not changed', async () => {
   const world = newWorld()
   await world.fileSystem.makeDirectory('/data/topics/stranger-0')
   await world.fileSystem.writeFileAtomic('/data/topics/stranger-0/keep', Buffer.from('me'))
@@ -214,7 +214,7 @@ test('folders of unknown topics are reported and not changed', async () => {
   await core.stop()
 })
 
-test('a damaged partition is reported, and the others are served', async () => {
+test('a corrupt partition is reported, and the others are served', async () => {
   let world = newWorld()
   let core = await BrokerCore.start(world)
   await core.createTopic('orders', 2)
@@ -232,7 +232,7 @@ test('a damaged partition is reported, and the others are served', async () => {
   await core.stop()
 })
 
-test('a missing folder of a partition that has run is reported as damage, not created again', async () => {
+test('a missing directory of a partition that has run is reported as corruption, not created again', async () => {
   const world = newWorld()
   let core = await BrokerCore.start(world)
   await core.createTopic('orders', 1)

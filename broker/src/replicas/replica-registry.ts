@@ -119,7 +119,7 @@ export class ReplicaRegistry {
       return new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', text, { topic, partition })
     }
     if (topicId !== undefined && topicId.length > 0 && !entry.topicId.equals(topicId)) {
-      return new StratalogError('UNKNOWN_TOPIC_ID', `topic ${topic} has another id by now`, { topic, partition })
+      return new StratalogError('UNKNOWN_TOPIC_ID', `topic ${topic} now has a different id`, { topic, partition })
     }
     const place = entry.places.get(partition) ?? notAssignedError(entry, topic, partition)
     return place instanceof Partition || place instanceof StratalogError ? place : place.clientError

@@ -5,7 +5,7 @@
 
 import { current, type Live } from '../runtime/live.ts'
 
-/** Limits the plan, which also keeps references to replicas that have since been closed. */
+/** Maximum length of the list of planned checks, which keeps closed replicas from being garbage-collected. */
 const PLANNED_MAX = 1000
 
 export interface ScheduledReplica {
@@ -27,7 +27,9 @@ export class ScrubSchedule<Replica extends ScheduledReplica> {
     this.#intervalMs = intervalMs
   }
 
-  /** Null if none is due. @param replicas all replicas; one scan of them serves many calls. */
+  /**
+   * Returns the next due replica, or null. @param replicas all replicas; scanned only when no planned check is left.
+   */
   next(replicas: Iterable<Replica>, nowMs: number): Replica | null {
     for (let next = this.#planned.pop(); next !== undefined; next = this.#planned.pop()) {
       if (this.#isDue(next, nowMs)) return next
@@ -40,7 +42,7 @@ export class ScrubSchedule<Replica extends ScheduledReplica> {
 
   #isDue(replica: Replica, nowMs: number): boolean {
     const endedMs = this.#lastEndMs(replica)
-    // An end in the future was recorded before the clock was set back.
+    // An end time in the future means that the clock was set back.
     return nowMs - endedMs >= current(this.#intervalMs) || endedMs > nowMs
   }
 

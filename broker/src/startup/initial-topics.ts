@@ -44,7 +44,7 @@ export async function createInitialTopics(
   for (const { name, partitionCount, configs = {} } of topics) {
     const asked = { name, validateOnly: false, commandId: '' }
     if (partitionCount === 0)
-      throw new StratalogError('INVALID_PARTITIONS', `topic ${name}: partitionCount is 0, not 1 or more`)
+      throw new StratalogError('INVALID_PARTITIONS', `topic ${name}: partitionCount must be at least 1`)
     try {
       await api.create(context, { ...asked, partitionCount: partitionCount ?? null, replicationFactor: null, configs })
     } catch (error) {

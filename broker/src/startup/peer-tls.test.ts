@@ -72,7 +72,7 @@ test('a broker whose certificate the others would refuse does not start, and kee
   assert.match(tls!.files.problems().join(), /is not for this broker/)
 })
 
-test('brokers that may speak without TLS say so, unless only their own host reaches them', () => {
+test('brokers that allow plaintext peer connections report it, unless they listen only on loopback', () => {
   const noticesOf = (flags: Readonly<Record<string, string>>) => peerTlsNotices(loadConfig({ flags }).settings)
   const files = { 'tls.cert.file': 'c', 'tls.key.file': 'k', 'tls.ca.file': 'a' }
   assert.deepEqual(noticesOf({}), [])

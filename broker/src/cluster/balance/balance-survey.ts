@@ -86,7 +86,7 @@ function balancedBroker(
   return { brokerId, rack: broker.rack, takesReplicas: takes, isGivenUp: brokerId === givenUp, disk }
 }
 
-/** Partition problems that block balancing, because they and the moves would aggravate each other. */
+/** Partition problems that block balancing, because moves could make them worse and would be slowed by them. */
 const TROUBLES: Readonly<Partial<Record<PartitionProblemKind, string>>> = {
   leaderless: 'without a leader',
   damaged: 'damaged',

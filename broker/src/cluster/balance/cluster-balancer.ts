@@ -42,17 +42,20 @@ export interface ClusterBalancerOptions {
 }
 
 const INTERVAL_MS = 1000
-/** Surveys may take at most 1/N of the time, because the leaders' responses are megabytes in a large cluster. */
+/**
+ * Surveys may use at most 1/N of the elapsed time, because the leaders' responses total megabytes in a large cluster.
+ */
 const SURVEY_PART = 20
 /**
- * Maximum pause between surveys. A query to a broker that has just crashed is slow, but does not predict the next one.
+ * Maximum pause between surveys. The pause grows with the duration of the last survey, which a timeout on a crashed
+ * broker can inflate.
  */
 const SURVEY_PAUSE_MAX_MS = 20_000
 /** Timeout for other brokers' responses, which may cross a slow link. */
 const SURVEY_TIMEOUT_MS = 15_000
-/** Interval between surveys while the balancer can only wait. */
+/** Interval between surveys while balancing is blocked or a broker is down. */
 const WAITING_MS = 10_000
-/** Two, because the first copy may have replaced a lost broker that has since returned. */
+/** Maximum copies of a partition per round. The first may only have replaced a lost broker that has since returned. */
 const COPIES_MAX = 2
 /** Maximum concurrent changes of preferred leaders. They copy nothing, but clients have to look up the new leader. */
 const LEADER_STEPS_MAX = 20
@@ -127,10 +130,7 @@ export class ClusterBalancer {
     if (steps.length > 0) {
       const startedCount = await controller.balancePartitions(steps)
       for (const step of steps) if (isCopy(step)) this.#count(step)
-      this.#context.logger.info(
-        { startedCount, steps: steps.map(textOf) },
-        'partitions are moved to balance the cluster',
-      )
+      this.#context.logger.info({ startedCount, steps: steps.map(textOf) }, 'moving partitions to balance the cluster')
     } else if (survey.movingCount === 0) await this.#complete(requestCount)
   }
 
@@ -163,7 +163,8 @@ export class ClusterBalancer {
   }
 
   /**
-   * A round lasts until every broker has returned or left, so that one that was emptied meanwhile gets its share again.
+   * Completes the round, but only once every registered broker is up. A broker whose replicas were moved away while it
+   * was down then receives replicas again.
    */
   async #complete(requestCount: number): Promise<void> {
     const { image, logger } = this.#context
@@ -206,7 +207,7 @@ export class ClusterBalancer {
 
   #note(obstacle: string | null): void {
     if (obstacle !== null && obstacle !== this.#obstacle) {
-      this.#context.logger.info({ reason: obstacle }, 'balancing waits')
+      this.#context.logger.info({ reason: obstacle }, 'balancing is blocked')
     }
     this.#obstacle = obstacle
   }

@@ -17,8 +17,8 @@ import type { BalancedBroker, BalancedPartition, BalanceStep, BrokerLoad } from 
 /** Fraction of the disk that must stay free on the broker that receives a replica. */
 const FREE_SHARE_MIN = 0.15
 /**
- * 1/N of a broker's partitions are selected at a time, so that a full plan for thousands of them costs little more than
- * its first steps. With fewer partitions, each step is the best one.
+ * Each comparison of two brokers selects the best 1/N of the source's partitions, so that a full plan for thousands of
+ * partitions costs little more than its first steps. With up to N partitions, each step is the best possible one.
  */
 const CHOSEN_PART = 64
 /** Prevents steps that are caused only by rounding errors. */
@@ -59,7 +59,7 @@ export class BalancePlanner {
   readonly #orphans: Set<Placed>
   /** Partitions whose replicas could share fewer racks. */
   readonly #crowded: Set<Placed>
-  /** The best partitions to move between two brokers as of their last comparison, the best one last. */
+  /** The best candidates from the last comparison of two brokers, the best one last. */
   #chosen: { readonly from: number; readonly to: number; readonly partitions: Placed[] } = {
     from: 0,
     to: 0,
@@ -167,8 +167,8 @@ export class BalancePlanner {
   }
 
   /**
-   * Moves a replica from the rack with the most replicas to one with fewer. @param needsRoom whether the target must
-   * have free space.
+   * Moves a replica from the rack with the most replicas to one with fewer.
+   * @param needsRoom whether the target must have free space.
    */
   #rackStep(placed: Placed, needsRoom: boolean): Candidate | null {
     if (placed.partition.isFixed || !this.#sharesRack(placed)) return null
@@ -232,8 +232,8 @@ export class BalancePlanner {
   }
 
   /**
-   * Ranks worthwhile moves. Prefers topics that are concentrated on the source, and as many preferred leaders as the
-   * target lacks.
+   * Returns a bonus that ranks worthwhile moves. It favours topics that are concentrated on the source, and moves that
+   * also improve the balance of preferred leaders.
    */
   #preference({ topicCounts, leaderLoads, brokerIds }: Placed, from: number, to: number): number {
     const crowd = this.#replicas.gainOfCount(topicCounts[from]! - topicCounts[to]!)
