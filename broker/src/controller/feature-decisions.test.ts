@@ -73,7 +73,7 @@ test('the level is raised permanently once every broker supports it', () => {
   brokers.refuse(
     upgrade(99),
     'FEATURE_UPDATE_FAILED',
-    new RegExp(`feature level is 99; .* knows 1 to ${FEATURE_LEVEL_MAX}`),
+    new RegExp(`feature level is 99; .* supports 1 to ${FEATURE_LEVEL_MAX}`),
   )
 })
 
