@@ -23,7 +23,7 @@ export function appliedFrom(logStartOffset: number): AppliedPosition {
   return { foldedEnd: logStartOffset, bytesSinceCheckpoint: 0, begun: null, neededFrom: logStartOffset }
 }
 
-/** Whether the record is a checkpoint mark, which is not part of the group state. */
+/** Whether the record marks the beginning or end of a checkpoint. Such marks are not part of the group state. */
 export function isMark(record: CoordinatorRecord): record is CheckpointMark {
   return record.type === 'checkpoint-begin' || record.type === 'checkpoint-end'
 }

@@ -38,10 +38,10 @@ const JOB_BYTES = 100
 
 export class CheckpointWriter {
   readonly #options: CheckpointWriterOptions
-  /** End of the last checkpoint: the next may begin once this is applied. Null while one is being written. */
+  /** The end offset of the last checkpoint, which must be applied before the next begins. Null during a write. */
   #writtenEnd: number | null = 0
   #lastId = 0
-  /** Null while no checkpoint is being written. */
+  /** The delayed jobs that changed since the current checkpoint began; null while none is being written. */
   #changedJobs: Set<string> | null = null
   /** Size of the delayed jobs in the last checkpoint. */
   #delayedBytes = 0

@@ -39,7 +39,9 @@ export interface Load<Active> {
   readonly isFirst: boolean
   /** False once the load is cancelled or completed. */
   isCurrent(): boolean
-  /** Makes `active` the partition's coordinator, or ends it if the load was cancelled. @returns whether it is active. */
+  /**
+   * Makes `active` the partition's coordinator, or ends it if the load was cancelled. @returns whether it is active.
+   */
   complete(active: Active): boolean
 }
 

@@ -37,7 +37,7 @@ export class CoordinatorTopicsWatcher {
   readonly #catalog = new TopicCatalogBuilder()
   readonly #stops: ReadonlyArray<() => void>
   #image: MetadataImage | null = null
-  /** Set for a while after more replicas were requested; then the topic is checked again. */
+  /** Cancels the timer that checks the topics again after a request for more replicas; null if none is running. */
   #cancelPause: (() => void) | null = null
 
   /** Must be called after the registry has opened the replicas of the metadata image. */
@@ -85,9 +85,7 @@ export class CoordinatorTopicsWatcher {
     return { topic: name, topicId, partitionCount: partitions.length, open, assigned }
   }
 
-  /**
-   * If a topic was created while few brokers were up, the active controller requests more replicas later.
-   */
+  /** On the active controller, requests more replicas of a topic that was created while too few brokers were up. */
   #requestReplicas(): void {
     const { controller, cluster, clock, logger } = this.#options
     if (!controller.isLeader || this.#cancelPause !== null) return
@@ -109,7 +107,7 @@ export class CoordinatorTopicsWatcher {
         : controller.ensureTransactionsTopic()
       request.catch((error: unknown) => {
         if (isStratalogError(error) && error.retriable) return
-        logger.warn({ topic: name, err: error }, 'could not request more replicas of a topic of the coordinators')
+        logger.warn({ topic: name, err: error }, 'could not request more replicas of a coordinator topic')
       })
     }
   }

@@ -31,7 +31,7 @@ function start() {
   return { clock, appender, takeCounts, append, commitAfter }
 }
 
-test('records that gather are one batch, with one answer', async () => {
+test('gathered records form one batch with one commit', async () => {
   const { appender, takeCounts, append, commitAfter } = start()
   const flush = appender.gather()
   const waiting = append(6)
@@ -50,7 +50,7 @@ test('a single caller never waits', async () => {
   }
 })
 
-test('requests gather during a commit, and after it for half of its time or until as many have come again', async () => {
+test('requests accumulate during a commit, and then for half its duration or until as many have arrived', async () => {
   const { clock, takeCounts, append, commitAfter } = start()
   const first = append(1)
   const second = append(4)

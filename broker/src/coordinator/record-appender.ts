@@ -2,8 +2,8 @@
  * Appends records to the log of a coordinator partition and reports when they are committed, for one term.
  *
  * A batch has a fixed cost on every replica, so requests accumulate for at most {@link GATHER_MS_MAX} while one is
- * being committed. Clients that have just received a response are likely to send again, so the next batch waits for
- * them for half of the last commit's duration. A single caller never waits.
+ * being committed. Clients that have just received a response are likely to send again, so the next batch lingers for
+ * half of the last commit's duration to include their requests. With a single caller there is no linger.
  *
  * After a batch fails, nothing more is appended and all waiting requests fail with its error. The owner limits
  * {@link pendingBytes}.
@@ -175,7 +175,7 @@ export class RecordAppender<Record> {
 
 function openBatch(): OpenBatch {
   const { promise, resolve, reject } = withResolvers<void>()
-  // No request waits for the records that a deadline produces.
+  // Avoids an unhandled rejection, because no request awaits the records that a timer produces.
   promise.catch(() => undefined)
   return {
     builder: new RecordBatchBuilder({ initialBytes: INITIAL_BYTES }),

@@ -1,4 +1,4 @@
-/** Requests of classic members that wait for other members. Each is completed once, by its id. */
+/** Pending JoinGroup and SyncGroup requests that wait for other members. Each is completed once, by its id. */
 import type { StratalogError } from '@stratalog/proto'
 import type { ClassicAnswer } from './classic-groups/classic-types.ts'
 

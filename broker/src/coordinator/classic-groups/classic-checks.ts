@@ -25,7 +25,7 @@ export function checkGeneration(
   if (member instanceof StratalogError || identity.generation === classic.generation) return member
   if (classic.state === 'preparing' && identity.generation === member.formerGeneration) return member
   const { memberId, generation } = identity
-  const text = `member ${memberId} presents generation ${generation}; group ${groupId} is at ${classic.generation}`
+  const text = `member ${memberId} sent generation ${generation}; group ${groupId} is at ${classic.generation}`
   return StratalogError.answer('ILLEGAL_GENERATION', text, { metadata: { generation: String(classic.generation) } })
 }
 
@@ -43,10 +43,10 @@ export function unknownClassicMember(groupId: string, memberId: string): Stratal
 }
 
 export function rebalanceInProgress(groupId: string): StratalogError {
-  return StratalogError.answer('REBALANCE_IN_PROGRESS', `group ${groupId} rebalances: its members must join again`)
+  return StratalogError.answer('REBALANCE_IN_PROGRESS', `group ${groupId} is rebalancing; its members must rejoin`)
 }
 
 export function fencedInstance(groupId: string, memberId: string, instanceId: string | null): StratalogError {
-  const text = `another process has taken the place of member ${memberId} of group ${groupId}, with the same instance id ${instanceId}`
+  const text = `member ${memberId} of group ${groupId} was replaced by another process with the same instance id ${instanceId}`
   return new StratalogError('FENCED_INSTANCE_ID', text)
 }

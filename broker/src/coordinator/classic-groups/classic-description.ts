@@ -1,5 +1,5 @@
 /**
- * Describes classic groups for operators: consumers in the format of other groups, and all members with their raw
+ * Describes classic groups for operators, in two forms: the common member description, and the members' raw protocol
  * metadata.
  */
 import { type Assignment, EMPTY_ASSIGNMENT } from '../consumer-groups/assignment.ts'

@@ -2,7 +2,7 @@
  * The coordinator's state of a classic group, whose members assign partitions among themselves.
  *
  * ```
- *            a member joins          all have joined, or time is up        the leader has sent the assignment
+ *            a member joins          all joined, or timeout                the leader has sent the assignment
  *   empty ------------------> preparing ------------------> completing ------------------> stable
  *     ^                       |  ^   ^                          |                             |
  *     +---- all have left ----+  |   +---- a member joins or leaves, or its session ends -----+
@@ -111,7 +111,9 @@ export class ClassicGroup {
     return next
   }
 
-  /** The session deadline of a member. A member that waits for a response cannot send heartbeats. */
+  /**
+   * The session deadline of a member. It is suspended while the member awaits a response and cannot send heartbeats.
+   */
   deadlineOf(member: ClassicMember): number {
     if (member.isNew) return member.lastHeartbeatMs + NEW_MEMBER_TIMEOUT_MS
     if (this.joining.has(member) || this.syncing.has(member)) return Number.POSITIVE_INFINITY

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { assignedOf, ClassicFixture, codeOf, joinedOf, protocols } from './test/classic-fixture.ts'
 
-test('a new member takes its id first, and a static or old one joins at once', () => {
+test('a new dynamic member receives its id first; static members and old clients join immediately', () => {
   const group = new ClassicFixture()
   const first = group.join('', { takesIdFirst: true })
   assert.equal(codeOf(first), 'MEMBER_ID_REQUIRED')
@@ -15,7 +15,7 @@ test('a new member takes its id first, and a static or old one joins at once', (
   assert.equal(joinedOf(other.join('', { takesIdFirst: true, instanceId: 'i' })).memberId, 'm-1')
 })
 
-test('an id that is never used to join is forgotten after the session timeout, and the group with it', () => {
+test('an unused member id expires after the session timeout, together with its group', () => {
   const group = new ClassicFixture()
   group.join('', { takesIdFirst: true })
   group.pass(9999)
@@ -25,7 +25,7 @@ test('an id that is never used to join is forgotten after the session timeout, a
   assert.equal(group.log.length, 0)
 })
 
-test('all join, the leader assigns, each gets its bytes', () => {
+test('all members join, the leader assigns, and each member receives its assignment', () => {
   const group = new ClassicFixture()
   const alone = joinedOf(group.join())
   assert.equal(group.state, 'completing')
@@ -51,7 +51,7 @@ test('all join, the leader assigns, each gets its bytes', () => {
   assert.equal(group.beat(memberId, 2), null)
 })
 
-test('an empty group waits for more members, longer while they come', () => {
+test('the initial rebalance delay is extended while new members keep joining', () => {
   const group = new ClassicFixture({ initialRebalanceDelayMs: 3000 })
   const first = group.join()
   group.pass(2000)
@@ -64,7 +64,7 @@ test('an empty group waits for more members, longer while they come', () => {
   assert.equal(joinedOf(first).members.length, 2)
 })
 
-test('a member that joins a stable group makes the others join again; they may still commit', () => {
+test('a join to a stable group makes the others rejoin, and they can still commit', () => {
   const group = new ClassicFixture()
   const { ids, generation } = group.stable(2)
   const joining = group.join()
@@ -84,7 +84,7 @@ test('a member that joins a stable group makes the others join again; they may s
   assert.equal(group.beat('nobody', generation), 'UNKNOWN_MEMBER_ID')
 })
 
-test('members that do not join again are removed after the rebalance timeout', () => {
+test('members that do not rejoin are removed after the rebalance timeout', () => {
   const group = new ClassicFixture()
   const { ids, generation } = group.stable(2)
   const joining = group.join('', { rebalanceTimeoutMs: 20_000 })
@@ -103,7 +103,7 @@ test('members that do not join again are removed after the rebalance timeout', (
   assert.equal(group.beat(ids[0]!, generation), 'UNKNOWN_MEMBER_ID')
 })
 
-test('a member that falls silent is removed, one that waits for an answer is not', () => {
+test('a member without heartbeats is removed, unless it is waiting for a response', () => {
   const group = new ClassicFixture()
   const { ids, generation } = group.stable(2)
   group.pass(6000)
@@ -122,7 +122,7 @@ test('a member that falls silent is removed, one that waits for an answer is not
   assert.equal(group.describe().members.length, 2)
 })
 
-test('members that do not ask for their assignment are removed', () => {
+test('members that do not send SyncGroup are removed', () => {
   const group = new ClassicFixture()
   group.stable(1)
   const second = group.join('', { sessionTimeoutMs: 100_000 })
@@ -133,7 +133,7 @@ test('members that do not ask for their assignment are removed', () => {
   assert.equal(group.beat('m-1', leader.generation), 'REBALANCE_IN_PROGRESS')
 })
 
-test('the protocol is one that all have, by votes', () => {
+test('the members vote among the protocols that all support', () => {
   const group = new ClassicFixture({ initialRebalanceDelayMs: 100 })
   const lists = [
     ['sticky', 'range'],
@@ -153,7 +153,7 @@ test('the protocol is one that all have, by votes', () => {
   assert.equal(joinedOf(more).protocol, 'range')
 })
 
-test('a follower that joins again with the same metadata changes nothing; the leader, or other metadata, does', () => {
+test('a rejoin triggers a rebalance only if it is the leader or its metadata changed', () => {
   const group = new ClassicFixture()
   const { ids, generation } = group.stable(2)
   assert.equal(joinedOf(group.join(ids[1])).generation, generation)
@@ -165,7 +165,7 @@ test('a follower that joins again with the same metadata changes nothing; the le
   assert.equal(other.state, 'preparing')
 })
 
-test('a static member that comes back keeps its partitions, and its former process is fenced', () => {
+test('a restarted static member keeps its partitions, and its former process is fenced', () => {
   const group = new ClassicFixture()
   const { ids, generation } = group.stable(2, (i) => ({ instanceId: `i-${i + 1}` }))
   const [leader, follower] = ids as [string, string]
@@ -190,7 +190,7 @@ test('a static leader that returns is instructed to skip the assignment', () => 
   assert.equal(group.beat(ids[1]!, generation, 'i-2'), null)
 })
 
-test('members leave, also several at once, and static ones by their instance ids', () => {
+test('LeaveGroup removes several members, and static ones by instance id', () => {
   const group = new ClassicFixture()
   const { ids, generation } = group.stable(3, (i) => (i === 2 ? { instanceId: 'i' } : {}))
   const dynamic = ids.filter((id) => id !== 'm-3')
@@ -204,7 +204,7 @@ test('members leave, also several at once, and static ones by their instance ids
   assert.deepEqual(group.leave(dynamic[1]!), ['UNKNOWN_MEMBER_ID'])
 })
 
-test('offsets are committed from outside only while there are no members, and may go back', () => {
+test('non-members can commit only to an empty group, and offsets may move back', () => {
   const group = new ClassicFixture()
   assert.equal(group.commit(null, -1, 10), null)
   const { ids, generation } = group.stable(1)
@@ -280,7 +280,7 @@ test('a rebalance that the former coordinator had begun restarts', () => {
   assert.equal(codeOf(group.join('m-3')), 'UNKNOWN_MEMBER_ID')
 })
 
-test('a new member whose connection ends before it knows its id is forgotten', () => {
+test('a new member that disconnects before it receives its id is removed', () => {
   const group = new ClassicFixture({ initialRebalanceDelayMs: 3000 })
   const first = group.join()
   const requestId = 1

@@ -1,4 +1,4 @@
-/** Limits of requests of classic members. Errors name the field, its value and the limit. */
+/** Validates classic-protocol requests against their limits. Errors name the field, its value and the limit. */
 import { StratalogError } from '@stratalog/proto'
 import type { GroupConfig } from '../consumer-groups/group-types.ts'
 import type { ClassicGroup } from './classic-group.ts'
@@ -18,7 +18,7 @@ export function checkJoin(request: ClassicJoin, config: GroupConfig): StratalogE
   if (protocolType !== '' && protocols.length > 0) return null
   return new StratalogError(
     'INCONSISTENT_GROUP_PROTOCOL',
-    'a member that joins must name a protocol type and a protocol',
+    'a joining member must specify a protocol type and at least one protocol',
   )
 }
 
@@ -26,7 +26,7 @@ export function checkGroupBytes(classic: ClassicGroup, { groupId, protocols }: C
   let bytes = classicBytes(classic.toValue())
   for (const { metadata } of protocols) bytes += metadata.length
   if (bytes <= GROUP_BYTES_MAX) return null
-  const text = `the member metadata of group ${groupId} has ${bytes} bytes; it may have ${GROUP_BYTES_MAX}`
+  const text = `the member metadata of group ${groupId} has ${bytes} bytes; the limit is ${GROUP_BYTES_MAX}`
   return new StratalogError('GROUP_MAX_SIZE_REACHED', text, { metadata: { limit: String(GROUP_BYTES_MAX) } })
 }
 
@@ -34,6 +34,6 @@ export function checkAssignmentBytes({ groupId, assignments }: ClassicSync): Str
   let bytes = 0
   for (const assignment of assignments.values()) bytes += assignment.length
   if (bytes <= GROUP_BYTES_MAX) return null
-  const text = `the assignments of group ${groupId} have ${bytes} bytes; they may have ${GROUP_BYTES_MAX}`
+  const text = `the assignments of group ${groupId} have ${bytes} bytes; the limit is ${GROUP_BYTES_MAX}`
   return new StratalogError('INVALID_REQUEST', text, { metadata: { field: 'assignments' } })
 }

@@ -52,9 +52,9 @@ export function beat({ classic, pending }: ClassicChange, identity: ClassicIdent
 }
 
 /**
- * Checks whether a member may commit offsets. Commits are allowed while members join. While the member waits for its
- * assignment, only transactional commits are, because producers do not retry after REBALANCE_IN_PROGRESS. A commit
- * counts as a heartbeat.
+ * Checks whether a member may commit offsets. Commits are allowed in the `preparing` state. In `completing`, only
+ * transactional commits are allowed, because producers do not retry after REBALANCE_IN_PROGRESS. A commit counts as a
+ * heartbeat.
  */
 export function checkCommitter(
   { classic, pending }: ClassicChange,
@@ -109,12 +109,12 @@ export function expireClassic(change: ClassicChange): void {
   if (classic.syncDeadlineMs > nowMs) return
   classic.syncDeadlineMs = Number.POSITIVE_INFINITY
   const unsynced = [...classic.unsynced]
-  removeAll(change, unsynced, () => 'it did not ask for its assignment in time')
-  if (unsynced.length > 0) beginRebalance(change, 'members did not ask for their assignments in time')
+  removeAll(change, unsynced, () => 'it did not send SyncGroup in time')
+  if (unsynced.length > 0) beginRebalance(change, 'members did not send SyncGroup in time')
 }
 
 function continueWithout(change: ClassicChange, silent: readonly ClassicMember[]): void {
-  if (silent.length > 0) rebalanceWithout(change, `${silent.map(({ memberId }) => memberId).join(', ')} fell silent`)
+  if (silent.length > 0) rebalanceWithout(change, `${silent.map(({ memberId }) => memberId).join(', ')} timed out`)
   else if (change.classic.state === 'preparing') rebalanceWithout(change, '')
 }
 
@@ -136,6 +136,6 @@ function checkProtocol(
 ): StratalogError | null {
   const isSame = (protocolType ?? classic.protocolType) === classic.protocolType
   if (isSame && (protocol ?? classic.protocol) === classic.protocol) return null
-  const text = `a SyncGroup for ${protocolType}/${protocol} came to group ${pending.group.groupId}, whose members chose ${classic.protocolType}/${classic.protocol}`
+  const text = `SyncGroup specifies protocol ${protocolType}/${protocol}, but group ${pending.group.groupId} uses ${classic.protocolType}/${classic.protocol}`
   return new StratalogError('INCONSISTENT_GROUP_PROTOCOL', text)
 }

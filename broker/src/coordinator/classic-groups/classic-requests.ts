@@ -1,8 +1,8 @@
 /**
  * Handles requests of classic members, and admin requests about their groups, while this broker is the coordinator.
  *
- * JoinGroup and SyncGroup responses carry their request's id in `Outcome.answers`, either immediately or once the other
- * members have acted. A returned error means that nothing changed.
+ * JoinGroup and SyncGroup responses are returned in `Outcome.answers` with their request's id, either immediately or
+ * once the other members have joined or synced. A returned error means that nothing changed.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { Assignment } from '../consumer-groups/assignment.ts'
@@ -87,8 +87,8 @@ export class ClassicRequests {
     for (const [member, joinId] of classic.joining) {
       if (joinId !== requestId || !member.isNew || member.value.instanceId !== null) continue
       removeClassicMember(change, member)
-      pending.events.push(`member ${member.memberId} of group ${groupId} was removed: its connection has ended`)
-      rebalanceWithout(change, `${member.memberId} is gone`)
+      pending.events.push(`member ${member.memberId} of group ${groupId} was removed: its connection was closed`)
+      rebalanceWithout(change, `${member.memberId} disconnected`)
       break
     }
     return this.#table.finish(pending, null)
@@ -145,7 +145,7 @@ export class ClassicRequests {
     if (group instanceof StratalogError) return group
     if (!group.isUsed) return groupNotFound(groupId)
     if (group.members.size === 0) return describeClassic(groupId, group.classic ?? new ClassicGroup(group.epoch))
-    const text = `group ${groupId} is not of the classic kind`
+    const text = `group ${groupId} is not a classic group`
     return new StratalogError('GROUP_ID_NOT_FOUND', text)
   }
 
@@ -175,7 +175,7 @@ export class ClassicRequests {
 
 function checkOutsider({ groupId, memberCount }: Group): StratalogError | null {
   if (memberCount === 0) return null
-  const text = `group ${groupId} has ${memberCount} members: only they may commit offsets`
+  const text = `group ${groupId} has ${memberCount} members, so only members may commit offsets`
   return new StratalogError('UNKNOWN_MEMBER_ID', text)
 }
 
@@ -205,6 +205,6 @@ function checkMemberEpoch(
   if (member === undefined) return unknownMember(groupId, memberId)
   const { current, value } = member
   if (memberEpoch === current.memberEpoch && !current.away) return null
-  const text = `member ${memberId} presents epoch ${memberEpoch}; its epoch is ${current.memberEpoch}`
+  const text = `member ${memberId} sent epoch ${memberEpoch}; its epoch is ${current.memberEpoch}`
   return new StratalogError(value.classic === undefined ? 'STALE_MEMBER_EPOCH' : 'ILLEGAL_GENERATION', text)
 }

@@ -21,7 +21,7 @@ test('subscriptions and assignments of every version are read', () => {
   }
 })
 
-test('a later version is read as the last one that is known', () => {
+test('a later version is read as the latest known one', () => {
   const bytes = writeSubscription(
     { version: 3, topics: ['orders'], owned: parts(1, 2), generation: 1, rack: '' },
     TOPICS,
@@ -31,7 +31,7 @@ test('a later version is read as the last one that is known', () => {
   assert.deepEqual([read?.version, read?.topics, read?.owned], [9, ['orders'], parts(1, 2)])
 })
 
-test('property: any bytes are read, or are nothing', () => {
+test('property: arbitrary bytes are decoded or ignored without an exception', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), fc.boolean(), (random, isPlausible) => {
       const bytes = isPlausible ? Buffer.concat([Buffer.alloc(2), random]) : Buffer.from(random)

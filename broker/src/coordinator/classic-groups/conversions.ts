@@ -39,7 +39,7 @@ export function checkCoordinated({ group, context }: PendingRecords): StratalogE
   const { protocolType } = classic
   const areConsumers = [...classic.members.values()].every(({ value }) => isConsumer(value.protocols, context.topics))
   if (protocolType === CONSUMER_PROTOCOL && areConsumers) return null
-  const text = `the ${classic.members.size} members of group ${groupId} are of type ${protocolType}: consumers cannot join them`
+  const text = `the ${classic.members.size} members of group ${groupId} use protocol type ${protocolType}, so consumers cannot join`
   return new StratalogError('INCONSISTENT_GROUP_PROTOCOL', text)
 }
 
@@ -68,13 +68,12 @@ export function becomeCoordinated(pending: PendingRecords): void {
     convertMember(pending, classic, member, assigned)
   }
   for (const member of group.members.values()) member.lastHeartbeatMs = nowMs
-  pending.events.push(`the coordinator assigns the partitions of group ${groupId} from now on`)
+  pending.events.push(`group ${groupId} switched to server-side assignment`)
 }
 
 /**
- * Whether {@link becomeCoordinated} wrote the record. Later records name an assignor. The only other record with
- * neither an assignor nor classic members stores the first generation of a new classic group, and it has no topics
- * version.
+ * Whether {@link becomeCoordinated} wrote this group record. Such a record has no assignor and no classic members. The
+ * only other such record is the first generation of a new classic group, which has no topics version.
  */
 export function isConversion({ classic, assignor, topicsVersion, emptySinceMs }: GroupValue): boolean {
   return classic === undefined && assignor === '' && topicsVersion > 0 && emptySinceMs === null
@@ -88,7 +87,7 @@ export function maybeBecomeClassic(pending: PendingRecords): boolean {
   if (members.length === 0 || members.some(({ value }) => value.classic === undefined)) return false
   const classic = new ClassicGroup(group.nextEpoch())
   classic.protocolType = CONSUMER_PROTOCOL
-  // The highest generation that any member can report. Their leader ignores ownership from earlier ones.
+  // The highest generation that any member can report. The group leader ignores ownership from earlier generations.
   const generation = Math.max(...members.map(({ current }) => current.memberEpoch))
   for (const member of members) {
     classic.add(classicMember(member, context.topics, generation))
@@ -103,7 +102,7 @@ export function maybeBecomeClassic(pending: PendingRecords): boolean {
   classic.state = 'stable'
   group.classic = classic
   storeGeneration({ pending, classic })
-  pending.events.push(`the members of group ${groupId} assign its partitions from now on`)
+  pending.events.push(`group ${groupId} switched to client-side assignment`)
   beginRebalance({ pending, classic }, 'only classic members are left')
   return true
 }

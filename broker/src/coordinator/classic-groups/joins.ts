@@ -29,7 +29,7 @@ export function join(change: ClassicChange, request: ClassicJoin, requestId: num
   if (classic.state === 'preparing' || mustRebalance(change, known, request)) {
     update(known, request)
     park(change, known, requestId)
-    rebalance(change, `member ${memberId} joined again`)
+    rebalance(change, `member ${memberId} rejoined`)
     return null
   }
   known.lastHeartbeatMs = pending.nowMs
@@ -80,7 +80,7 @@ function replaceStatic(change: ClassicChange, former: ClassicMember, request: Cl
   member.assignment = former.assignment
   classic.add(member)
   if (formerLeaderId === former.memberId) classic.leaderId = newMemberId
-  pending.events.push(`member ${newMemberId} of group ${groupId} joined in the place of ${former.memberId}`)
+  pending.events.push(`member ${newMemberId} of group ${groupId} joined, replacing ${former.memberId}`)
   if (classic.state !== 'stable' || classic.votedProtocol() !== classic.protocol) {
     park(change, member, requestId)
     // In `completing` the leader may assign partitions to the old member id, which no longer exists.
@@ -128,13 +128,13 @@ function checkRoom({ classic, pending }: ClassicChange, memberId: string): Strat
   if (known !== undefined && (!isJoining || classic.joining.has(known))) return null
   const count = isJoining ? classic.joining.size : classic.members.size
   if (count < groupSizeMax && (memberId !== '' || classic.invited.size < groupSizeMax)) return null
-  const text = `group ${pending.group.groupId} has ${count} members; it may have ${groupSizeMax}`
+  const text = `group ${pending.group.groupId} has ${count} members; the limit is ${groupSizeMax}`
   return new StratalogError('GROUP_MAX_SIZE_REACHED', text, { metadata: { limit: String(groupSizeMax) } })
 }
 
 function noCommonProtocol({ classic, pending }: ClassicChange, request: ClassicJoin): StratalogError {
   const names = request.protocols.map(({ name }) => name).join(', ')
-  const text = `a member of type ${request.protocolType} with the protocols ${names} cannot join group ${pending.group.groupId}, which is of type ${classic.protocolType}: all members must have one of them`
+  const text = `a member of type ${request.protocolType} with the protocols ${names} cannot join group ${pending.group.groupId}, which is of type ${classic.protocolType}; all members must share the type and at least one protocol`
   return new StratalogError('INCONSISTENT_GROUP_PROTOCOL', text)
 }
 

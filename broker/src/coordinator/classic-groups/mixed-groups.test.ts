@@ -35,7 +35,7 @@ function rejoin(
   return { generation, read: partitionsOf(synced) }
 }
 
-test('a consumer joins a classic group: the coordinator assigns, and the classic member joins again', () => {
+test('a consumer that joins a classic group converts it to server-side assignment, and the classic member rejoins', () => {
   const { group, memberId, generation } = withClassicMember()
   const joined = ok(group.coordinated('new')).response
   assert.equal(joined.assignment?.size, 0, 'nothing is free yet')
@@ -58,7 +58,7 @@ test('a consumer joins a classic group: the coordinator assigns, and the classic
   )
 })
 
-test('a cooperative member keeps reading what stays with it, and releases the rest with its next JoinGroup', () => {
+test('a cooperative member keeps reading its retained partitions, and releases the rest with its next JoinGroup', () => {
   const { group, memberId } = withClassicMember()
   const { memberEpoch } = ok(group.coordinated('new')).response
   const first = rejoin(group, memberId, parts(1, 0, 1, 2, 3))
@@ -89,7 +89,7 @@ test('a cooperative member that missed its last assignment keeps what it reads w
   assert.equal(ok(group.coordinated('new')).response.assignment?.size, 0, 'nothing is free yet')
 })
 
-test('what a member says that it had does not count against what the leader has given to another one', () => {
+test('partitions that a member reports as owned do not override the assignment of the leader', () => {
   const group = new ClassicFixture()
   const { ids, generation } = group.stable(2, (i) => consumer(i === 0 ? parts(1, 0, 1, 2, 3) : undefined))
   const [first, second] = ids as [string, string]
@@ -105,7 +105,7 @@ test('what a member says that it had does not count against what the leader has 
   assert.deepEqual([assigned.get(first), assigned.get(second)], [parts(1, 0, 1), parts(1, 2, 3)])
 })
 
-test('a classic member joins consumers, one after the other takes its id first', () => {
+test('a classic member that joins a consumer group receives its id first', () => {
   const group = new ClassicFixture()
   const { memberEpoch } = ok(group.coordinated('new')).response
   assert.equal(codeOf(group.join('', { ...consumer(), takesIdFirst: true })), 'MEMBER_ID_REQUIRED')
@@ -120,7 +120,7 @@ test('a classic member joins consumers, one after the other takes its id first',
   assert.equal(rejoin(group, 'given').read.length, 2)
 })
 
-test('when the last consumer has left, the classic members assign again', () => {
+test('the group returns to client-side assignment when the last consumer leaves', () => {
   const { group, memberId } = withClassicMember()
   const { memberEpoch } = ok(group.coordinated('new')).response
   const { generation } = rejoin(group, memberId)
@@ -134,7 +134,7 @@ test('when the last consumer has left, the classic members assign again', () => 
   assert.ok(again.generation > generation)
 })
 
-test('a static member that was absent when the classic members assigned again commits nothing any more', () => {
+test('a static member that missed a client-side rebalance can no longer commit', () => {
   const group = new ClassicFixture()
   const patient = { sessionTimeoutMs: 600_000, rebalanceTimeoutMs: 5000 }
   const { ids } = group.stable(2, (i) => ({ ...consumer(), ...patient, instanceId: `i-${i}` }))
@@ -192,7 +192,7 @@ test('after every prefix of the log another coordinator can resume', () => {
   }
 })
 
-test('a classic member that does not join again in time is removed', () => {
+test('a classic member that does not rejoin in time is removed', () => {
   const { group, memberId, generation } = withClassicMember()
   const { memberEpoch } = ok(group.coordinated('new')).response
   for (let ms = 0; ms < 60_000; ms += 5000) {

@@ -22,7 +22,7 @@ import type { ClassicIdentity, ClassicJoin, ClassicLeave, ClassicSync } from './
 import { CONSUMER_PROTOCOL, type ConsumerSubscription, subscriptionIn, writeAssignment } from './consumer-protocol.ts'
 import { maybeBecomeClassic, memberValueOf } from './conversions.ts'
 
-/** Responds immediately. A returned error means that nothing changed. */
+/** Handles JoinGroup, and responds immediately. A returned error means that nothing changed. */
 export function joinMixed(pending: PendingRecords, request: ClassicJoin, requestId: number): StratalogError | null {
   const { group, context, nowMs, answers } = pending
   const { groupId, instanceId, protocols, protocolType } = request
@@ -126,7 +126,7 @@ export function checkMixed(group: Group, identity: ClassicIdentity): Member | St
   if (member?.value.classic === undefined) return unknownClassicMember(groupId, memberId)
   const { memberEpoch } = member.current
   if (generation === memberEpoch) return member
-  const text = `member ${memberId} presents generation ${generation}; it is at ${memberEpoch}`
+  const text = `member ${memberId} sent generation ${generation}; its generation is ${memberEpoch}`
   return new StratalogError('ILLEGAL_GENERATION', text, { metadata: { generation: String(memberEpoch) } })
 }
 
@@ -143,7 +143,9 @@ function checkIdentity(
   return known === undefined && former === undefined ? checkSize(pending) : null
 }
 
-/** A member whose session expired without its knowledge must first release the partitions that others now own. */
+/**
+ * Rejects an expired member that still reports owned partitions. It must release them first, as others now own them.
+ */
 function checkLost(
   { groupId, memberId }: ClassicJoin,
   known: Member | undefined,
@@ -152,7 +154,7 @@ function checkLost(
   return known === undefined && memberId !== '' && owned.size > 0 ? unknownClassicMember(groupId, memberId) : null
 }
 
-/** The owned partitions, including those of topics that this coordinator does not know yet and could not decode. */
+/** The owned partitions, plus those of topics missing from this coordinator's catalog, which decoding has dropped. */
 function ownedBy({ group, context }: PendingRecords, { current }: Member, owned: Assignment): Assignment {
   if (!group.isRetargetDue) return owned
   const held = union(current.assigned, current.revoking)
@@ -182,6 +184,6 @@ function hasCommonProtocol({ members }: Group, { memberId, protocols }: ClassicJ
 
 function noCommonProtocol({ groupId, protocolType, protocols }: ClassicJoin): StratalogError {
   const names = protocols.map(({ name }) => name).join(', ')
-  const text = `a member of type ${protocolType} with the protocols ${names} cannot join group ${groupId}: its members are consumers with others`
+  const text = `a member of type ${protocolType} with the protocols ${names} cannot join group ${groupId}; it must be a consumer and share a protocol with the other members`
   return new StratalogError('INCONSISTENT_GROUP_PROTOCOL', text)
 }

@@ -39,7 +39,7 @@ export function beginRebalance(change: ClassicChange, why: string): void {
   classic.syncDeadlineMs = Number.POSITIVE_INFINITY
   const isFirst = classic.state === 'empty'
   classic.state = 'preparing'
-  events.push(`group ${group.groupId} rebalances after generation ${classic.generation}: ${why}`)
+  events.push(`group ${group.groupId} is rebalancing after generation ${classic.generation}: ${why}`)
   const { initialRebalanceDelayMs } = context.config
   if (isFirst && initialRebalanceDelayMs > 0) {
     classic.hasNewMember = false
@@ -68,14 +68,14 @@ export function endJoining(change: ClassicChange): void {
   classic.delayLeftMs = delayLeftMs - delayMs
 }
 
-/** Starts the next generation with the members that joined, and with static members, which may return. */
+/** Starts the next generation. Dynamic members that did not rejoin are removed; static members are kept. */
 function completeJoins(change: ClassicChange): void {
   const { classic, pending } = change
   const { nowMs, events, group } = pending
   for (const member of [...classic.members.values()]) {
     if (classic.joining.has(member) || member.value.instanceId !== null) continue
     classic.remove(member)
-    events.push(`member ${member.memberId} of group ${group.groupId} was removed: it did not join again in time`)
+    events.push(`member ${member.memberId} of group ${group.groupId} was removed: it did not rejoin in time`)
   }
   classic.delayLeftMs = null
   classic.joinDeadlineMs = Number.POSITIVE_INFINITY

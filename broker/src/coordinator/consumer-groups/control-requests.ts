@@ -1,4 +1,4 @@
-/** Requests about the pause, rate limit and bindings of a group on a queue, while this broker coordinates the group. */
+/** Handles requests for a queue group's controls (pause, rate limit and bindings) on its coordinator. */
 import { StratalogError } from '@stratalog/proto'
 import { featureRefusal } from '../../config/feature-levels.ts'
 import { type GroupControls, NO_CONTROLS } from '../queues/queue-types.ts'

@@ -1,4 +1,6 @@
-/** The controls of a group as protobuf messages, which records, backups, clients and peers share. */
+/**
+ * Converts a group's controls to and from the protobuf message used in records, backups, and client and peer requests.
+ */
 import type { stratalog } from '@stratalog/proto'
 import type { GroupControls } from '../queues/queue-types.ts'
 

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import * as fc from '@stratalog/test-support/fast-check'
 import { DeadlineQueue } from './deadline-queue.ts'
 
-test('property: what is taken is all that is due, and nothing else', () => {
+test('property: takeDue returns exactly the items that are due', () => {
   const move = fc.record({ item: fc.nat(5), atMs: fc.nat(100), passMs: fc.nat(5), removes: fc.boolean() })
   fc.assert(
     fc.property(fc.array(move, { maxLength: 60 }), (moves) => {

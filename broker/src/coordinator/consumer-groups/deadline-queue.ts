@@ -1,13 +1,13 @@
 /**
- * A heap of deadlines in which postponing, as every heartbeat does, is free: a popped entry is checked against the
- * item's current deadline and reinserted if that is later.
+ * A min-heap of deadlines. Postponing a deadline, as every heartbeat does, needs no heap operation, because a popped
+ * entry is checked against the item's current deadline and reinserted if that is later.
  *
  * Invariant: every item with a deadline has an entry at that time or earlier.
  */
 import { Heap } from './heap.ts'
 
 export interface Timed {
-  /** ms; Infinity = never. May change. */
+  /** The deadline in ms, which may change while the item is queued; Infinity = never. */
   readonly deadlineMs: number
 }
 

@@ -9,7 +9,7 @@ function reasons(fixture: ShardFixture, troubles: readonly PartitionIssue[] = []
   return diagnoseGroup(fixture.describe(), troubles, name, fixture.config.heartbeatIntervalMs)
 }
 
-test('a group that moves has no reasons; one without members has one', () => {
+test('a healthy group has no findings; an empty group has one', () => {
   const fixture = new ShardFixture([topic('orders', 1, 2)])
   fixture.join('a', ['orders'])
   assert.deepEqual(reasons(fixture), [])
@@ -17,7 +17,7 @@ test('a group that moves has no reasons; one without members has one', () => {
   assert.deepEqual(reasons(fixture), ['The group has no members.'])
 })
 
-test('which member releases what, for how long, and who waits for it', () => {
+test('reports which member is releasing which partitions, for how long, and who is waiting', () => {
   const fixture = new ShardFixture([topic('orders', 1, 8)])
   const a = fixture.join('a', ['orders'])
   fixture.join('b', ['orders'], { clientId: '' })
@@ -28,7 +28,7 @@ test('which member releases what, for how long, and who waits for it', () => {
   ])
 })
 
-test('a stalled handler, a silent member, one that is away', () => {
+test('reports a stalled handler, missed heartbeats and a temporary leave', () => {
   const fixture = new ShardFixture([topic('orders', 1, 2)])
   const a = fixture.join('a', ['orders'], {}, 'inst')
   const stalls = [{ topicId: topicId(1), partition: 1, offset: 77, forMs: 95_000 }]
@@ -42,11 +42,11 @@ test('a stalled handler, a silent member, one that is away', () => {
   fixture.leave('a', -2)
   fixture.nowMs += 500
   assert.deepEqual(reasons(fixture), [
-    'Member inst (test) has left for a while; 2 partitions are kept for it for 44.5 s more.',
+    'Member inst (test) has left temporarily; 2 partitions are reserved for it for another 44.5 s.',
   ])
 })
 
-test('troubles of partitions come first', () => {
+test('partition problems are listed first', () => {
   const fixture = new ShardFixture([topic('orders', 1, 3)])
   fixture.join('a', ['orders'])
   const place = { topicId: topicId(1) }

@@ -14,7 +14,7 @@ export type PartitionIssue =
       readonly visibleEnd: number
     }
 
-/** Heartbeats that a member may miss before its silence is mentioned. */
+/** The number of missed heartbeats after which a member is reported as unresponsive. */
 const MISSED_HEARTBEATS = 3
 
 export type TopicNames = (topicId: string) => string
@@ -60,7 +60,7 @@ function ofMember(member: MemberDescription, topicName: TopicNames, silentMs: nu
   if (member.away) {
     const leftMs = Math.max(0, member.subscription.sessionTimeoutMs - member.silentMs)
     const kept = partitionCount(member.target)
-    return [`${name} has left for a while; ${partitions(kept)} kept for it for ${duration(leftMs)} more.`]
+    return [`${name} has left temporarily; ${partitions(kept)} reserved for it for another ${duration(leftMs)}.`]
   }
   if (member.silentMs > silentMs) {
     const leftMs = Math.max(0, member.subscription.sessionTimeoutMs - member.silentMs)

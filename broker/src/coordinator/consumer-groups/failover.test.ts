@@ -25,7 +25,7 @@ test('members get their whole session timeout again', () => {
   assert.equal(fixture.pass(1).length, 1)
 })
 
-test('a revocation that was sent continues; its time begins again', () => {
+test('a revocation in progress continues, and its timeout restarts', () => {
   const fixture = new ShardFixture([ORDERS])
   const a = fixture.join('a', ['orders'])
   const b = fixture.join('b', ['orders'])
@@ -44,7 +44,7 @@ test('topics created while there was no leader are found', () => {
   assert.deepEqual(fixture.stay('a', a.memberEpoch, parts(1, 0, 1, 2, 3)).assignment, parts(1, 0, 1, 2, 3, 4))
 })
 
-test('an older view of the topics takes nothing away; the newer one is followed when it comes', () => {
+test('an older topic catalog revokes nothing, and a newer one is applied when it arrives', () => {
   const fixture = new ShardFixture([ORDERS])
   fixture.setTopics(ORDERS, topic('clicks', 2, 1))
   const a = fixture.join('a', ['orders', 'clicks'])
@@ -58,7 +58,7 @@ test('an older view of the topics takes nothing away; the newer one is followed 
   assert.deepEqual(change!.wakes, ['a'])
 })
 
-test('a joining whose batch was cut off did not happen', () => {
+test('a join whose batch was truncated has no effect', () => {
   const fixture = new ShardFixture([ORDERS])
   fixture.join('a', ['orders'])
   const kept = fixture.log.length
@@ -74,7 +74,7 @@ test('a joining whose batch was cut off did not happen', () => {
   }
 })
 
-test('folding the log, its checkpoint, or either twice gives the same', () => {
+test('replaying the log, its checkpoint, or either twice yields the same state', () => {
   const fixture = new ShardFixture([ORDERS])
   fixture.join('a', ['orders'])
   fixture.join('b', ['orders'])
@@ -105,10 +105,10 @@ test('a member that was removed stays removed', () => {
   refused(fixture.beat('a', { memberEpoch: a.memberEpoch }), 'UNKNOWN_MEMBER_ID')
 })
 
-test('a follower is not asked, a leader does not apply the log', () => {
+test('a follower handles no requests, and a leader does not apply the log', () => {
   const fixture = new ShardFixture([ORDERS])
   const follower = new GroupShard(fixture.config)
-  assert.throws(() => follower.tick(0), /only a leader is asked/)
+  assert.throws(() => follower.tick(0), /only a leader handles requests/)
   const record: GroupRecord = { type: 'group', groupId: 'g', value: null }
   assert.throws(() => fixture.shard.apply(record), /a leader applies its records/)
 })

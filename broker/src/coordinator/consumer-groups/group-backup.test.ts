@@ -35,7 +35,7 @@ test('pages contain every entry once, although groups are added between them', (
   assert.deepEqual(paged, whole)
 })
 
-test('jobs that were removed before their turn stay removed', () => {
+test('jobs that were removed before delivery stay removed', () => {
   const { shard } = new ShardFixture([JOBS])
   const state = { ...progress(10), openJobs: [...progress(10, [3]).openJobs, finishedEarly(2000)] }
   ok(shard.backup.import('workers', state, 0))

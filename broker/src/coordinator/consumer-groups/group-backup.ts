@@ -1,4 +1,4 @@
-/** Exports the durable state of groups for a backup, and imports it again. Members and open transactions are not part of it. */
+/** Exports and imports the durable state of groups for backups. Members and open transactions are excluded. */
 import { StratalogError } from '@stratalog/proto'
 import { featureRefusal, valueRefusal } from '../../config/feature-levels.ts'
 import { firstLevel3Setting } from '../../config/group-settings.ts'
@@ -55,7 +55,9 @@ export interface ControlsState {
   readonly controls: GroupControls
 }
 
-/** Offsets are imported only if an ordinary commit would refuse them: negative ones, and those of the empty group id. */
+/**
+ * Offsets are imported this way only if a regular commit would reject them: negative ones, and those of group id "".
+ */
 export type ImportedState = ProtocolState | SettingsState | OffsetState | QueueState | ControlsState
 
 export interface GroupStateEntry {
@@ -69,7 +71,7 @@ export interface GroupStatePage {
   readonly after: string | null
 }
 
-/** A page ends with the entry that takes it beyond this size. */
+/** A page ends with the first entry that reaches this total size. */
 const PAGE_BYTES = 1024 * 1024
 const ENTRY_BYTES = 64
 const OPEN_JOB_BYTES = 16
@@ -83,7 +85,7 @@ export class GroupBackup {
 
   /**
    * Entries are ordered by a key that never changes, so one that exists throughout an export appears exactly once.
-   * @param after from the previous page; empty for the first.
+   * @param after the cursor from the previous page; empty for the first page.
    */
   export(after: string, pageBytes: number = PAGE_BYTES): GroupStatePage {
     const entries: GroupStateEntry[] = []
@@ -245,7 +247,7 @@ function importQueue(pending: PendingRecords, state: QueueState): StratalogError
   for (const page of [...(present?.pages.keys() ?? [])]) {
     if (!pages.has(page)) pending.put({ type: 'queue-page', ...place, page, value: null })
   }
-  // The end comes last: if only some of these records are committed, no open job counts as done.
+  // Write the end offset last, so that no open job counts as done if only some of these records are committed.
   for (const [page, jobs] of pages) pending.put({ type: 'queue-page', ...place, page, value: { jobs } })
   pending.put({ type: 'queue-end', ...place, value: { endOffset } })
   return null

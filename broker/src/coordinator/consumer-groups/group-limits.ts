@@ -1,4 +1,4 @@
-/** Limits of requests about groups. Errors name the field, its value and the limit. */
+/** Validates group requests against their limits. Errors name the field, its value and the limit. */
 import { type ErrorName, StratalogError } from '@stratalog/proto'
 import type { AssignorName, GroupConfig, HeartbeatRequest, OffsetCommit, Subscription } from './group-types.ts'
 
@@ -8,7 +8,7 @@ import type { AssignorName, GroupConfig, HeartbeatRequest, OffsetCommit, Subscri
 export const ID_BYTES_MAX = 32_767
 /** Length limit of group ids below feature level 3. */
 const SHORT_ID_CHARS_MAX = 255
-/** Every offset record repeats the group id. This bounds the sum for a group with a longer id. */
+/** Limit on id size times offset count for a group with a longer id, because every offset record repeats the id. */
 const REPEATED_ID_BYTES_MAX = 64 * 1024 * 1024
 /** Maximum number of topic names in a subscription. */
 export const SUBSCRIBED_TOPICS_MAX = 10_000
@@ -47,13 +47,15 @@ export function isLevel2GroupId(groupId: string): boolean {
   return groupId !== '' && groupId.length <= SHORT_ID_CHARS_MAX && !/\p{Cc}/u.test(groupId)
 }
 
-/** @param offsetCount the group's committed offsets and those of the request. */
+/**
+ * Enforces {@link REPEATED_ID_BYTES_MAX}. @param offsetCount the group's committed offsets plus those of the request.
+ */
 export function checkOffsetCount(groupId: string, offsetCount: number): StratalogError | null {
   if (groupId.length <= SHORT_ID_CHARS_MAX) return null
   const countMax = Math.floor(REPEATED_ID_BYTES_MAX / Buffer.byteLength(groupId))
   if (offsetCount <= countMax) return null
   return overLimit(
-    'a group with such a long id, with this commit,',
+    'including this commit, a group with an id this long',
     offsetCount,
     countMax,
     'INVALID_GROUP_ID',
@@ -135,7 +137,7 @@ function checkTopics(topics: readonly string[], isKafka: boolean): StratalogErro
     chars += name.length
   }
   return chars > SUBSCRIBED_CHARS_MAX
-    ? overLimit('topics', chars, SUBSCRIBED_CHARS_MAX, 'INVALID_REQUEST', 'characters in all')
+    ? overLimit('topics', chars, SUBSCRIBED_CHARS_MAX, 'INVALID_REQUEST', 'characters in total')
     : null
 }
 

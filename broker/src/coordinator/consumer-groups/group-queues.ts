@@ -22,7 +22,7 @@ interface Progress {
 export class GroupQueues {
   readonly #groupId: string
   readonly #partitions = new PartitionMap<Progress>()
-  /** By topic id. A group has progress in each of these topics. */
+  /** Keyed by topic id. The group also has progress in each of these topics. */
   readonly #controls = new Map<string, GroupControls>()
   #stateBytes = 0
 

@@ -66,13 +66,13 @@ export interface CurrentValue {
   readonly assigned: Assignment
   /** Revoked partitions that the member may still be reading. Disjoint from `assigned`. */
   readonly revoking: Assignment
-  /** Whether a static member has left temporarily: it owns nothing but keeps its target. */
+  /** Whether a static member has left temporarily. It then owns no partitions but keeps its target. */
   readonly away: boolean
 }
 
 /** A range of records, starting at a committed offset, that may have crashed the members that processed them. */
 export interface Interruption {
-  /** The number of consecutive members that stopped sending heartbeats at these records; at least 1. */
+  /** The number of consecutive members whose heartbeats stopped while they owned these records; at least 1. */
   readonly count: number
   /** End of the records (exclusive); 0 = unknown. */
   readonly endOffset: number
@@ -83,7 +83,7 @@ export interface Interruption {
 export interface OffsetValue {
   /** Next offset to be read. Kafka clients may commit negative values, which mean that the group has no position. */
   readonly offset: number
-  /** A Kafka client committed the largest or smallest int64, and `offset` is the nearest safe integer. */
+  /** Set if a Kafka client committed the largest or smallest int64. `offset` is then the nearest safe integer. */
   readonly isClamped?: true
   /** Leader epoch of the last record read; -1 = unknown. */
   readonly leaderEpoch: number
@@ -120,8 +120,8 @@ export interface StagedOffset {
   /** Its timestamp is the time at which the transaction first staged an offset for the partition. */
   readonly value: OffsetValue
   /**
-   * Whether it also replaces a higher offset: a Kafka client staged it, and no other commit of the partition has
-   * followed.
+   * Whether it may replace a higher committed offset. Set if a Kafka client staged it, and cleared by any later commit
+   * for the partition.
    */
   readonly mayRewind?: true
 }
@@ -277,7 +277,7 @@ export type QueueRecord =
       readonly partition: number
       readonly value: { readonly endOffset: number } | null
     }
-  /** The jobs of {@link QUEUE_PAGE_OFFSETS} offsets, ascending; null when there are none. */
+  /** The open jobs in a range of {@link QUEUE_PAGE_OFFSETS} offsets, ascending; null when there are none. */
   | {
       readonly type: 'queue-page'
       readonly groupId: string

@@ -86,7 +86,7 @@ export class GroupShard {
 
   /** Applies a committed record. Records of this shard's own requests are applied already. */
   apply(record: GroupRecord): void {
-    invariant(!this.#table.isLeading, 'a leader applies its records as it makes them')
+    invariant(!this.#table.isLeading, 'a leader applies its records when it creates them')
     this.#table.apply(record)
   }
 
@@ -106,7 +106,7 @@ export class GroupShard {
 
   /** Starts serving requests, after all committed records are applied. Restarts every member's session timeout. */
   takeLead(topics: TopicCatalog, nowMs: number): GroupChange[] {
-    invariant(!this.#table.isLeading, 'the shard leads already')
+    invariant(!this.#table.isLeading, 'the shard is already the leader')
     const patterns = new TopicPatterns(topics)
     this.#table.context = { topics, patterns, config: this.#config, features: this.#features }
     return this.#changeAll(nowMs, (pending) => {
@@ -149,7 +149,10 @@ export class GroupShard {
     return this.#table.finish(pending, response, memberId)
   }
 
-  /** Removes the members that joined from an address whose process has exited, without waiting for their session timeout. */
+  /**
+   * Removes the members that joined from an address whose process has exited, without waiting for their session
+   * timeout.
+   */
   removeMembersAt(address: string, nowMs: number): GroupChange[] {
     return this.#changeAll(nowMs, (pending) => removeMembersAt(pending, address))
   }
@@ -222,7 +225,10 @@ export class GroupShard {
     })
   }
 
-  /** Whether a group has offsets or jobs of a topic that is not in the catalog: it was deleted, or the catalog is stale. Leader only. */
+  /**
+   * Whether a group has offsets or jobs of a topic that is not in the catalog, because the topic was deleted or the
+   * catalog is stale. Leader only.
+   */
   hasUnknownTopics(): boolean {
     const { groups, context } = this.#table
     return [...groups.values()].some((group) => topicIdsOf(group).some((topicId) => !context.topics.byId.has(topicId)))
@@ -262,7 +268,7 @@ export class GroupShard {
     return chosen.flatMap((group) => storedPositions(group, context.topics, nowMs))
   }
 
-  /** Each queue group with each topic that it has started on. Leader only. */
+  /** Yields each pair of a queue group and a topic that it has started consuming. Leader only. */
   *queueGroups(): Generator<{ readonly groupId: string; readonly topicId: string }> {
     for (const { groupId, queues } of this.#table.groups.values()) {
       for (const topicId of queues.topicIds()) yield { groupId, topicId }
@@ -328,6 +334,6 @@ function hasTarget({ members }: Group, topicId: string): boolean {
 }
 
 function invalidEpoch(memberEpoch: number): StratalogError {
-  const text = `member_epoch is ${memberEpoch}; it must be -2, -1, 0 or one that was received`
+  const text = `member_epoch is ${memberEpoch}; it must be -2, -1, 0 or the last epoch received`
   return new StratalogError('INVALID_REQUEST', text, { metadata: { field: 'member_epoch' } })
 }

@@ -19,7 +19,7 @@ export class GroupTable {
   #stateBytes = 0
 
   get context(): GroupContext {
-    invariant(this.#context !== null, 'only a leader is asked')
+    invariant(this.#context !== null, 'only a leader handles requests')
     return this.#context
   }
 
@@ -79,7 +79,7 @@ export class GroupTable {
     return group
   }
 
-  /** Begins a request or a change of the group. */
+  /** Creates the record collector for one request or timer of the group. */
   pendingOf(group: Group, nowMs: number): PendingRecords {
     return new PendingRecords(group, this.context, nowMs)
   }
@@ -91,11 +91,11 @@ export class GroupTable {
     callerId: string | null = null,
   ): Result<Response> {
     if (response instanceof StratalogError) {
-      invariant(pending.records.length === 0, 'an event that is refused has made records')
+      invariant(pending.records.length === 0, 'a rejected request has produced records')
       return response
     }
     const { records, answers, group } = pending
-    // A retained group appears and disappears without a record.
+    // A group kept by `retainGroup` can be added or removed without any record.
     const isUnchanged = group.retainedUntilMs === null && group.isGone !== this.#groups.has(group.groupId)
     if (records.length === 0 && answers.length === 0 && group.classic === null && isUnchanged) {
       return { records: [], response, wakes: [], events: [] }
@@ -131,9 +131,7 @@ export class GroupTable {
     invariant(bytes === this.#stateBytes, () => `state is ${bytes} bytes, ${this.#stateBytes} are counted`)
   }
 
-  /**
-   * Keeps or drops the group, schedules its deadline, and lists the members whose next heartbeat will report a change.
-   */
+  /** Keeps or drops the group, schedules its deadline, and lists the members whose next heartbeat has a change. */
   #conclude(pending: PendingRecords, callerId: string | null): GroupChange {
     const { group, context, nowMs, records, events, answers, stateBytes } = pending
     this.#keep(group, stateBytes)
@@ -172,7 +170,7 @@ export class GroupTable {
 /** Returns an error for a queue group; null for a group that may commit offsets. */
 export function refuseQueues({ groupId, queues }: Group): StratalogError | null {
   if (queues.size === 0) return null
-  const text = `group ${groupId} works on a queue: it takes jobs, and neither has members nor commits offsets`
+  const text = `group ${groupId} is a queue group, so it cannot have members or commit offsets`
   return new StratalogError('INCONSISTENT_GROUP_PROTOCOL', text, { hint: 'Choose another group to read the topic.' })
 }
 

@@ -113,7 +113,7 @@ export interface HeartbeatResponse {
   readonly heartbeatIntervalMs: number
   /** All partitions that the member may read now; null if it has already received them. */
   readonly assignment: Assignment | null
-  /** How long the response may wait for a change, below the session timeout; 0 if it already reports one. */
+  /** How long the response may be delayed for a change, below the session timeout; 0 if it already reports one. */
   readonly holdMs: number
 }
 
@@ -142,7 +142,7 @@ export interface StagedListing extends TransactionId {
   /** Time since it staged its first offset. */
   readonly ageMs: number
   /**
-   * Whether the member that staged them is gone, so no client will end the transaction and the next owner is blocked.
+   * Whether the member that staged them has left. No client will then end the transaction, which blocks the next owner.
    */
   readonly isAbandoned: boolean
 }
@@ -154,9 +154,7 @@ export interface GroupSummary {
   readonly groupId: string
   readonly state: GroupStateName
   readonly memberCount: number
-  /**
-   * `consumer`, or the type of classic members that read no topics, such as `connect`. Empty = it never had members.
-   */
+  /** `consumer`, or another classic protocol type such as `connect`. Empty if the group never had members. */
   readonly protocolType: string
   /** Null when the coordinator assigns the partitions. */
   readonly classicState: ClassicState | null

@@ -26,11 +26,14 @@ export class Group {
   /** Static members: instance id to member id. */
   readonly instances: Map<string, string> = new Map()
   readonly offsets: PartitionMap<OffsetValue> = new PartitionMap()
-  /** Queue state. A group that works on queues has neither members nor offsets. */
+  /** Queue state. A queue group has neither members nor offsets. */
   readonly queues: GroupQueues
   /** Offsets that transactions have staged; null while there are none. */
   staged: StagedOffsets | null = null
-  /** Not durable. By member id: interruptions recorded when the member was removed for missing heartbeats; withdrawn if it is alive. */
+  /**
+   * Not durable. The interruptions recorded for each member that was removed for missing heartbeats, by member id. They
+   * are withdrawn if the member rejoins.
+   */
   readonly silenced: Map<string, readonly Interrupted[]> = new Map()
   /** Members that have partitions to take or to release. */
   readonly unsettled: Set<Member> = new Set()
@@ -80,7 +83,7 @@ export class Group {
     return !this.isUsed && this.#settings === null && this.staged === null
   }
 
-  /** Whether it has more than settings and staged offsets. */
+  /** Whether it has any state other than settings and staged offsets. */
   get isUsed(): boolean {
     const hasSomebody = this.members.size > 0 || !(this.classic?.isUnused ?? true)
     const hasPosition = this.offsets.size > 0 || this.queues.size > 0
@@ -92,12 +95,12 @@ export class Group {
     return this.#settings
   }
 
-  /** Members of any kind. Leader only. */
+  /** The number of members, classic ones included. Leader only. */
   get memberCount(): number {
     return this.members.size + (this.classic?.members.size ?? 0)
   }
 
-  /** Whether it has a record of its own, not only offsets. */
+  /** Whether a `group` record exists. A group with only offsets has none. */
   get hasRecord(): boolean {
     return this.#value !== null
   }
@@ -120,13 +123,13 @@ export class Group {
   }
 
   nextEpoch(): number {
-    invariant(this.#epoch < 0x7fffffff, 'epochs are used up')
+    invariant(this.#epoch < 0x7fffffff, 'the group epoch would overflow')
     return this.#epoch + 1
   }
 
   /** The member that may be reading the partition. Leader only. */
   ownerOf(topicId: string, partition: number): Member | undefined {
-    invariant(this.owners !== null, 'owners are known to the leader only')
+    invariant(this.owners !== null, 'only the leader tracks partition owners')
     return this.owners.get(topicId, partition)
   }
 
@@ -199,17 +202,20 @@ export class Group {
 
   /** Throws InvariantError when the state is malformed. O(state). */
   checkInvariants(): void {
-    invariant(!this.isGone, () => `group ${this.groupId} has nothing and is kept`)
+    invariant(!this.isGone, () => `group ${this.groupId} has no state but was not removed`)
     const owners = new PartitionMap<Member>()
     for (const member of this.members.values()) {
       const { memberId, current, target } = member
       invariant(current.memberEpoch <= this.#epoch, () => `member ${memberId} is ahead of its group`)
-      invariant(current.previousEpoch < current.memberEpoch || current.memberEpoch === 0, 'a member goes back')
-      invariant(this.unsettled.has(member) !== member.isSettled(), () => `member ${memberId} is counted wrongly`)
+      invariant(
+        current.previousEpoch < current.memberEpoch || current.memberEpoch === 0,
+        'a member epoch has decreased',
+      )
+      invariant(this.unsettled.has(member) !== member.isSettled(), () => `unsettled is wrong for ${memberId}`)
       for (const set of [target, current.assigned, current.revoking]) checkAssignment(set)
       this.#addOwner(owners, member)
     }
-    invariant(this.classic === null || this.members.size === 0, 'a group has members of two kinds apart')
+    invariant(this.classic === null || this.members.size === 0, 'a classic group has server-assigned members')
     if (this.owners === null) return
     invariant(
       this.owners.size === owners.size,

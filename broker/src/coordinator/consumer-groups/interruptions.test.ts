@@ -22,7 +22,7 @@ function begin(fixture: ShardFixture, memberId: string): { memberId: string; mem
   return caller
 }
 
-test('a member that falls silent counts once, however often that happens before the records are processed', () => {
+test('repeated session timeouts count as one interruption until the records are processed', () => {
   const fixture = new ShardFixture([ORDERS])
   begin(fixture, 'a')
   fixture.pass(SESSION_MS)
@@ -34,7 +34,7 @@ test('a member that falls silent counts once, however often that happens before 
   assert.deepEqual(interruptions(fixture), [ONCE, ONCE])
 })
 
-test('one that was at records which it had named counts each time, for those alone', () => {
+test('each session timeout counts for the records that the member reported as in progress', () => {
   const fixture = new ShardFixture([ORDERS])
   begin(fixture, 'a')
   fixture.pass(SESSION_MS)
@@ -49,7 +49,7 @@ test('one that was at records which it had named counts each time, for those alo
   }
 })
 
-test('leaving in order is no interruption, and a commit that names none ends it', () => {
+test('a clean leave is no interruption, and a commit without one clears it', () => {
   const fixture = new ShardFixture([ORDERS])
   begin(fixture, 'a')
   fixture.leave('a')
@@ -61,7 +61,7 @@ test('leaving in order is no interruption, and a commit that names none ends it'
   assert.deepEqual(interruptions(fixture), [undefined, ONCE])
 })
 
-test('a member that comes back was alive: nothing has ended it', () => {
+test('the interruptions of a member that rejoins are withdrawn', () => {
   const fixture = new ShardFixture([ORDERS])
   begin(fixture, 'a')
   fixture.pass(SESSION_MS)
@@ -83,7 +83,7 @@ test('a static member that is replaced without having left was interrupted', () 
   assert.deepEqual(interruptions(fixture), [ONCE, undefined])
 })
 
-test('a static member that left for a while and never came back was not interrupted', () => {
+test('a static member that left temporarily and never returned was not interrupted', () => {
   const fixture = new ShardFixture([ORDERS])
   const { memberEpoch } = fixture.join('a', ['orders'], {}, 'one')
   ok(fixture.commit({ memberId: 'a', memberEpoch }, at(1, 0, 10)))
@@ -93,7 +93,7 @@ test('a static member that left for a while and never came back was not interrup
   assert.deepEqual(interruptions(fixture), [undefined, undefined])
 })
 
-test('a commit may not name an end that the log of groups could not be read with', () => {
+test('a commit with an end offset that could not be decoded again is rejected', () => {
   const fixture = new ShardFixture([ORDERS])
   const caller = begin(fixture, 'a')
   for (const endOffset of [-1, 2 ** 53]) {
@@ -103,7 +103,7 @@ test('a commit may not name an end that the log of groups could not be read with
   assert.deepEqual(interruptions(fixture), [undefined, undefined])
 })
 
-test('what is kept of silent members that may come back has a bound, and the latest is always kept', () => {
+test('the withdrawable interruptions are bounded, and the latest are always kept', () => {
   const { shard, nowMs, ...fixture } = new ShardFixture([topic('many', 1, 6000)])
   const partitions = Array.from({ length: 6000 }, (_, partition) => partition)
   const join = (memberId: string) => {
@@ -127,7 +127,7 @@ test('what is kept of silent members that may come back has a bound, and the lat
   assert.equal(interruptedCount(), 0)
 })
 
-test('nothing of it is written below its feature level', () => {
+test('no interruption is written below its feature level', () => {
   const fixture = new ShardFixture([ORDERS])
   fixture.shard = new GroupShard(fixture.config, { allows: () => false })
   fixture.shard.takeLead(fixture.topics, fixture.nowMs)

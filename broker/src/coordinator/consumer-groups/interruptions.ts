@@ -12,9 +12,9 @@ import type { PendingRecords } from './pending-records.ts'
 const COUNT_MAX = 2 ** 32 - 1
 
 /**
- * Records for the next owners of the member's partitions that its heartbeats stopped, because a record may have crashed
- * its process. This counts once for records that no member has processed since, and each time for records that a member
- * reported as in progress.
+ * Marks the offsets of a member whose heartbeats stopped, so that the next owners know that a record may have crashed
+ * its process. The count rises on the first interruption, and after that only if a member has reported the records as
+ * in progress.
  *
  * @returns the offsets before and after, for {@link withdrawInterruptions}.
  */
@@ -36,7 +36,7 @@ export function recordInterruptions(pending: PendingRecords, { current }: Member
   return interrupted
 }
 
-/** Withdraws the interruptions of a member that turned out to be alive, because no record crashed it. */
+/** Withdraws the interruptions of a member that has rejoined, which shows that no record crashed it. */
 export function withdrawInterruptions(pending: PendingRecords, interrupted: readonly Interrupted[]): void {
   const { offsets } = pending.group
   for (const { topicId, partition, before, after } of interrupted) {

@@ -10,10 +10,13 @@ import { type CommitCheck, fetch, setOffsets } from './offsets.ts'
 import type { PendingRecords } from './pending-records.ts'
 import { fetchStable, stage } from './staging.ts'
 
-/** The interval at which Kafka removes groups that have nothing left. */
+/** The interval at which Kafka removes groups that have no members and no offsets. */
 const RETAINED_MS = 600_000
 
-/** Keeps a group without offsets for a while, because Kafka's tools describe or delete a group after deleting its offsets. */
+/**
+ * Keeps a group without offsets for a while, because Kafka's tools describe or delete a group after deleting its
+ * offsets.
+ */
 export function retainGroup({ group, nowMs }: PendingRecords): void {
   if (!group.isUsed) group.retainedUntilMs = nowMs + RETAINED_MS
 }

@@ -7,7 +7,7 @@ import { ok, parts, refused, ShardFixture, subscribe, topic } from './test/shard
 
 const ORDERS = topic('orders', 1, 4)
 
-test('the first member gets everything with the answer to its joining', () => {
+test('the first member receives all partitions in its join response', () => {
   const fixture = new ShardFixture([ORDERS])
   const { memberEpoch, assignment, heartbeatIntervalMs } = fixture.join('a', ['orders'])
   assert.deepEqual(assignment, parts(1, 0, 1, 2, 3))
@@ -47,7 +47,7 @@ test('a partition moves when its owner has reported the release, and only then',
   assert.equal(fixture.state, 'stable')
 })
 
-test('a release counts only together with the epoch that asked for it', () => {
+test('a release counts only with the epoch that requested it', () => {
   const fixture = new ShardFixture([ORDERS])
   const a = fixture.join('a', ['orders'])
   fixture.join('b', ['orders'])
@@ -67,7 +67,7 @@ test('a late duplicate of a request to join releases nothing', () => {
   assert.equal(fixture.stay('b', b.memberEpoch).assignment, null)
 })
 
-test('an answer that was lost is given again', () => {
+test('a lost response is repeated', () => {
   const fixture = new ShardFixture([ORDERS])
   const lost = fixture.join('a', ['orders'])
   assert.deepEqual(fixture.join('a', ['orders']), lost, 'the answer to joining')
@@ -77,7 +77,7 @@ test('an answer that was lost is given again', () => {
   assert.deepEqual(fixture.stay('a', lost.memberEpoch), answer)
 })
 
-test('an answer that was lost is given again when the subscription changed with it', () => {
+test('a lost response is repeated when its request changed the subscription', () => {
   const fixture = new ShardFixture([ORDERS, topic('clicks', 2, 2)])
   const a = fixture.join('a', ['orders'])
   const request = { memberEpoch: a.memberEpoch, subscription: subscribe(['clicks']), owned: parts(1, 0, 1, 2, 3) }
@@ -95,7 +95,7 @@ test('members that a rebalance does not touch keep their epoch and write nothing
   assert.deepEqual(outcome.records, [])
 })
 
-test('a member that leaves frees its partitions; leaving twice is leaving once', () => {
+test('a member that leaves frees its partitions, and leaving is idempotent', () => {
   const fixture = new ShardFixture([ORDERS])
   const members = new Map([['a', fixture.join('a', ['orders'])]])
   members.set('b', fixture.join('b', ['orders']))
@@ -111,7 +111,7 @@ test('unknown members and wrong epochs are refused', () => {
   refused(fixture.beat('a', { memberEpoch: 3 }), 'UNKNOWN_MEMBER_ID')
   const a = fixture.join('a', ['orders'])
   refused(fixture.beat('b', { memberEpoch: 3 }), 'UNKNOWN_MEMBER_ID')
-  refused(fixture.beat('a', { memberEpoch: a.memberEpoch + 1 }), 'FENCED_MEMBER_EPOCH', /presents epoch/)
+  refused(fixture.beat('a', { memberEpoch: a.memberEpoch + 1 }), 'FENCED_MEMBER_EPOCH', /sent epoch/)
   refused(fixture.beat('a', { memberEpoch: -3 }), 'INVALID_REQUEST', /member_epoch is -3/)
   refused(fixture.beat('a', { memberEpoch: 1.5 }), 'INVALID_REQUEST')
 })
@@ -127,7 +127,7 @@ test('an epoch two changes old is refused', () => {
   refused(fixture.beat('a', { memberEpoch }), 'FENCED_MEMBER_EPOCH')
 })
 
-test('a silent member is removed at its session timeout, and not before', () => {
+test('a member without heartbeats is removed at its session timeout, and not before', () => {
   const fixture = new ShardFixture([ORDERS])
   const a = fixture.join('a', ['orders'], { sessionTimeoutMs: 10_000 })
   assert.equal(fixture.shard.nextDeadlineMs(), fixture.nowMs + 10_000)
@@ -180,7 +180,7 @@ test('a static member keeps its partitions while it is away, and its successor g
   assert.equal(fixture.state, 'stable')
 })
 
-test('the same process may come back, even twice', () => {
+test('the same static member may rejoin, even twice', () => {
   const fixture = new ShardFixture([ORDERS])
   fixture.join('a', ['orders'], {}, 'inst-a')
   fixture.leave('a', -2)
@@ -189,7 +189,7 @@ test('the same process may come back, even twice', () => {
   assert.deepEqual(fixture.join('a', ['orders'], {}, 'inst-a'), back)
 })
 
-test('a static member that does not come back within its session timeout is removed', () => {
+test('a static member that does not rejoin within its session timeout is removed', () => {
   const fixture = new ShardFixture([ORDERS])
   fixture.join('a', ['orders'], { sessionTimeoutMs: 10_000 }, 'inst-a')
   fixture.leave('a', -2)
@@ -209,7 +209,7 @@ test('an instance id is free once its member is away or has missed its heartbeat
   assert.deepEqual(ok(fixture.beat('b', request)).response.assignment, parts(1, 0, 1, 2, 3))
 })
 
-test('only a static member may leave for a while', () => {
+test('only a static member may leave temporarily', () => {
   const fixture = new ShardFixture([ORDERS])
   fixture.join('a', ['orders'])
   refused(fixture.beat('a', { memberEpoch: -2 }), 'INVALID_REQUEST', /no instance id/)
@@ -236,14 +236,14 @@ test('a change of the client id alone changes the epoch and moves nothing', () =
   )
 })
 
-test('a group takes so many members and no more', () => {
+test('the group size limit is enforced', () => {
   const fixture = new ShardFixture([ORDERS], { groupSizeMax: 2 })
   fixture.join('a', ['orders'])
   fixture.join('b', ['orders'])
   refused(fixture.beat('c', { subscription: subscribe(['orders']) }), 'GROUP_MAX_SIZE_REACHED', /has 2 members/)
 })
 
-test('members without a partition wait and get one when there are more', () => {
+test('idle members receive partitions when more are added', () => {
   const fixture = new ShardFixture([topic('orders', 1, 1)])
   const a = fixture.join('a', ['orders'])
   const b = fixture.join('b', ['orders'])
@@ -254,7 +254,7 @@ test('members without a partition wait and get one when there are more', () => {
   assert.equal(fixture.stay('a', a.memberEpoch).assignment, null)
 })
 
-test('fifty members that come one after another end with equal shares', () => {
+test('fifty members that join one after another end with equal shares', () => {
   const fixture = new ShardFixture([topic('orders', 1, 3000)])
   const members = new Map<string, HeartbeatResponse>()
   for (let i = 0; i < 50; i++) members.set(`m-${i}`, fixture.join(`m-${i}`, ['orders']))
@@ -262,7 +262,7 @@ test('fifty members that come one after another end with equal shares', () => {
   for (const { assignment } of members.values()) assert.equal(partitionCount(assignment!), 60)
 })
 
-test('a member with a short session is asked for three heartbeats in it', () => {
+test('the heartbeat interval is at most a third of the session timeout', () => {
   const fixture = new ShardFixture([ORDERS])
   const joined = fixture.join('a', ['orders'], { sessionTimeoutMs: 1200 })
   assert.equal(joined.heartbeatIntervalMs, 400)

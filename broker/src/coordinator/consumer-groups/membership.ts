@@ -82,7 +82,7 @@ export function leave(pending: PendingRecords, request: HeartbeatRequest): Heart
   return { memberEpoch, heartbeatIntervalMs: heartbeatIntervalOf(pending), assignment: null, holdMs: 0 }
 }
 
-/** Errors that Kafka returns to a member that claims to have joined: GROUP_ID_NOT_FOUND, UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID. */
+/** Validates a non-join heartbeat as Kafka does. Errors: GROUP_ID_NOT_FOUND, UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID. */
 export function checkKafkaMember(group: Group, { memberId, instanceId }: HeartbeatRequest): StratalogError | null {
   const { groupId } = group
   if (!group.isCoordinated) return new StratalogError('GROUP_ID_NOT_FOUND', `there is no consumer group ${groupId}`)
@@ -103,7 +103,7 @@ export function removeOverdue(pending: PendingRecords, members: readonly Member[
         ? `it sent no heartbeat for ${sessionTimeoutMs} ms`
         : `it did not release its partitions within ${rebalanceTimeoutMs} ms`
     pending.events.push(`member ${member.memberId} of group ${pending.group.groupId} was removed: ${why}`)
-    // A member that is slow to release its partitions is alive, and one that left temporarily did so cleanly.
+    // Only a session timeout suggests a crash. A slow member is alive, and a temporary leave is a clean shutdown.
     if (member.sessionDeadlineMs <= nowMs && !member.current.away) noteSilence(pending, member)
     removeMember(pending, member)
     hasRemoved = true
@@ -123,8 +123,8 @@ export function removeMembersAt(pending: PendingRecords, address: string): void 
 }
 
 /**
- * Removes members whose join never completed because its records were lost with the previous leader. @returns whether
- * there were any.
+ * Removes members whose join never completed because its records were lost with the previous leader.
+ * @returns whether there were any.
  */
 export function removeUnanswered(pending: PendingRecords): boolean {
   const unanswered = [...pending.group.members.values()].filter(({ current }) => current.memberEpoch === 0)
@@ -170,7 +170,7 @@ export function admit(pending: PendingRecords, memberId: string, value: MemberVa
   const member = group.members.get(memberId)!
   member.lastHeartbeatMs = pending.nowMs
   reconcile(pending, member, NO_EPOCH, null)
-  const how = former === null ? '' : ` in the place of ${former.memberId}`
+  const how = former === null ? '' : `, replacing ${former.memberId}`
   pending.events.push(`member ${memberId} of group ${groupId} joined${how}`)
 }
 
@@ -190,7 +190,7 @@ function returnMember(
   if (!sameWishes(wished, value)) assignPartitions(pending, false)
   member.lastHeartbeatMs = pending.nowMs
   reconcile(pending, member, NO_EPOCH, null)
-  pending.events.push(`member ${memberId} of group ${groupId} came back`)
+  pending.events.push(`member ${memberId} of group ${groupId} rejoined`)
   return responseTo(pending, request, member)
 }
 
@@ -288,8 +288,8 @@ function checkEpoch(member: Member, epoch: number): StratalogError | null {
   const { memberEpoch, previousEpoch, away } = member.current
   if (epoch === JOIN_EPOCH) return null
   if (!away && (epoch === memberEpoch || epoch === previousEpoch)) return null
-  const text = away ? 'it has left for a while' : `its epoch is ${memberEpoch}`
-  return new StratalogError('FENCED_MEMBER_EPOCH', `member ${member.memberId} presents epoch ${epoch}; ${text}`, {
+  const text = away ? 'it has left temporarily' : `its epoch is ${memberEpoch}`
+  return new StratalogError('FENCED_MEMBER_EPOCH', `member ${member.memberId} sent epoch ${epoch}; ${text}`, {
     metadata: { memberId: member.memberId, memberEpoch: String(memberEpoch) },
   })
 }
@@ -297,7 +297,7 @@ function checkEpoch(member: Member, epoch: number): StratalogError | null {
 export function checkSize({ group, context }: PendingRecords): StratalogError | null {
   const { groupSizeMax } = context.config
   if (group.memberCount < groupSizeMax) return null
-  const text = `group ${group.groupId} has ${group.memberCount} members; it may have ${groupSizeMax}`
+  const text = `group ${group.groupId} has ${group.memberCount} members; the limit is ${groupSizeMax}`
   return new StratalogError('GROUP_MAX_SIZE_REACHED', text, { metadata: { limit: String(groupSizeMax) } })
 }
 
@@ -310,16 +310,16 @@ function staticMember(group: Group, instanceId: string | null): Member | null {
 function checkReleased(pending: PendingRecords, former: Member): StratalogError | null {
   const silentMs = pending.nowMs - former.lastHeartbeatMs
   if (former.current.away || silentMs >= SILENT_HEARTBEATS * heartbeatIntervalOf(pending)) return null
-  const text = `instance id ${former.value.instanceId} is in use by member ${former.memberId}, whose last heartbeat came ${silentMs} ms ago`
+  const text = `instance id ${former.value.instanceId} is in use by member ${former.memberId}, whose last heartbeat arrived ${silentMs} ms ago`
   return new StratalogError('UNRELEASED_INSTANCE_ID', text, { metadata: { memberId: former.memberId } })
 }
 
 function notStatic(memberId: string): StratalogError {
-  const text = `member ${memberId} has no instance id; only a static member may leave for a while (epoch -2)`
+  const text = `member ${memberId} has no instance id; only a static member may leave temporarily (epoch -2)`
   return new StratalogError('INVALID_REQUEST', text, { metadata: { field: 'member_epoch' } })
 }
 
-/** The member owns nothing and keeps its target until it returns or its session ends. */
+/** Handles a temporary leave. The member releases its partitions but keeps its target until its session expires. */
 function suspendMember(pending: PendingRecords, member: Member): void {
   const { memberId } = member
   pending.putCurrent(memberId, {
@@ -331,10 +331,10 @@ function suspendMember(pending: PendingRecords, member: Member): void {
   })
   member.lastHeartbeatMs = pending.nowMs
   member.revokingSinceMs = null
-  pending.events.push(`member ${memberId} of group ${pending.group.groupId} left for a while`)
+  pending.events.push(`member ${memberId} of group ${pending.group.groupId} left temporarily`)
 }
 
-/** Must be called before the member's records are removed. */
+/** Records interruptions for a member whose heartbeats stopped. Must be called before the member is removed. */
 function noteSilence(pending: PendingRecords, member: Member): void {
   if (!pending.context.features.allows('interruptions')) return
   const { silenced } = pending.group

@@ -1,4 +1,4 @@
-/** Requests about the committed offsets of a group, while this broker coordinates it. */
+/** Handles requests for the committed offsets of a group on its coordinator. */
 import { StratalogError } from '@stratalog/proto'
 import type { Outcome, TransactionId } from '../transactions/transaction-types.ts'
 import type { Assignment } from './assignment.ts'

@@ -18,7 +18,7 @@ function partitionError(result: Result<readonly CommittedOffset[]>): string | un
   return ok(result).response[0]!.error?.code
 }
 
-test('a member commits for what it owns, with metadata and leader epoch', () => {
+test('a member commits offsets of its partitions, with metadata and leader epoch', () => {
   const fixture = new ShardFixture([ORDERS])
   const { memberEpoch } = fixture.join('a', ['orders'])
   const caller = { memberId: 'a', memberEpoch }
@@ -111,7 +111,7 @@ test('one bad partition does not stop the others', () => {
   assert.equal(records.length, 1)
 })
 
-test('a committed offset does not go back by a commit; what stands is the answer', () => {
+test('a lower commit does not move the offset back, and returns the current one', () => {
   const fixture = new ShardFixture([ORDERS])
   const { memberEpoch } = fixture.join('a', ['orders'])
   const caller = { memberId: 'a', memberEpoch }
@@ -123,7 +123,7 @@ test('a committed offset does not go back by a commit; what stands is the answer
   assert.deepEqual(ok(fixture.commit(caller, at(1, 0, 10, { leaderEpoch: 5 }))).records, [], 'nor is one written twice')
 })
 
-test('but it does where a later leader truncated the log and wrote it again', () => {
+test('a commit with a higher leader epoch may move the offset back', () => {
   const fixture = new ShardFixture([ORDERS])
   const { memberEpoch } = fixture.join('a', ['orders'])
   const caller = { memberId: 'a', memberEpoch }
@@ -132,7 +132,7 @@ test('but it does where a later leader truncated the log and wrote it again', ()
   assert.equal(offsetOf(fixture, 1, 0), 3)
 })
 
-test('from outside a group is written to only while it has no members', () => {
+test('a non-member can commit only while the group is empty', () => {
   const fixture = new ShardFixture([ORDERS])
   ok(fixture.commit(null, at(1, 0, 3)))
   assert.equal(fixture.state, 'empty')
@@ -146,7 +146,7 @@ test('from outside a group is written to only while it has no members', () => {
   assert.equal(offsetOf(fixture, 1, 0), 3)
 })
 
-test('a reset may go anywhere, and may begin a group', () => {
+test('a reset may set any offset, and may create a group', () => {
   const fixture = new ShardFixture([ORDERS])
   ok(fixture.shard.offsets.reset('g', [at(1, 0, 100)], fixture.nowMs))
   ok(fixture.shard.offsets.reset('g', [at(1, 0, 5), at(1, 9, 5)], fixture.nowMs))
@@ -154,7 +154,7 @@ test('a reset may go anywhere, and may begin a group', () => {
   assert.equal(fixture.shard.groupCount, 1)
 })
 
-test('what was never committed is -1, in a group that is not there too', () => {
+test('an offset that was never committed is -1, also for an unknown group', () => {
   const fixture = new ShardFixture([ORDERS])
   assert.equal(offsetOf(fixture, 1, 0), -1)
   assert.deepEqual(ok(fixture.shard.offsets.fetch('g', null, null)).response, [])
@@ -209,7 +209,7 @@ test('offsets expire when the group has been empty for the retention, and the gr
   assert.equal(fixture.shard.groupCount, 0)
 })
 
-test('the clock of expiry survives a failover; a member stops it', () => {
+test('the expiry time survives a failover, and a member suspends expiry', () => {
   const fixture = new ShardFixture([ORDERS], { offsetsRetentionMs: 100_000 })
   const { memberEpoch } = fixture.join('a', ['orders'])
   ok(fixture.commit({ memberId: 'a', memberEpoch }, at(1, 0, 3)))
@@ -225,7 +225,7 @@ test('the clock of expiry survives a failover; a member stops it', () => {
   assert.equal(offsetOf(fixture, 1, 0), 3)
 })
 
-test('offsets committed from outside expire one by one; a repetition keeps them', () => {
+test('offsets committed by non-members expire individually, and a repeated commit renews them', () => {
   const fixture = new ShardFixture([ORDERS], { offsetsRetentionMs: 100_000 })
   ok(fixture.commit(null, at(1, 0, 3), at(1, 1, 3)))
   fixture.pass(50_000)
@@ -238,7 +238,7 @@ test('offsets committed from outside expire one by one; a repetition keeps them'
   assert.equal(fixture.shard.nextDeadlineMs(), null)
 })
 
-test('a retention that is changed counts for offsets that are there already', () => {
+test('a changed retention applies to existing offsets', () => {
   const fixture = new ShardFixture([ORDERS], { offsetsRetentionMs: 100_000 })
   ok(fixture.commit(null, at(1, 0, 3)))
   Object.assign(fixture.config, { offsetsRetentionMs: 200_000 })

@@ -20,7 +20,7 @@ import { checkPartition, type TopicCatalog } from './topic-catalog.ts'
 
 export type CommitCheck = (commit: OffsetCommit) => StratalogError | null
 
-/** Checks the member's epoch. A caller from outside the group is null. */
+/** Checks the member's epoch. @param caller null for a caller outside the group, which is always accepted. */
 export function checkCaller(group: Group, caller: MemberIdentity | null): Member | null | StratalogError {
   if (caller === null) return null
   const member = group.members.get(caller.memberId)
@@ -28,13 +28,13 @@ export function checkCaller(group: Group, caller: MemberIdentity | null): Member
   const { memberEpoch, away } = member.current
   if (caller.memberEpoch === memberEpoch && !away) return member
   const isOlder = caller.memberEpoch > 0 && caller.memberEpoch < memberEpoch && !away
-  const text = `member ${caller.memberId} presents epoch ${caller.memberEpoch}; its epoch is ${memberEpoch}`
+  const text = `member ${caller.memberId} sent epoch ${caller.memberEpoch}; its epoch is ${memberEpoch}`
   return new StratalogError(isOlder ? 'STALE_MEMBER_EPOCH' : 'FENCED_MEMBER_EPOCH', text, {
     metadata: { memberId: caller.memberId, memberEpoch: String(memberEpoch) },
   })
 }
 
-/** Null for a group without members. */
+/** Returns GROUP_NOT_EMPTY if the group has members, else null. */
 export function checkEmpty(group: Group): StratalogError | null {
   const count = group.memberCount
   if (count === 0) return null
@@ -65,8 +65,8 @@ export function commit(
 }
 
 /**
- * Checks whether the member may commit this offset, directly or in a transaction. @param member null = from outside the
- * group.
+ * Checks whether the member may commit this offset, directly or in a transaction.
+ * @param member null = a caller outside the group.
  */
 export function checkMemberCommit(
   { group, context }: PendingRecords,
@@ -116,7 +116,7 @@ export function fetch(group: Group, partitions: Assignment | null): readonly Com
   return found
 }
 
-/** By topic id and partition. */
+/** All committed offsets, sorted by topic id and partition. */
 export function allOffsets(group: Group): readonly CommittedOffset[] {
   const all = [...group.offsets].map(([topicId, partition, value]) => answer(topicId, partition, value))
   return all.sort((left, right) =>
@@ -219,8 +219,8 @@ function unstage(pending: PendingRecords, topicId: string, partition: number): v
 }
 
 /**
- * Whether a commit changes anything. A repeated commit from outside the group does, because it postpones the offset's
- * expiry.
+ * Whether a commit must be written. A repeated commit from outside the group must be, because it postpones the
+ * offset's expiry.
  * @param member null = a caller outside the group.
  */
 export function isChange(
@@ -255,7 +255,7 @@ function write(pending: PendingRecords, { topicId, partition, ...rest }: OffsetC
   return value
 }
 
-/** Reports every negative offset or leader epoch as -1, the only negative value in Stratalog's own protocols. */
+/** Builds a partition's result. Negative offsets and leader epochs become -1, as Stratalog's own protocols require. */
 export function answer(
   topicId: string,
   partition: number,
@@ -272,7 +272,7 @@ export function answer(
 function checkCommitted(topics: TopicCatalog, { topicId, partition }: OffsetCommit): StratalogError | null {
   const topic = topics.byId.get(topicId)
   if (topic !== undefined) return checkPartition(topic, partition)
-  return new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic of id ${topicId}`, { partition })
+  return new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic with id ${topicId}`, { partition })
 }
 
 /** A member may commit for partitions until it has released them. */

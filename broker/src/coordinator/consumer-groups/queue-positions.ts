@@ -5,7 +5,7 @@ import type { Group } from './group.ts'
 import type { QueueProgress } from './group-queues.ts'
 import type { TopicCatalog, TopicSummary } from './topic-catalog.ts'
 
-/** Counts the open jobs: those below `nextOffset` that are unfinished. */
+/** A group's position in one partition, with counts of its open jobs: the unfinished ones below `nextOffset`. */
 export interface PartitionPosition {
   /** The first offset that was never dispatched. */
   readonly nextOffset: number
@@ -13,7 +13,7 @@ export interface PartitionPosition {
   readonly firstOpenOffset: number | null
   readonly ready: number
   readonly taken: number
-  /** Waiting for their retry backoff. */
+  /** Jobs that are waiting for their retry backoff. */
   readonly delayed: number
 }
 

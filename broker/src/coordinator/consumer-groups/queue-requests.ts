@@ -41,7 +41,7 @@ export class QueueRequests {
   find(groupId: string): Group | StratalogError {
     const group = this.#table.find(groupId)
     if (group instanceof StratalogError || group.queues.size > 0) return group
-    return new StratalogError('GROUP_ID_NOT_FOUND', `group ${groupId} reads topics as a consumer group does`)
+    return new StratalogError('GROUP_ID_NOT_FOUND', `group ${groupId} is a consumer group, not a queue group`)
   }
 
   /** Returns the settings of a group, which need not exist. Errors: INVALID_GROUP_ID. */
@@ -120,10 +120,10 @@ export class QueueRequests {
   }
 }
 
-/** INCONSISTENT_GROUP_PROTOCOL for a group that has members or offsets; null for one that may work on queues. */
+/** Returns INCONSISTENT_GROUP_PROTOCOL for a consumer group (one with members or offsets), else null. */
 export function refuseReaders(group: Group): StratalogError | null {
   const isReader = group.memberCount > 0 || group.offsets.size > 0 || group.staged !== null
   if (!isReader || group.queues.size > 0) return null
-  const text = `group ${group.groupId} reads topics as a consumer group does, so it cannot work on a queue`
+  const text = `group ${group.groupId} is a consumer group, so it cannot consume a queue`
   return new StratalogError('INCONSISTENT_GROUP_PROTOCOL', text, { hint: 'Choose another group for the queue.' })
 }

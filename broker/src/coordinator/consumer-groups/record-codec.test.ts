@@ -145,7 +145,7 @@ const record: fc.Arbitrary<CoordinatorRecord> = fc.oneof(
   object({ type: fc.constantFrom('checkpoint-begin', 'checkpoint-end'), checkpointId: count }),
 )
 
-test('property: what is written is read', () => {
+test('property: records round-trip', () => {
   fc.assert(
     fc.property(record, (each) => {
       const { key, value } = encodeRecord(each)
@@ -171,7 +171,7 @@ test('property: any bytes are read or refused as corrupt or too new', () => {
   )
 })
 
-test('a kind that is not known is refused as too new', () => {
+test('an unknown record type is rejected as too new', () => {
   // Field 127, with an empty message.
   const unknown = Buffer.from([0xfa, 0x07, 0])
   assert.throws(() => decodeRecord(unknown, null), { code: 'GROUP_RECORD_TOO_NEW', retriable: false })

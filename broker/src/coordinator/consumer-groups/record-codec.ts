@@ -254,7 +254,7 @@ function recordOf(key: Key, value: Uint8Array | null): CoordinatorRecord {
   }
   if (key.checkpointBegin) return markOf('checkpoint-begin', key.checkpointBegin)
   if (key.checkpointEnd) return markOf('checkpoint-end', key.checkpointEnd)
-  throw new GroupRecordError('GROUP_RECORD_TOO_NEW', 'a record of the offsets topic is of a kind that is not known')
+  throw new GroupRecordError('GROUP_RECORD_TOO_NEW', 'a record of the offsets topic has an unknown type')
 }
 
 function markOf(
@@ -299,7 +299,8 @@ function queueEndValue(bytes: Uint8Array): { readonly endOffset: number } {
 function openJobs(page: number, bytes: Uint8Array): OpenJob[] {
   const { places, attempts, notBeforeMs } = QueuePageMessage.decode(bytes)
   return places.map((place, i) => {
-    if (place >= QUEUE_PAGE_OFFSETS || place <= (places[i - 1] ?? -1)) throw corrupt(`a page has the place ${place}`)
+    if (place >= QUEUE_PAGE_OFFSETS || place <= (places[i - 1] ?? -1))
+      throw corrupt(`a page has invalid index ${place}`)
     return {
       offset: page * QUEUE_PAGE_OFFSETS + place,
       attempts: attempts[i] ?? 0,

@@ -1,7 +1,7 @@
-/** A record of the offsets topic that cannot be read. The replica that finds one can no longer coordinate its groups. */
+/** The error for an unreadable record of the offsets topic. The replica then stops coordinating its groups. */
 
 export type GroupRecordErrorCode =
-  /** The bytes match the format of no release. */
+  /** The bytes are not a valid record in any release. */
   | 'GROUP_RECORD_CORRUPT'
   /** A record kind that this release does not support. */
   | 'GROUP_RECORD_TOO_NEW'

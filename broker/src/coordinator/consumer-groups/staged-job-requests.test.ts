@@ -33,7 +33,7 @@ class QueueFixture extends ShardFixture {
   }
 }
 
-test('a transaction gathers jobs of all queues of the group, and the next coordinator knows them', () => {
+test('a transaction stages jobs of several queues, and they survive a failover', () => {
   const fixture = new QueueFixture()
   fixture.save(1, 0, 5)
   fixture.save(2, 0, 9)
@@ -55,7 +55,7 @@ test('a transaction gathers jobs of all queues of the group, and the next coordi
   assert.deepEqual([fixture.staged(1), fixture.staged(2)], [[[1, 8]], []])
 })
 
-test('its coordinator is asked about an old transaction, and at once about one whose worker has given up a job', () => {
+test('old transactions are listed for a query, and abandoned ones immediately', () => {
   const fixture = new QueueFixture()
   fixture.save(1, 0, 5)
   fixture.nowMs += 300

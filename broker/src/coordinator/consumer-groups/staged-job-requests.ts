@@ -1,6 +1,6 @@
 /**
- * Records job acknowledgements that are staged in a transaction in the group's log. The queue withholds those jobs from
- * other workers, and learns the outcome first: see JobDispatch.endStaged.
+ * Writes transactional job acknowledgements to the group's log. The queue withholds those jobs from other workers, and
+ * is notified of the transaction's outcome before the group is (see JobDispatch.endStaged).
  */
 import { StratalogError } from '@stratalog/proto'
 import type { TransactionId } from '../transactions/transaction-types.ts'
@@ -50,8 +50,8 @@ export class StagedJobRequests {
   }
 
   /**
-   * Marks a transaction as abandoned because a worker gave up one of its jobs. It will never commit, and it blocks the
-   * job.
+   * Marks a transaction as abandoned because a worker gave up one of its jobs. The transaction will never commit, but
+   * blocks the job until it is aborted.
    */
   abandon(groupId: string, transaction: TransactionId): void {
     const staged = this.#table.groups.get(groupId)?.staged ?? null

@@ -52,7 +52,7 @@ test('staged offsets are invisible until the transaction is committed', () => {
   assert.equal(offsetOf(fixture, 1), 20)
 })
 
-test('those of an aborted transaction are gone, and so is a group that has nothing else', () => {
+test('an abort discards staged offsets, and a group that has no other state', () => {
   const fixture = new ShardFixture([ORDERS])
   ok(fixture.stage(null, 0, at(1, 0, 10)))
   assert.deepEqual([fixture.shard.groupCount, fixture.state], [1, 'gone'], 'the group is kept, and not listed')
@@ -61,7 +61,7 @@ test('those of an aborted transaction are gone, and so is a group that has nothi
   assert.equal(fixture.shard.stateBytes, 0)
 })
 
-test('they are checked like offsets that are committed at once', () => {
+test('staged offsets are validated like regular commits', () => {
   const { fixture, caller } = withMember()
   refused(fixture.stage(null, 0, at(1, 0, 1)), 'GROUP_NOT_EMPTY')
   refused(fixture.stage({ memberId: 'x', memberEpoch: 1 }, 0, at(1, 0, 1)), 'UNKNOWN_MEMBER_ID')
@@ -81,7 +81,7 @@ test('they are checked like offsets that are committed at once', () => {
   )
 })
 
-test('a transaction has a producer id and an epoch that a batch can have', () => {
+test('the producer id and epoch of a transaction must be in range', () => {
   const { fixture, caller } = withMember()
   refused(fixture.stage(caller, -1, at(1, 0, 1)), 'INVALID_REQUEST', /producer_epoch is -1/)
   refused(fixture.stage(caller, TRANSACTION_EPOCH_MAX + 1, at(1, 0, 1)), 'INVALID_REQUEST')
@@ -104,7 +104,7 @@ test('later offsets of a transaction replace earlier ones; a request that comes 
   )
 })
 
-test('of a commit and a transaction the higher offset stands, whichever came first', () => {
+test('the higher offset of a commit and a transaction wins, in either order', () => {
   const { fixture, caller } = withMember()
   ok(fixture.stage(caller, 0, at(1, 0, 10), at(1, 1, 10)))
   ok(fixture.commit(caller, at(1, 0, 15), at(1, 1, 5)))
@@ -119,7 +119,7 @@ test('of a commit and a transaction the higher offset stands, whichever came fir
   assert.equal(response[0]!.offset, 15)
 })
 
-test('an end concerns its transaction: a later one stays open, an earlier one is aborted', () => {
+test('an end marker leaves a later transaction open, and aborts an earlier one', () => {
   const { fixture, caller } = withMember()
   ok(fixture.stage(caller, 4, at(1, 0, 10)))
   ok(fixture.stage(caller, 5, at(1, 1, 20)))
@@ -137,7 +137,7 @@ test('an end concerns its transaction: a later one stays open, an earlier one is
   assert.deepEqual(ok(fixture.shard.offsets.endStaged('nobody', 7, 1, 'commit', fixture.nowMs)).records, [])
 })
 
-test('an end of another producer changes nothing', () => {
+test('an end marker of another producer changes nothing', () => {
   const { fixture, caller } = withMember()
   ok(fixture.stage(caller, 0, at(1, 0, 10)))
   assert.deepEqual(ok(fixture.shard.offsets.endStaged('g', 8, 1, 'commit', fixture.nowMs)).records, [])
@@ -150,7 +150,7 @@ test('a request of an earlier transaction is refused once a later one has staged
   refused(fixture.stage(caller, 4, at(1, 1, 10)), 'PRODUCER_FENCED')
 })
 
-test('a consumer that resumes at an offset learns that a transaction may still change it', () => {
+test('a stable fetch reports offsets that a transaction may still change', () => {
   const { fixture, caller } = withMember()
   ok(fixture.commit(caller, at(1, 0, 5), at(1, 1, 5)))
   ok(fixture.stage(caller, 0, at(1, 1, 10), at(1, 2, 10)))
@@ -192,7 +192,7 @@ test('open transactions are listed with their age, and whether their member is g
   assert.deepEqual(listed(), [[0, false]], 'the liveness of a client outside the group is unknown')
 })
 
-test('a transaction is abandoned when its member has fallen silent, and when it has left for a while', () => {
+test('a transaction is abandoned when its member times out or leaves temporarily', () => {
   const fixture = new ShardFixture([ORDERS])
   const isAbandoned = () => fixture.shard.offsets.staged(fixture.nowMs)[0]?.isAbandoned
   const { memberEpoch } = fixture.join('a', ['orders'], {}, 'instance')
@@ -223,7 +223,7 @@ test('the log and its checkpoint keep staged offsets, also when only a part of a
   }
 })
 
-test('a reset and a deletion take the place of what is staged', () => {
+test('a reset or deletion overrides staged offsets', () => {
   const fixture = new ShardFixture([ORDERS])
   ok(fixture.commit(null, at(1, 0, 5), at(1, 1, 5)))
   ok(fixture.stage(null, 0, at(1, 0, 10), at(1, 1, 10), at(1, 2, 10), at(1, 3, 10)))
@@ -235,7 +235,7 @@ test('a reset and a deletion take the place of what is staged', () => {
   assert.deepEqual(stable(fixture, 0, 1, 2, 3), [2, -1, -1, 10])
 })
 
-test('a group is deleted with its staged offsets, and a topic takes its own along', () => {
+test('staged offsets are deleted with their group or topic', () => {
   const fixture = new ShardFixture([ORDERS, CLICKS])
   ok(fixture.stage(null, 0, at(1, 0, 10), at(2, 0, 10)))
   ok(fixture.stage(null, 1, at(1, 1, 10)))
@@ -250,7 +250,7 @@ test('a group is deleted with its staged offsets, and a topic takes its own alon
   assert.equal(offsetOf(fixture, 0, 2), -1)
 })
 
-test('those of a topic that a new coordinator does not know are kept until its metadata is current', () => {
+test('staged offsets of a topic unknown to a new coordinator are kept until its metadata is current', () => {
   const fixture = new ShardFixture([ORDERS, CLICKS])
   ok(fixture.stage(null, 0, at(1, 0, 10), at(2, 0, 10)))
   const { topics } = fixture
@@ -275,10 +275,10 @@ test('a group does not expire while a transaction may commit offsets in it', () 
   assert.equal(fixture.shard.groupCount, 0)
 })
 
-test('open transactions of a group, and what one may commit, are limited', () => {
+test('the number and size of open transactions in a group are limited', () => {
   const fixture = new ShardFixture([topic('wide', 3, 2000)])
   const commits = Array.from({ length: 2000 }, (_, partition) => at(3, partition, 1, { metadata: 'x'.repeat(1000) }))
-  refused(fixture.stage(null, 0, ...commits), 'INVALID_REQUEST', /take \d+ bytes; they may take 1048576/)
+  refused(fixture.stage(null, 0, ...commits), 'INVALID_REQUEST', /take \d+ bytes; the limit is 1048576/)
   assert.equal(fixture.shard.groupCount, 0)
   const stage = (producerId: number) => {
     const transaction = { producerId, producerEpoch: 0 }
@@ -291,7 +291,7 @@ test('open transactions of a group, and what one may commit, are limited', () =>
   ok(stage(STAGED_TRANSACTIONS_MAX))
 })
 
-test('nothing is staged before the cluster is at the level that allows it', () => {
+test('nothing is staged below the required feature level', () => {
   const fixture = new ShardFixture([ORDERS])
   fixture.shard = new GroupShard(fixture.config, { allows: (feature) => feature !== 'transactions' })
   fixture.shard.takeLead(fixture.topics, fixture.nowMs)

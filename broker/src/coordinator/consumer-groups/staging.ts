@@ -9,11 +9,12 @@
  * the producer staged before that epoch; only the last of those transactions can have committed. The epoch makes late
  * and duplicate markers safe.
  *
- * Invariant: like other commits, a transaction never moves an offset back. The higher of two commits wins in either
- * order, and staging the same offsets again after the transaction has ended is harmless, because the coordinator aborts
- * them. The exception is a Kafka client's transaction, which replaces any offset committed before it staged its own
+ * Invariant: like other commits, a transaction never moves an offset back; the higher of two commits wins in either
+ * order. The exception is a Kafka client's transaction, which replaces any offset committed before it staged its own
  * (`mayRewind`).
- * An offset reset or deletion overrides the staged offsets of that partition.
+ *
+ * Staging the same offsets again after the transaction has ended is harmless, because the coordinator aborts them. An
+ * offset reset or deletion overrides the staged offsets of that partition.
  */
 import { StratalogError } from '@stratalog/proto'
 import { featureRefusal } from '../../config/feature-levels.ts'
@@ -89,7 +90,8 @@ export function stage(
 /**
  * Ends the transaction of the epoch before `raisedEpoch`, and aborts earlier ones. Later transactions are unaffected.
  *
- * The offsets are written before the record that ends the staging, so a partial write is safe: the end is retried.
+ * The offsets are written before the record that removes the staged state. A partial write is therefore safe, because
+ * the end marker is retried.
  */
 export function endStaged(pending: PendingRecords, producerId: number, raisedEpoch: number, outcome: Outcome): void {
   const { group, nowMs } = pending
@@ -142,7 +144,7 @@ function isStaged(staged: StagedOffsets, { topicId, partition }: Place): boolean
 }
 
 function unstable({ groupId }: Group, { topicId, partition }: Place): CommittedOffset {
-  const text = `a transaction that has not ended yet commits an offset of partition ${partition} for group ${groupId}`
+  const text = `group ${groupId} has a pending transactional offset commit for partition ${partition}`
   return answer(topicId, partition, undefined, StratalogError.answer('UNSTABLE_OFFSET_COMMIT', text, { partition }))
 }
 
@@ -175,7 +177,7 @@ export function checkRoom(
 ): StratalogError | null {
   const ownBytes = bytesOf.staged(groupId, value)
   if (ownBytes > TRANSACTION_BYTES_MAX) {
-    const text = `the offsets or jobs that the transaction commits take ${ownBytes} bytes; they may take ${TRANSACTION_BYTES_MAX}`
+    const text = `the transaction's offsets or jobs take ${ownBytes} bytes; the limit is ${TRANSACTION_BYTES_MAX}`
     const metadata = { field: 'offsets', limit: String(TRANSACTION_BYTES_MAX) }
     return new StratalogError('INVALID_REQUEST', text, { metadata })
   }
@@ -183,6 +185,6 @@ export function checkRoom(
   const count = (staged?.size ?? 0) + (former === undefined ? 1 : 0)
   const bytes = (staged?.stateBytes ?? 0) - (former === undefined ? 0 : bytesOf.staged(groupId, former)) + ownBytes
   if (count <= STAGED_TRANSACTIONS_MAX && bytes <= STAGED_BYTES_MAX) return null
-  const text = `group ${groupId} would have offsets or jobs of ${count} open transactions, ${bytes} bytes; it may have those of ${STAGED_TRANSACTIONS_MAX}, and ${STAGED_BYTES_MAX} bytes`
+  const text = `group ${groupId} would have ${count} open transactions with ${bytes} bytes staged; the limits are ${STAGED_TRANSACTIONS_MAX} transactions and ${STAGED_BYTES_MAX} bytes`
   return new StratalogError('OVERLOADED', text)
 }

@@ -7,7 +7,7 @@ import { ok, parts, refused, ShardFixture, subscribe, topic, topicId } from './t
 
 const ORDERS = topic('orders', 1, 2)
 
-test('a pattern follows topics as they come, grow and go, and whole names only', () => {
+test('a pattern matches whole names, and tracks created, expanded and deleted topics', () => {
   const fixture = new ShardFixture([ORDERS, topic('old-orders', 2, 1), topic('__consumer_offsets', 3, 1)])
   const a = fixture.join('a', [], { topicPattern: 'orders|new-.*|__.*' })
   assert.deepEqual(a.assignment, parts(1, 0, 1))
@@ -22,7 +22,7 @@ test('a pattern follows topics as they come, grow and go, and whole names only',
   assert.deepEqual(d.assignment, parts(4, 0))
 })
 
-test('a topic that is made again under its name is another', () => {
+test('a topic that is re-created with the same name is a new topic', () => {
   const fixture = new ShardFixture([ORDERS])
   const a = fixture.join('a', ['orders'])
   fixture.setTopics(topic('orders', 7, 1))
@@ -39,7 +39,7 @@ test('a pattern matches an internal topic only if it spells out its name', () =>
   assert.deepEqual(assigned('(orders)|(__consumer_offsets)'), [topicId(1), topicId(2)])
 })
 
-test('names may come before their topics', () => {
+test('a subscription may name topics that do not exist yet', () => {
   const fixture = new ShardFixture([])
   const a = fixture.join('a', ['orders'])
   assert.deepEqual(a.assignment, EMPTY_ASSIGNMENT)
@@ -54,7 +54,7 @@ test('only groups that subscribe are touched by a change of topics', () => {
   assert.deepEqual(fixture.setTopics(ORDERS, topic('clicks', 2, 1)), [])
 })
 
-test('a new subscription moves partitions at once', () => {
+test('a new subscription moves partitions immediately', () => {
   const fixture = new ShardFixture([ORDERS, topic('clicks', 2, 1)])
   const a = fixture.join('a', ['orders'])
   const subscription = subscribe(['clicks'])
@@ -107,7 +107,7 @@ test('ten thousand topics can be subscribed to, one more cannot', () => {
   assert.equal(partitionCount(fixture.stay('b', b.memberEpoch).assignment!), 5000)
 })
 
-test('what a subscription may hold', () => {
+test('subscription fields are validated', () => {
   const fixture = new ShardFixture([ORDERS])
   const tooMuch: [Partial<Subscription>, RegExp][] = [
     [{ clientId: 'x'.repeat(32_768) }, /client_id has 32768/],
@@ -117,7 +117,7 @@ test('what a subscription may hold', () => {
     [{ sessionTimeoutMs: 1_800_001 }, /session_timeout_ms/],
     [{ rebalanceTimeoutMs: -1 }, /rebalance_timeout_ms/],
     [{ rebalanceTimeoutMs: 2 ** 31 }, /rebalance_timeout_ms/],
-    [{ topics: Array.from({ length: 3000 }, (_, i) => `${'x'.repeat(200)}${i}`) }, /characters in all/],
+    [{ topics: Array.from({ length: 3000 }, (_, i) => `${'x'.repeat(200)}${i}`) }, /characters in total/],
   ]
   for (const [more, message] of tooMuch) {
     refused(fixture.beat('a', { subscription: subscribe(['orders'], more) }), 'INVALID_REQUEST', message)
@@ -128,7 +128,7 @@ test('what a subscription may hold', () => {
   assert.equal(fixture.shard.groupCount, 0)
 })
 
-test('the assignor that most ask for is used from then on', () => {
+test('the group switches to the most requested assignor', () => {
   const fixture = new ShardFixture([ORDERS])
   fixture.join('a', ['orders'], { assignor: 'range' })
   assert.equal(fixture.describe().assignor, 'range')

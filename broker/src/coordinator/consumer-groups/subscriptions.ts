@@ -1,4 +1,7 @@
-/** Finds the topics that members subscribe to. Members with equal subscriptions share one array: assignors compare by identity. */
+/**
+ * Resolves subscriptions to topics. Members with equal subscriptions share one array, because assignors compare the
+ * arrays by identity.
+ */
 import type { MemberValue } from './group-records.ts'
 import type { Member } from './member.ts'
 import type { TopicCatalog, TopicSummary } from './topic-catalog.ts'

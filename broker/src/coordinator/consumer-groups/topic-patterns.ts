@@ -8,7 +8,7 @@ import { messageOf, StratalogError } from '@stratalog/proto'
 import type { RE2JS } from 're2js'
 import { isMatchable, type TopicCatalog, type TopicSummary, type TopicsDelta } from './topic-catalog.ts'
 
-/** In a CommonJS bundle, this module has a file name but no URL. */
+/** Falls back to `__filename` because a CommonJS bundle has no `import.meta.url`. */
 const load = nodeModule.createRequire(import.meta.url ?? __filename)
 
 /** Above this number of patterns the cache is cleared, and patterns are matched again on demand. */

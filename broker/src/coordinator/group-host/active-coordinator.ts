@@ -48,7 +48,7 @@ import { WaitingRequests } from '../waiting-requests.ts'
 import type { GroupRecordStore } from './group-record-store.ts'
 import { type Parked, ParkedHeartbeats } from './parked-heartbeats.ts'
 
-/** A request to the groups. It must be synchronous. */
+/** A synchronous operation on the shard's groups. */
 export type ShardCommand<Response> = (shard: GroupShard, nowMs: number) => Result<Response>
 
 /** Long-poll options of a heartbeat. */
@@ -90,7 +90,7 @@ export interface ActiveCoordinatorOptions {
   readonly isFirstLead?: boolean
   /** See CheckpointWriter. */
   readonly checkpointBytesMin: number
-  /** A batch was not committed, so the state in memory is invalid. Called once. */
+  /** Called once if a batch was not committed, which invalidates the in-memory state. */
   readonly onFailed: (error: StratalogError) => void
   /** Requests that the log be applied to the store up to `offset` as soon as that is committed. */
   readonly applyUpTo: (offset: number) => void
@@ -101,7 +101,7 @@ export interface ActiveCoordinatorOptions {
 
 /** The tick interval, which bounds how late a deadline is detected while no request arrives. */
 const TICK_MS = 100
-/** A tick this late means that the process was paused or busy. The lost time does not count against members. */
+/** A tick this late means that the process was paused or busy. Member deadlines are extended by the lost time. */
 const CLOCK_GAP_MS = 200
 /** Limit on uncommitted record bytes; above it, requests fail with OVERLOADED. */
 const PENDING_BYTES_MAX = 8 * 1024 * 1024
@@ -155,8 +155,8 @@ export class ActiveCoordinator {
   }
 
   /**
-   * Resolves when the command's records and those before them are committed. The command does not see members whose sessions have
-   * expired since the last tick. Errors: the command's, OVERLOADED, those of {@link end}.
+   * Resolves when the command's records and all earlier ones are committed. Members whose sessions have expired since
+   * the last tick are removed first. Errors: the command's, OVERLOADED, those of {@link end}.
    */
   async run<Response>(groupId: string, command: ShardCommand<Response>): Promise<Response> {
     this.#refuseOverload()
@@ -328,7 +328,7 @@ export class ActiveCoordinator {
     const { promise, resolve, reject } = withResolvers<void>()
     this.#endListeners.add(reject)
     this.confirmLeadership(resolve)
-    // Raft drops a confirmation while too many are pending.
+    // Retry, because Raft drops confirmation requests while too many are pending.
     const stopRetrying = this.#options.clock.every(RETRY_MS, () => this.confirmLeadership(resolve))
     await promise.finally(() => {
       stopRetrying()
@@ -358,8 +358,8 @@ export class ActiveCoordinator {
   }
 
   /**
-   * Drops topics that were deleted while the groups had no coordinator. Only current metadata distinguishes them from
-   * new topics.
+   * Drops topics that were deleted while the groups had no coordinator. It first catches up on metadata, because a stale
+   * catalog also lacks newly created topics.
    */
   #dropDeletedTopics(): void {
     if (this.#isOver) return
@@ -396,7 +396,7 @@ export class ActiveCoordinator {
     this.#log(groupId, result.events)
     this.#countRebalances(result.records)
     this.#checkpoints.appended(result.records)
-    // A prefix of a change to delayed jobs could remove a schedule without adding its next run.
+    // Changes to delayed jobs must commit atomically, or a schedule could be removed without its next run being added.
     const committed = this.#appender.append(result.records, result.records[0]?.type === 'delayed-job')
     this.#answer(result.answers, committed)
     this.#wake(groupId, result.wakes)
@@ -427,7 +427,8 @@ export class ActiveCoordinator {
 
   /** Logs why a request was rejected, because classic members receive only an error code. */
   #logRefusal(group: string, { code, message }: StratalogError): void {
-    if (!ROUTINE_REFUSALS.has(code)) this.#options.logger.warn({ group, code }, `a member was refused: ${message}`)
+    if (!ROUTINE_REFUSALS.has(code))
+      this.#options.logger.warn({ group, code }, `rejected a group member's request: ${message}`)
   }
 
   #answer(answers: readonly ClassicAnswer[] | undefined, committed: Promise<void>): void {
@@ -449,7 +450,7 @@ export class ActiveCoordinator {
   #refuseOverload(): void {
     const { pendingBytes } = this.#appender
     if (pendingBytes <= PENDING_BYTES_MAX) return
-    const text = `${pendingBytes} bytes of this coordinator wait to be committed; the limit is ${PENDING_BYTES_MAX}`
+    const text = `${pendingBytes} bytes are waiting to be committed on this coordinator; the limit is ${PENDING_BYTES_MAX}`
     throw new StratalogError('OVERLOADED', text)
   }
 
@@ -477,7 +478,7 @@ export class ActiveCoordinator {
   }
 }
 
-/** Waits for the commit. */
+/** Waits for the commit, and then returns the response or throws the error. */
 async function answerOf<Response>({ outcome, committed }: Executed<Response>): Promise<Response> {
   await committed
   if (outcome instanceof StratalogError) throw outcome

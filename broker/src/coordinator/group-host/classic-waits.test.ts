@@ -40,7 +40,7 @@ class Joining {
   }
 }
 
-test('a member waits for the others; one that is gone before it knew its id does not hold them up', async () => {
+test('a join waits for the other members, but not for one that disconnected before it received its id', async () => {
   const cluster = new MemoryLogCluster()
   const clock = new ManualClock()
   const { partition } = await openReplica(cluster, 1, clock)
@@ -60,7 +60,7 @@ test('a member waits for the others; one that is gone before it knew its id does
   assert.equal(again.generation, 2)
 })
 
-test('requests that wait learn that this broker does not coordinate the group any more', async () => {
+test('pending requests fail when this broker stops being the coordinator', async () => {
   const cluster = new MemoryLogCluster()
   const clock = new ManualClock()
   const { partition } = await openReplica(cluster, 1, clock)

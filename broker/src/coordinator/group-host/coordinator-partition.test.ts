@@ -20,7 +20,7 @@ import {
 import { NO_TOPICS, topicsDelta } from '../consumer-groups/topic-catalog.ts'
 import { GroupRecordStore, resetAppliedPositions } from './group-record-store.ts'
 
-test('a follower answers nothing; the leader answers once records are committed, reads included', async () => {
+test('a follower rejects requests; the leader responds once records are committed, also to reads', async () => {
   const cluster = new MemoryLogCluster()
   const clock = new ManualClock()
   const leader = await openReplica(cluster, 1, clock)
@@ -72,7 +72,7 @@ for (const isDeleted of [true, false]) {
   })
 }
 
-test('what was not committed is gone with its leader; what was is at the next one', async () => {
+test('a failover discards uncommitted records and keeps committed ones', async () => {
   const cluster = new MemoryLogCluster()
   const clock = new ManualClock()
   const first = await openReplica(cluster, 1, clock)
@@ -106,7 +106,7 @@ test('what was not committed is gone with its leader; what was is at the next on
   assert.deepEqual(await fetched(first.partition), [5])
 })
 
-test('a batch that is refused takes the groups back to what is committed, and they are built again', async () => {
+test('after a rejected batch the groups are reloaded from the committed log', async () => {
   const cluster = new MemoryLogCluster()
   const clock = new ManualClock()
   const { partition, log, warnings } = await openReplica(cluster, 1, clock)
@@ -133,7 +133,7 @@ test('a batch that is refused takes the groups back to what is committed, and th
   assert.deepEqual(await fetched(partition), [6], 'the write in flight was committed after all')
 })
 
-test('a crash of the store at any point is followed by the same rows', async () => {
+test('recovery from a store crash at any point yields the same rows', async () => {
   const cluster = new MemoryLogCluster()
   const clock = new ManualClock()
   const { partition, store } = await openReplica(cluster, 1, clock)
@@ -157,7 +157,7 @@ test('a crash of the store at any point is followed by the same rows', async () 
   }
 })
 
-test('what is committed within a moment is applied together, and at once for the next leader', async () => {
+test('committed records are applied in batches, and immediately for a new leader', async () => {
   const cluster = new MemoryLogCluster()
   const clock = new ManualClock()
   const [leader, follower] = await Promise.all([1, 2].map((id) => openReplica(cluster, id, clock, { applyMs: 100 })))
@@ -175,7 +175,7 @@ test('what is committed within a moment is applied together, and at once for the
   assert.deepEqual(await fetched(follower!.partition), [6])
 })
 
-test('rows that a crash has made holes in are built from the log again', async () => {
+test('rows lost in a crash are rebuilt from the log', async () => {
   const cluster = new MemoryLogCluster()
   const clock = new ManualClock()
   const { partition, store } = await openReplica(cluster, 1, clock)
@@ -196,7 +196,7 @@ test('rows that a crash has made holes in are built from the log again', async (
   await again.partition.close()
 })
 
-test('a group that is deleted and made again in one batch has only what is new', async () => {
+test('a group that is deleted and re-created in one batch has only its new state', async () => {
   const cluster = new MemoryLogCluster()
   const clock = new ManualClock()
   const { partition, store } = await openReplica(cluster, 1, clock)
@@ -254,7 +254,7 @@ test('a checkpoint lets the log be trimmed; a replica that begins at the new sta
   assert.deepEqual(await rowsOf(stale.store), expected)
 })
 
-test('a checkpoint that its leader did not end counts for nothing', async () => {
+test('an incomplete checkpoint is ignored', async () => {
   const cluster = new MemoryLogCluster()
   const clock = new ManualClock()
   const first = await openReplica(cluster, 1, clock, { checkpointBytesMin: CHECKPOINT_BYTES })
@@ -287,7 +287,7 @@ test('a checkpoint that its leader did not end counts for nothing', async () => 
   assert.equal(active(second.partition).list().length, groupCount)
 })
 
-test('a log that holds what is no record of groups ends the partition, and says so', async () => {
+test('an invalid record stops the partition and is reported', async () => {
   const cluster = new MemoryLogCluster()
   const clock = new ManualClock()
   const { partition, warnings } = await openReplica(cluster, 1, clock)
@@ -302,7 +302,7 @@ test('a log that holds what is no record of groups ends the partition, and says 
   assert.deepEqual(warnings, ['the group coordinator of a partition has failed permanently'])
 })
 
-test('a disk that does not give the log for a while costs the partition no groups', async () => {
+test('a temporary disk read error loses no groups', async () => {
   const cluster = new MemoryLogCluster()
   const clock = new ManualClock()
   const first = await openReplica(cluster, 1, clock)

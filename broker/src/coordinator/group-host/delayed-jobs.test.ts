@@ -30,7 +30,7 @@ async function namesIn(store: MemoryStore): Promise<string[]> {
   return jobs.map(({ jobId, dueMs, value }) => `${jobId} ${dueMs} ${value.value}`)
 }
 
-test('they come in the order of their times; another time replaces the first, and a removed one is gone', async () => {
+test('delayed jobs are returned by due time, and can be rescheduled and removed', async () => {
   const cluster = new MemoryLogCluster()
   const leader = await openReplica(cluster, 1, new ManualClock())
   cluster.elect(1)
@@ -61,7 +61,7 @@ test('they come in the order of their times; another time replaces the first, an
   assert.equal((await storeOf(leader.store).delayedJob({ groupId: QUEUE, jobId: 'j3' }))?.dueMs, 400)
 })
 
-test('a checkpoint holds those that are there at its end, whatever changes while it is written', async () => {
+test('a checkpoint holds the delayed jobs that exist at its end, despite concurrent changes', async () => {
   const cluster = new MemoryLogCluster()
   const clock = new ManualClock()
   const leader = await openReplica(cluster, 1, clock, { checkpointBytesMin: CHECKPOINT_BYTES })

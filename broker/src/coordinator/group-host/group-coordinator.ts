@@ -81,8 +81,8 @@ export class GroupCoordinator {
   }
 
   /**
-   * Opens and closes coordinator partitions to match the replicas, and removes the rows of replicas that moved to other brokers.
-   * Resolves when that is done.
+   * Opens and closes coordinator partitions to match the local replicas, and removes the rows of replicas that moved to
+   * other brokers. Resolves when that is done.
    */
   host(hosting: Hosting): Promise<void> {
     this.#hosting = hosting
@@ -98,14 +98,14 @@ export class GroupCoordinator {
   /**
    * Resolves when the command is committed.
    *
-   * Errors: the command's; those of CoordinatorPartition.active; OVERLOADED. After NOT_COORDINATOR or COORDINATOR_LOAD_IN_PROGRESS
-   * the records may still be committed.
+   * Errors: the command's; those of CoordinatorPartitionBase.active; OVERLOADED. After NOT_COORDINATOR or
+   * COORDINATOR_LOAD_IN_PROGRESS the records may still be committed.
    */
   async run<Response>(groupId: string, command: ShardCommand<Response>): Promise<Response> {
     return await this.activeOf(groupId).run(groupId, command)
   }
 
-  /** Commits the commands that `work` runs synchronously in one batch per partition. */
+  /** Runs `work`, and commits all commands that it issues synchronously in one batch per partition. */
   together<Answer>(work: () => Answer): Answer {
     const flushes = Array.from(this.actives(), (active) => active.gather())
     try {
@@ -229,7 +229,7 @@ export class GroupCoordinator {
     return this.#hosted.actives()
   }
 
-  /** Errors: those of CoordinatorPartition.active. */
+  /** The coordinator of a group. Errors: those of CoordinatorPartitionBase.active. */
   activeOf(groupId: string): ActiveCoordinator {
     const hosting = this.#hosting
     if (hosting === null) throw this.#notHere(null)

@@ -10,7 +10,7 @@ import { type AppliedPosition, appliedFrom, batchApplied, isMark, markSeen } fro
 import { decodeRecord } from '../consumer-groups/record-codec.ts'
 import type { AppliedRecord, GroupRecordStore } from './group-record-store.ts'
 
-/** See the file's header. Owner: the coordinator partition. */
+/** Owned by the group coordinator's partition, whose LogFollower drives it. */
 export class GroupLogState implements ReplicatedState {
   readonly gathersBatches = true
   readonly #store: GroupRecordStore
@@ -46,7 +46,7 @@ export class GroupLogState implements ReplicatedState {
       position = batchApplied(position, endOffset, sizeBytes)
       for (const { key, value } of records) {
         if (key === null) {
-          throw new StratalogError('CORRUPT_MESSAGE', `the batch at offset ${baseOffset} holds a record without a key`)
+          throw new StratalogError('CORRUPT_MESSAGE', `the batch at offset ${baseOffset} has a record without a key`)
         }
         const record = decodeRecord(key, value)
         if (isMark(record)) position = markSeen(position, record, baseOffset)

@@ -49,7 +49,7 @@ export async function resetAppliedPositions(store: KeyValueStore): Promise<void>
 }
 
 const REMOVED_COUNT_MAX = 10_000
-/** A query for due jobs ends with the job that takes it beyond this size. */
+/** A query for due jobs ends with the first job that reaches this total size. */
 const DUE_BYTES_MAX = 8 * 1024 * 1024
 
 /** A committed record, in both decoded and encoded form. */
@@ -170,7 +170,7 @@ export class GroupRecordStore {
     for await (const { jobId, isPut } of this.delayedEntries(groupId, '')) if (!isPut) yield jobId
   }
 
-  /** Ids of enqueued jobs count too. Errors: StoreError. */
+  /** Whether a queue has delayed jobs, counting entries kept only for deduplication. Errors: StoreError. */
   async hasDelayedJobs(groupId: string): Promise<boolean> {
     for await (const _ of this.delayedEntries(groupId, '')) return true
     return false
@@ -248,7 +248,7 @@ function delayedRecord(row: Buffer): DelayedRecord {
 
 function dueJob(row: Buffer): DueJob {
   const record = delayedRecord(row)
-  invariant(record.type === 'delayed-job' && record.value !== null, 'a row of delayed jobs holds something else')
+  invariant(record.type === 'delayed-job' && record.value !== null, 'unexpected record in a delayed-job row')
   const { type: _, ...job } = record
   return { ...job, value: record.value }
 }

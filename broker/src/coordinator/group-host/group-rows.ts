@@ -165,7 +165,7 @@ export function encodeRow({ key, value }: { readonly key: Buffer; readonly value
 
 export function decodeRow(row: Buffer): { readonly key: Buffer; readonly value: Buffer } {
   const valueStart = KEY_LENGTH_BYTES + row.readUInt32BE(0)
-  invariant(valueStart <= row.length, 'a row of the groups ends before its value')
+  invariant(valueStart <= row.length, 'a group row is shorter than its key length')
   return { key: row.subarray(KEY_LENGTH_BYTES, valueStart), value: row.subarray(valueStart) }
 }
 

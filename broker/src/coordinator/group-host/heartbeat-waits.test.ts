@@ -15,7 +15,7 @@ import {
 } from '../../testing/offsets-partition.ts'
 import { topicsDelta, topicsOf } from '../consumer-groups/topic-catalog.ts'
 
-test('a heartbeat that changes nothing waits for the interval, unless its sender wants no waiting, or less', async () => {
+test('a heartbeat without changes is parked for the interval, or for the shorter wait that it requests', async () => {
   const { clock, partition, request, memberEpoch, waiting } = await withWaiting()
   await clock.advance(2900)
   assert.equal(waiting.outcome, null)
@@ -29,7 +29,7 @@ test('a heartbeat that changes nothing waits for the interval, unless its sender
   assert.notEqual(lessPatient.outcome, null)
 })
 
-test('it is answered when something changes: a partition to release, one that is free, other topics', async () => {
+test('a parked heartbeat completes on a revocation, a freed partition or a topic change', async () => {
   const { partition, memberEpoch, waiting } = await withWaiting()
   const { memberEpoch: otherEpoch } = await join(partition, 'g', 'n')
   await settled()
@@ -62,7 +62,7 @@ test('a change that is not committed yet is not sent', async () => {
   assert.deepEqual(waiting.partitions, [0])
 })
 
-test('a later heartbeat of the member answers the one that waits, as does its leave', async () => {
+test('a later heartbeat or a leave completes the parked heartbeat', async () => {
   const { partition, request, memberEpoch, waiting } = await withWaiting()
   const next = new Waiting(partition, request)
   await settled()
@@ -74,7 +74,7 @@ test('a later heartbeat of the member answers the one that waits, as does its le
   assert.equal(leave.response?.memberEpoch, -1)
 })
 
-test('the wait does not extend the session: that counts from the arrival of the heartbeat', async () => {
+test('parking does not extend the session, which counts from the arrival of the heartbeat', async () => {
   const { clock, partition, waiting } = await withWaiting()
   await clock.advance(2000)
   assert.equal(await silentMs(partition, 'm'), 2000)
@@ -105,7 +105,7 @@ test('the time in which the coordinator was paused does not count against a memb
   assert.equal(await silentMs(partition, 'm'), undefined, 'its silence since then counts')
 })
 
-test('nor for being slow to release partitions in that time', async () => {
+test('a coordinator pause does not count against the rebalance timeout', async () => {
   const { clock, partition, waiting } = await withWaiting()
   await join(partition, 'g', 'n')
   await settled()
@@ -125,7 +125,7 @@ test('nor for being slow to release partitions in that time', async () => {
   assert.equal(await isThere(), false)
 })
 
-test('a heartbeat that is answered later counts from when it came', async () => {
+test('a heartbeat that is completed later counts from its arrival', async () => {
   const { clock, partition, waiting } = await withWaiting()
   await clock.advance(2000)
   await join(partition, 'g', 'n')

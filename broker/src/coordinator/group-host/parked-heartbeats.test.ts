@@ -6,7 +6,7 @@ const heartbeat = (memberId: string, deadlineMs: number, groupId = 'g'): Parked 
 
 const names = (heartbeats: readonly Parked[]): string[] => heartbeats.map(({ memberId }) => memberId).sort()
 
-test('a heartbeat is found by its member, once, and by no other', () => {
+test('a parked heartbeat is taken once, and only for its member', () => {
   const parked = new ParkedHeartbeats()
   const [first, second, elsewhere] = [heartbeat('a', 1000), heartbeat('b', 1000), heartbeat('a', 1000, 'h')]
   for (const each of [first, second, elsewhere]) parked.put(each)
@@ -29,7 +29,7 @@ test('heartbeats are due at their time, never before', () => {
   assert.deepEqual(parked.takeAll(), [])
 })
 
-test('one that is gone is not due, and its member may have the next', () => {
+test('a removed heartbeat is not due, and its member can park another', () => {
   const parked = new ParkedHeartbeats()
   const gone = heartbeat('a', 500)
   parked.put(gone)
@@ -44,7 +44,7 @@ test('one that is gone is not due, and its member may have the next', () => {
   assert.deepEqual(names(parked.takeDue(5000)), ['b'])
 })
 
-test('two of one member are a mistake of the owner', () => {
+test('parking two heartbeats of one member violates an invariant', () => {
   const parked = new ParkedHeartbeats()
   parked.put(heartbeat('a', 500))
   assert.throws(() => parked.put(heartbeat('a', 900)), /two heartbeats of member a/)

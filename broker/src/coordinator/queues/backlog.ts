@@ -18,13 +18,16 @@ export interface BacklogOptions {
   readonly policy: JobPolicy
   readonly transitions: JobTransitions
   readonly staged: StagedJobs
-  /** Whether dead letters may be written without a worker's authorization. If not, jobs expire when a worker would receive them. */
+  /**
+   * Whether dead letters may be written without a worker's authorization. If not, a job expires only when it is about
+   * to be delivered to a worker.
+   */
   readonly mayExpire: () => boolean
 }
 
 /** The minimum interval between scans for expired jobs. */
 export const EXPIRY_SCAN_MS = 250
-/** Limit on dead letters in flight. Above it, no more jobs expire without a worker. */
+/** Limit on dead letters in flight. Above it, jobs expire only when they are about to be delivered. */
 const EXPIRING_COUNT_MAX = 500
 const EXPIRED = 'the job expired before a worker finished it'
 
@@ -101,7 +104,7 @@ export class Backlog {
     }
   }
 
-  /** @returns whether open jobs were scanned, and may have stopped waiting. */
+  /** Drops unwanted and expired jobs. @returns whether open jobs were scanned, so that some may have expired. */
   sweep(nowMs: number): boolean {
     for (let partition = 0; partition < this.fresh.partitionCount; partition++) this.#sweepFront(partition, nowMs)
     if (nowMs < this.nextScanMs) return false

@@ -20,7 +20,10 @@ export const PATTERN_WORDS_MAX = 30
 
 type KeyMatcher = (words: readonly string[]) => boolean
 
-/** @returns whether a job matches at least one binding; without bindings every job does. Takes O(key length) per binding. */
+/**
+ * @returns whether a job matches at least one binding; without bindings every job does. Takes O(key length) per
+ * binding.
+ */
 export function compileBindings(bindings: readonly Binding[]): (content: JobContent) => boolean {
   if (bindings.length === 0) return () => true
   const compiled = bindings.map(({ keyPattern, headers }) => ({
@@ -38,7 +41,10 @@ export function compileBindings(bindings: readonly Binding[]): (content: JobCont
   }
 }
 
-/** Simulates all paths of the automaton together, so it never backtracks. Bit `i` is set while the first `i` words of the pattern match. */
+/**
+ * Simulates all paths of the automaton together, so it never backtracks. Bit `i` is set while the first `i` words of
+ * the pattern match.
+ */
 function compilePattern(pattern: string): KeyMatcher {
   const words = wordsOf(Buffer.from(pattern)).filter((word, i, all) => word !== '#' || all[i - 1] !== '#')
   invariant(words.length <= PATTERN_WORDS_MAX, 'a key pattern has too many words')

@@ -8,7 +8,10 @@ import { LOCK_MS, OneQueue } from './test/one-queue.ts'
 const POISON = 2
 const offsetsOf = (jobs: readonly { readonly offset: number }[]): number[] => jobs.map(({ offset }) => offset)
 
-/** Starts workers until all jobs are finished. A worker crashes as soon as it holds the poison job. @returns how many crashed. */
+/**
+ * Starts workers until all jobs are finished. A worker crashes as soon as it holds the poison job. @returns how many
+ * crashed.
+ */
 function workThrough(queue: OneQueue, crash: (leave: () => void) => void): number {
   for (let crashCount = 0; crashCount < 10; crashCount++) {
     const worker = queue.join(100)
@@ -64,7 +67,7 @@ test('a delivery that is cancelled before it is saved is not sent and uses no at
   assert.deepEqual([queue.join(1).jobs[0]?.countedAttempts, received], [1, []])
 })
 
-test('a busy worker is kept from other jobs for a suspect only for a limited time', () => {
+test('isolating a suspect withholds other jobs from a busy worker only for a limited time', () => {
   const queue = new OneQueue({ attemptsMax: 1 })
   queue.put(3)
   const busy = queue.join(1, { lockMs: 10 * ISOLATION_MS_MAX })

@@ -12,7 +12,7 @@ import { Redeliveries } from './redeliveries.ts'
 import { countedAttempts, isCondemned, SUSPECT_CRASH_COUNT } from './stored-job.ts'
 import type { Claim, KnownJob, Worker } from './waiting-workers.ts'
 
-/** The consequence of losing a job with its worker or its lock. */
+/** The decision for a job whose worker disconnected or whose lock expired. */
 export type CrashVerdict =
   | { readonly isDead: true }
   | { readonly isDead: false; readonly isCounted: boolean; readonly crashCount: number }
@@ -59,7 +59,7 @@ export class CrashIsolation {
     return this.#trial !== null || this.suspects.countOf(null) > 0
   }
 
-  /** The time at which a held-back worker may receive jobs again; Infinity if there is none. */
+  /** The time at which the isolated or draining worker may receive jobs again; Infinity if there is none. */
   nextDeadlineMs(nowMs: number): number {
     const atMs = this.#trial?.aloneUntilMs ?? this.#draining?.untilMs ?? 0
     return atMs > nowMs ? atMs : Number.POSITIVE_INFINITY

@@ -14,12 +14,12 @@ export function lockLost({ partition, offset, attempt }: DeliveryId): StratalogE
 }
 
 export function stagedElsewhere({ partition, offset }: JobPlace): StratalogError {
-  const text = `job ${partition}@${offset} is part of another transaction, whose end is not known yet`
+  const text = `job ${partition}@${offset} is part of another transaction, whose outcome is not known yet`
   return new StratalogError('CONCURRENT_TRANSACTIONS', text, { partition })
 }
 
 export function tooManyRemoved(partition: number, countMax: number): StratalogError {
-  const text = `${countMax} jobs of partition ${partition} were removed ahead of the workers, which is the limit`
+  const text = `partition ${partition} has reached the limit of ${countMax} jobs that were removed before delivery`
   return new StratalogError('INVALID_REQUEST', text, {
     partition,
     hint: 'Remove the oldest jobs first, or purge the queue.',
@@ -27,6 +27,6 @@ export function tooManyRemoved(partition: number, countMax: number): StratalogEr
 }
 
 export function unknownPartition(partition: number, count: number): StratalogError {
-  const text = `partition is ${partition}; the queue has ${count}, from 0 on`
+  const text = `partition is ${partition}; the queue has ${count} partitions, numbered from 0`
   return new StratalogError('INVALID_REQUEST', text, { metadata: { field: 'partition' } })
 }

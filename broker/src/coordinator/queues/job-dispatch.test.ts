@@ -7,7 +7,7 @@ import { LOCK_MS, OneQueue } from './test/one-queue.ts'
 const offsetsOf = (jobs: readonly { readonly offset: number }[]): number[] => jobs.map(({ offset }) => offset)
 
 // rabbitmq-server#17317
-test('of workers that want to be the only one, the next has the jobs when the first is silent, and the first waits again', () => {
+test('the next exclusive worker takes over when a lock of the first expires, and the first waits again', () => {
   const queue = new OneQueue()
   const first = queue.join(1, { isExclusive: true })
   const second = queue.join(1, { isExclusive: true })
@@ -37,7 +37,7 @@ test('a result after lock expiry counts only while no other worker has the job',
 })
 
 // pulsar#21199, pulsar#21656
-test('keys progress while one worker keeps a job and others come and go', () => {
+test('keys progress while one worker holds a job and others connect and disconnect', () => {
   const queue = new OneQueue({ isByKey: true })
   const slow = queue.join(1)
   queue.put(1, 'slow')
@@ -61,7 +61,7 @@ test('keys progress while one worker keeps a job and others come and go', () => 
 })
 
 // nats-server#3361
-test('a job whose last attempt has failed is not handed out again by the next coordinator', () => {
+test('a job whose last attempt has failed is not redelivered by the next coordinator', () => {
   const queue = new OneQueue({ attemptsMax: 2 })
   queue.put(1)
   for (let attempt = 1; attempt <= 2; attempt++) {
@@ -75,7 +75,7 @@ test('a job whose last attempt has failed is not handed out again by the next co
 })
 
 // nats-server#7680, nats-server#4736
-test('when all jobs that may be open are taken, each end makes room for a new one, also after a failover', () => {
+test('at the open-job limit, each finished job admits a new one, also after a failover', () => {
   const queue = new OneQueue()
   queue.put(10_010)
   const full = queue.join(20_000)
@@ -90,7 +90,7 @@ test('when all jobs that may be open are taken, each end makes room for a new on
 })
 
 // redis#9745
-test('what a worker had that is gone is with others at once, or when its lock is over', () => {
+test('jobs of a disconnected worker are redelivered immediately, or when their locks expire', () => {
   const queue = new OneQueue()
   queue.put(4)
   queue.leave(queue.join(2))
@@ -130,7 +130,7 @@ test('a long backlog of one key does not hide the jobs of others', () => {
   assert.deepEqual(offsetsOf(queue.join(2).jobs), [0, 130_000])
 })
 
-test('of ten workers a slow one keeps nothing from the others', () => {
+test('one slow worker among ten does not block the others', () => {
   const queue = new OneQueue()
   const workers = Array.from({ length: 10 }, () => queue.join(10))
   queue.put(1)

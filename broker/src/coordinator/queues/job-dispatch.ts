@@ -323,7 +323,9 @@ export class JobDispatch {
     this.#outcomes.dropBelow(partition, offset, () => true)
   }
 
-  /** Drops the jobs of deleted records, below `offset`. Jobs that a worker or a transaction holds can still be settled. */
+  /**
+   * Drops the jobs of deleted records, below `offset`. Jobs that a worker or a transaction holds can still be settled.
+   */
   dropDeleted(partition: number, offset: number): void {
     this.#outcomes.dropBelow(partition, offset, (known) => !known.job.isTaken && !this.staged.has(known))
   }

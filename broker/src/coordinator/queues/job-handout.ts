@@ -1,7 +1,7 @@
 /**
  * Matches waiting workers with jobs: suspects of a crash first, then other redeliveries, then new jobs.
  *
- * When there are fewer jobs than the workers have capacity for, each gets its share, so that slow jobs spread evenly.
+ * When there are fewer jobs than the workers have capacity for, they are divided evenly, so that slow jobs spread out.
  */
 import type { Backlog } from './backlog.ts'
 import type { CrashIsolation } from './crash-isolation.ts'
@@ -47,7 +47,7 @@ export class JobHandout {
     this.#options = options
   }
 
-  /** When the rate limit or the isolation of a suspect stops holding a worker back; Infinity if neither does. */
+  /** The time at which the rate limit or crash isolation next allows a delivery; Infinity if neither blocks one. */
   get nextDeadlineMs(): number {
     return this.#nextDeadlineMs
   }
@@ -173,7 +173,7 @@ export class JobHandout {
     return open.hasCapacity(partition)
   }
 
-  /** An upper bound. */
+  /** An upper bound on the number of deliverable jobs in these partitions. */
   #availableCount(partitions: Claim['partitions']): number {
     const { redeliveries, isolation, keyed, backlog } = this.#options
     const count = redeliveries.countOf(partitions) + isolation.suspects.countOf(partitions)

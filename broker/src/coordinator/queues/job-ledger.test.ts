@@ -13,7 +13,7 @@ function reopened(log: GroupQueues): JobLedger {
   return new JobLedger(PLACE, log.get(PLACE.topicId, PLACE.partition), 0)
 }
 
-test('a job that takes long holds up none of the later ones, and costs one record', () => {
+test('a slow job blocks no later jobs, and costs one record', () => {
   const log = new GroupQueues('emails')
   const ledger = reopened(log)
   const slow = ledger.takeNew(0, LOCK_MS)
@@ -29,7 +29,7 @@ test('a job that takes long holds up none of the later ones, and costs one recor
   assert.equal(reopened(log).firstOpenOffset, 5001)
 })
 
-test('a released job keeps its attempts and its time, and is ready once', () => {
+test('a released job keeps its attempts and due time, and becomes ready once', () => {
   const log = new GroupQueues('emails')
   const ledger = reopened(log)
   ledger.release(ledger.takeNew(3, LOCK_MS), 50_000)
@@ -43,7 +43,7 @@ test('a released job keeps its attempts and its time, and is ready once', () => 
   assert.deepEqual(next.takeDue(90_000).lapsed, [job])
 })
 
-test('jobs that were written without the end that includes them are gone when they are skipped', () => {
+test('jobs stored without their end offset are dropped when they are skipped', () => {
   const log = new GroupQueues('emails')
   const ledger = reopened(log)
   ledger.release(ledger.takeNew(1000, LOCK_MS), 0)
@@ -74,7 +74,7 @@ const STEPS = fc.array(
   { maxLength: 60 },
 )
 
-test('a job stays done when the first write of its group was cut before its end', () => {
+test('a job stays done when the first save of its group was truncated before the end offset', () => {
   const log = new GroupQueues('emails')
   const lost = reopened(log)
   lost.release(lost.takeNew(0, LOCK_MS), 0)
@@ -88,7 +88,7 @@ test('a job stays done when the first write of its group was cut before its end'
   assert.deepEqual([last.find(0), last.nextOffset], [null, 1])
 })
 
-test('property: what was answered holds, and everything else comes again, whatever the log lacks at its end', () => {
+test('property: after any log truncation, acknowledged results hold and all other jobs are redelivered', () => {
   fc.assert(
     fc.property(STEPS, (steps) => {
       const log = new GroupQueues('emails')

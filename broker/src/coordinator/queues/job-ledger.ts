@@ -5,13 +5,15 @@
  *  done . . .  open  done  open  open  done . .  | new: never delivered
  *              ^ firstOpenOffset                 ^ nextOffset
  * ```
- * Only open jobs have an entry, so a slow job costs one entry however many later jobs are done.
+ * A job is open from when it is first delivered or held (see {@link holdNew}) until it is finished. Only open jobs have
+ * an entry, so a slow job costs one entry however many later jobs are done.
  *
- * A new job that is removed or expires while earlier ones are still new is finished early: it has a marker until the
- * end passes it.
+ * A new job that is removed or expires while earlier ones are still new is "finished early". It has a marker until
+ * the stored end offset passes it.
  *
  * A delivery writes nothing unless {@link storeDelivery} is called. A new coordinator redelivers jobs with no stored
- * outcome: {@link takeChanges}.
+ * outcome (see {@link takeChanges}).
+ *
  * Invariant: open jobs lie below `nextOffset`.
  */
 import { invariant } from '@stratalog/proto'
@@ -107,7 +109,7 @@ export class JobLedger {
 
   /** Takes a new job for delivery. There must be no records between `nextOffset` and `offset`. */
   takeNew(offset: number, lockedUntilMs: number): Job {
-    invariant(offset >= this.#nextOffset, () => `offset ${offset} was handed out, as ${this.#nextOffset} is next`)
+    invariant(offset >= this.#nextOffset, () => `offset ${offset} is below the next offset ${this.#nextOffset}`)
     const job = this.#add(newEntry(offset, lockedUntilMs))
     this.#nextOffset = offset + 1
     this.take(job, lockedUntilMs)
@@ -116,7 +118,7 @@ export class JobLedger {
 
   /** Like {@link takeNew}, for a job that must wait for others before delivery: see {@link wait}. */
   holdNew(offset: number): Job {
-    invariant(offset >= this.#nextOffset, () => `offset ${offset} was handed out, as ${this.#nextOffset} is next`)
+    invariant(offset >= this.#nextOffset, () => `offset ${offset} is below the next offset ${this.#nextOffset}`)
     this.#nextOffset = offset + 1
     return this.#add(newEntry(offset, Number.POSITIVE_INFINITY))
   }
@@ -255,8 +257,8 @@ export class JobLedger {
    * Returns the records that bring the log up to date. Any prefix of them is safe: a job not stored as done is
    * redelivered.
    *
-   * The stored end follows the last job that was done or released. Later jobs in flight are omitted, so the next
-   * coordinator sees them as new.
+   * The stored end offset is just past the last job that was done or released. Later jobs in flight are omitted, so the
+   * next coordinator sees them as new.
    */
   takeChanges(): QueueRecord[] {
     const records = this.#takePages()
@@ -273,11 +275,11 @@ export class JobLedger {
   checkInvariants(): void {
     let takenCount = 0
     for (const { offset, isTaken } of this.#jobs.values()) {
-      invariant(offset < this.#nextOffset, () => `the job at ${offset} is open and new`)
+      invariant(offset < this.#nextOffset, () => `the open job at ${offset} is not below the next offset`)
       if (isTaken) takenCount++
     }
     invariant(takenCount === this.#takenCount, () => `${takenCount} jobs are taken, ${this.#takenCount} are counted`)
-    invariant(this.#end <= this.#nextOffset, 'the stored end is ahead')
+    invariant(this.#end <= this.#nextOffset, 'the end offset to store is beyond the next offset')
   }
 
   #restore(stored: OpenJob): void {
@@ -286,13 +288,14 @@ export class JobLedger {
     else if (!isFinishedEarly(stored) && isPassed) {
       if (this.#add(restoredJob(stored)).isTaken) this.#takenCount++
     }
-    // A partial save lacks its end record. The job is new, and must not become open when a later end is stored.
+    // An interrupted save stored this page without its end record. The job is new, so rewrite the page; otherwise
+    // it would become open when a later end offset is stored.
     else this.#changedPages.add(pageOf(stored.offset))
   }
 
   #takePages(): QueueRecord[] {
     const records: QueueRecord[] = []
-    // Ascending order, because the earliest job of a key is done first.
+    // Write pages in ascending order, so that a partial save never finishes a later job of a key before an earlier one.
     for (const page of [...this.#changedPages].sort((a, b) => a - b)) {
       const jobs = [...(this.#pages.get(page) ?? [])].filter(({ offset }) => offset < this.#end).map(storedJob)
       for (const offset of this.#early.get(page) ?? []) jobs.push(finishedEarly(offset))
@@ -349,7 +352,7 @@ export class JobLedger {
     this.#deadlines.schedule(entry)
   }
 
-  /** Marks the state of a job to be stored, which also covers the jobs before it. */
+  /** Marks a job's page for the next save, and advances the end offset past the job. */
   #changed(offset: number): void {
     this.#changedPages.add(pageOf(offset))
     if (offset < this.#end) return

@@ -1,4 +1,6 @@
-/** The options of a job, parsed from its headers. An invalid value counts as unset, and the last of repeated headers counts. */
+/**
+ * The options of a job, parsed from its headers. Invalid values are ignored. If a header repeats, the last one wins.
+ */
 import { JOB_HEADERS } from '@stratalog/proto'
 import { PRIORITIES, type Priority } from './priorities.ts'
 import type { JobContent } from './queue-types.ts'
@@ -38,7 +40,8 @@ export function optionsOf({ headers }: JobContent, topic: string | null): JobOpt
     setOption(options, key, value?.toString() ?? '')
   }
   if (options?.isRedriven && topic !== null) {
-    // A job that was copied to another queue is an ordinary job there: its group may not exist, and all others would skip it.
+    // Ignore the target group of a job that was copied to another queue, because that group may not exist there and all
+    // other groups would skip the job.
     const redrivenIn = headers.findLast(({ key }) => key === JOB_HEADERS.redriven)?.value?.toString()
     if (redrivenIn !== topic) options.onlyGroup = null
   }

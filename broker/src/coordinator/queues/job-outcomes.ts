@@ -65,7 +65,9 @@ export class JobOutcomes {
     }
   }
 
-  /** Completes the jobs of a committed transaction, and unstages those of an aborted one. See {@link StagedJobs.end}. */
+  /**
+   * Completes the jobs of a committed transaction, and unstages those of an aborted one. See {@link StagedJobs.end}.
+   */
   endStaged(producerId: number, raisedEpoch: number, outcome: Marker['outcome']): void {
     for (const { known, isDone, postponed } of this.#staged.end(producerId, raisedEpoch, outcome)) {
       if (isDone) this.#completedCount++

@@ -1,4 +1,6 @@
-/** Combines the queue's rules, the group's bindings and a job's own options into the decisions about that job. */
+/**
+ * Derives a job's routing, expiry, attempt limit and backoff from the queue's rules, the bindings and its own options.
+ */
 import { compileBindings } from './bindings.ts'
 import { type JobOptions, optionsOf } from './job-options.ts'
 import type { GroupControls, JobContent, QueueRules } from './queue-types.ts'
@@ -42,7 +44,7 @@ export class JobPolicy {
     return this.#matches === null || this.#matches(content)
   }
 
-  /** ms since 1970; Infinity = never. */
+  /** The job's expiry time in ms since 1970; Infinity = never. */
   expiryMs(timestampMs: number, options: JobOptions | null): number {
     if (options === null) return timestampMs + this.rules.ttlMs
     if (options.isRedriven) return Number.POSITIVE_INFINITY

@@ -3,14 +3,14 @@ import type { Delivery } from './queue-types.ts'
 import type { Claim, WaitingWorkers } from './waiting-workers.ts'
 
 export interface JobSupply {
-  /** False if keys, bindings or a rate limit may hold back some of the available jobs. Then workers take turns job by job. */
+  /** False if keys, bindings or a rate limit may block some available jobs. Jobs are then assigned round-robin. */
   readonly isCountExact: boolean
   availableCount(partitions: Claim['partitions']): number
   /** Null if no job is available for the claim. */
   next(claim: Claim): Delivery | null
 }
 
-/** @param given receives the deliveries of each claim. */
+/** Assigns the available jobs to the waiting claims. @param given receives the deliveries of each claim. */
 export function serve(line: WaitingWorkers, given: Map<Claim, Delivery[]>, supply: JobSupply): void {
   let place = 0
   for (let claim = line.at(place); claim !== null; claim = line.at(place)) {

@@ -145,7 +145,7 @@ export class JobTransitions {
   /** Offers a waiting job that is due to the workers, as soon as it is saved and loaded. */
   repeat(known: KnownJob): void {
     const { open, keyed, isolation, redeliveries } = this.#options
-    // The job becomes due again when its restored content is read, or when its key's turn comes.
+    // The job becomes due again when its restored content is read, or when it becomes the first job of its key.
     if (known.timestampMs === null || keyed?.mayRepeat(known) === false) return
     if (!known.isSaved) known.isDue = true
     else if (known.content === null) open.load(known)
@@ -160,7 +160,7 @@ export class JobTransitions {
     return isStaged
   }
 
-  /** @param comesFirst whether new jobs wait for it; false for a job that keeps failing. */
+  /** Delays the redelivery until the next save. @param comesFirst whether new jobs wait too; false for a retry. */
   #holdUntilSaved(known: KnownJob, comesFirst: boolean): void {
     const { partition } = known
     known.isSaved = false

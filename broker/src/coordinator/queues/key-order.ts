@@ -59,7 +59,8 @@ function overtakes(added: KeyedJob, other: KeyedJob, partitionCount: number): bo
   if (added.known.partition === other.known.partition) return false
   if (added.hasBegun !== other.hasBegun) return added.hasBegun
   if (added.timestampMs !== other.timestampMs) return added.timestampMs < other.timestampMs
-  // A producer moves a key to its current partition when it learns of added partitions, and never back.
+  // On a timestamp tie, the key's current partition is the later one, because producers switch to it when they learn
+  // of added partitions and never switch back.
   const present = partitionForKey(Buffer.from(added.key!, 'latin1'), partitionCount)
   if (added.known.partition === present) return false
   return other.known.partition === present || added.known.partition < other.known.partition

@@ -4,8 +4,7 @@
  * ```
  *  admitted ─► waits for its key ─► ready (lanes) ─► begun ─► finished and saved: the key's next job is ready
  * ```
- * After a failover the keys of the open jobs are unknown, so no job is first for its key until
- * {@link KeyedJobs.endRestore}.
+ * After a failover the keys of the open jobs are unknown, so none is delivered until {@link KeyedJobs.endRestore}.
  */
 import type { AfterSave } from './after-save.ts'
 import { keyOf, sizeOf } from './job-content.ts'
@@ -44,7 +43,7 @@ export class KeyedJobs {
     return this.#restored === null
   }
 
-  /** Adds a new job, which its ledger holds. */
+  /** Adds a new job, which must already be open in its ledger. */
   admit(known: KnownJob, content: JobContent): void {
     const member = this.#memberOf(known, content, false)
     const former = this.#order.firstOf(member)
@@ -62,8 +61,8 @@ export class KeyedJobs {
   }
 
   /**
-   * Completes the restore once all restored jobs are added or finished. @returns false while a finished job is not
-   * saved.
+   * Completes the restore once all restored jobs are added or finished.
+   * @returns false, without completing it, while a finished job is not saved yet.
    */
   endRestore(): boolean {
     if (this.#unsavedEndCount > 0) return false

@@ -2,8 +2,8 @@
  * Selects the next undelivered job of a by-key queue, and admits as many new jobs as that choice needs.
  *
  * An earlier job of the same key may lie in another partition. So with several partitions a job is selected only when
- * - the ends of all partitions were queried after it was admitted (a confirmation), and
- * - each partition is admitted up to that end, or beyond the job's timestamp and a lookahead.
+ * - the end offsets of all partitions were queried after it was admitted (a confirmation), and
+ * - each partition's jobs are admitted up to that end offset, or past both the job's timestamp and a lookahead.
  */
 import type { Backlog } from './backlog.ts'
 import type { KeyedJob } from './key-order.ts'
@@ -87,7 +87,10 @@ export class KeyedSelection {
     }
   }
 
-  /** The earliest of the partitions' first jobs. If its partition is full, only a job without a key may pass it. */
+  /**
+   * The earliest of the partitions' first jobs. If its partition is at the open-job limit, only a keyless job is
+   * returned.
+   */
   #nextToAdmit(): NewJob | null {
     const { open, backlog } = this.#options
     let earliest: NewJob | null = null

@@ -10,8 +10,8 @@ import { type KnownJob, placeOf } from './waiting-workers.ts'
 /** Limit on open jobs per partition. Above it, no new job of that partition is opened. */
 const OPEN_COUNT_MAX = 10_000
 /**
- * The limit for by-key queues. It is higher because many jobs may wait for a few and block those behind them. Each
- * takes about 500 bytes of memory.
+ * The limit for by-key queues. It is higher because many jobs may be waiting for a few slow keys, and at the limit they
+ * block the jobs of other keys. Each open job takes about 500 bytes of memory.
  */
 const OPEN_BY_KEY_COUNT_MAX = 200_000
 /** Size limit of the content cache. Contents that do not fit are read from the log again when needed. */
@@ -52,7 +52,7 @@ export class OpenJobs {
     for (const jobs of this.known) yield* jobs.values()
   }
 
-  /** @param job its new entry in the ledger. */
+  /** Starts tracking a new job. @param job its entry in the ledger. */
   add(loaded: NewJob, job: Job): KnownJob {
     const known = knownJob(loaded.partition, job, loaded)
     this.known[loaded.partition]!.set(loaded.offset, known)
@@ -66,7 +66,10 @@ export class OpenJobs {
     known.content = null
   }
 
-  /** Caches the content if there is capacity. @param isNeeded the job is about to be delivered, so the limit does not apply. */
+  /**
+   * Caches the content if there is capacity. @param isNeeded the job is about to be delivered, so the limit does not
+   * apply.
+   */
   keep(known: KnownJob, content: JobContent, isNeeded: boolean): void {
     const bytes = sizeOf(content)
     if (known.content !== null || (this.#keptBytes + bytes > KEPT_BYTES_MAX && !isNeeded)) return
@@ -109,14 +112,17 @@ export class OpenJobs {
     for (const [partition, ledger] of this.ledgers.entries()) {
       ledger.checkInvariants()
       const known = this.known[partition]!
-      invariant(known.size === ledger.openCount, () => `${known.size} jobs are known, ${ledger.openCount} are open`)
+      invariant(known.size === ledger.openCount, () => `${known.size} jobs are tracked, ${ledger.openCount} are open`)
       for (const { job, content, worker } of known.values()) {
-        invariant(ledger.find(job.offset) === job, () => `the job at ${job.offset} is known, and not open`)
+        invariant(
+          ledger.find(job.offset) === job,
+          () => `the job at ${job.offset} is tracked but not open in its ledger`,
+        )
         invariant(worker === null || job.isTaken, () => `a worker has the job at ${job.offset}, which is not taken`)
         if (content !== null) keptBytes += sizeOf(content)
       }
     }
-    invariant(keptBytes === this.#keptBytes, () => `${keptBytes} bytes are kept, ${this.#keptBytes} are counted`)
+    invariant(keptBytes === this.#keptBytes, () => `${keptBytes} bytes are cached, ${this.#keptBytes} are counted`)
   }
 }
 

@@ -88,7 +88,10 @@ export interface DispatchEffects {
   readonly discarded: readonly DeadJob[]
   /** Jobs that are due for redelivery and whose content must be read from the log again. */
   readonly missing: readonly JobPlace[]
-  /** If not null, the owner queries the ends of all partitions, for `isBehind`, and then passes this ticket to `confirmOrder`. */
+  /**
+   * If not null, the owner must query the end offsets of all partitions, which updates `isBehind`, and then pass this
+   * ticket to `confirmOrder`.
+   */
   readonly confirmation: number | null
 }
 
@@ -104,13 +107,16 @@ export interface WorkerOptions {
   /** Whether its jobs are released when it disconnects. Otherwise they are released only when their locks expire. */
   readonly isBound: boolean
   /**
-   * Whether its process may also hold jobs as another worker, so that a lost job may not have been the only one.
+   * Whether its process may also run other workers. If so, a job that it loses is not assumed to have caused the crash.
    * Default: false.
    */
   readonly mayHoldOthers?: boolean
   /** Whether it is an exclusive worker, of which only one receives jobs at a time. */
   readonly isExclusive?: boolean
-  /** Called when a job fails while this worker holds it. If false, the job is finished without a dead letter. Default: true. */
+  /**
+   * Called when a job fails while this worker holds it. If false, the job is finished without a dead letter. Default:
+   * true.
+   */
   readonly mayDeadLetter?: () => boolean
   /** Default: unlimited. */
   readonly budget?: DeliveryBudget
@@ -161,12 +167,12 @@ export interface JobQuery {
   /** Null = any. */
   readonly state: JobState | null
   readonly count: number
-  /** `next` of the previous page; null for the first page. */
+  /** The `next` value of the previous page; null for the first page. */
   readonly after: JobPlace | null
 }
 
 export interface JobPage {
-  /** By partition and offset. There may be fewer than requested, or none, although more follow. */
+  /** Sorted by partition and offset. A page may be short or empty even if more pages follow. */
   readonly jobs: readonly JobStatus[]
   /** Null on the last page. */
   readonly next: JobPlace | null

@@ -1,8 +1,9 @@
 /**
  * A sliding-window rate limit on deliveries.
  *
- * Invariant: if every {@link RateLimiter.spend} waits for {@link RateLimiter.nextAllowedMs}, no interval of `periodMs` has more than `max`.
- * Deliveries within 1/1,000 of the period share an entry with the time of the latest, which bounds the memory and can only delay.
+ * Invariant: if every {@link RateLimiter.spend} waits for {@link RateLimiter.nextAllowedMs}, no interval of `periodMs`
+ * has more than `max` deliveries. Deliveries within 1/1,000 of the period share one entry, which expires with the
+ * latest of them. This bounds the memory, and can only make the limit stricter.
  */
 
 export interface RateLimit {

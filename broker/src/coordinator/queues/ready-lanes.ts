@@ -7,7 +7,7 @@ import type { KeyedJob } from './key-order.ts'
 import { HIGHEST_FIRST, PRIORITY_COUNT, PriorityTurns } from './priorities.ts'
 import { type Claim, isIn } from './waiting-workers.ts'
 
-/** Jobs that are no longer ready stay in their lanes until they reach the front, or until there are this many. */
+/** Removed jobs are deleted lazily: at the front of their lane, or when they outnumber the ready jobs by this many. */
 const STALE_COUNT_MAX = 10_000
 
 export class ReadyLanes {

@@ -79,7 +79,7 @@ export class RestoredJobs {
     }
   }
 
-  /** Continues once the urgent jobs are read or finished. */
+  /** Starts reading a partition's other jobs once its urgent ones are read or finished, and completes the restore. */
   advance(): void {
     if (this.#isOver) return
     const { open, keyed } = this.#options

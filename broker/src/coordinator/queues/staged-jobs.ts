@@ -3,7 +3,7 @@
  *
  * ```
  *  taken ── staged ─┬─ committed ─► done
- *                   └─ aborted ───► taken as before; a result or lock expiry from the meantime takes effect now
+ *                   └─ aborted ───► taken as before; a deferred result or lock expiry now takes effect
  * ```
  * Invariant: no coordinator redelivers the job until the transaction's outcome is known, so the job has one outcome.
  * Invariant: a job is staged by one transaction at a time.
@@ -69,7 +69,8 @@ export class StagedJobs {
   }
 
   /**
-   * Restores jobs staged under a previous coordinator; their workers are unknown. @param open by partition and offset.
+   * Restores jobs staged under a previous coordinator; their workers are unknown.
+   * @param open the open jobs by partition and offset.
    */
   restore({ transaction, jobs }: JobStaging, open: ReadonlyArray<ReadonlyMap<number, KnownJob>>): void {
     for (const { partition, offsets } of jobs) {
@@ -99,7 +100,7 @@ export class StagedJobs {
     return true
   }
 
-  /** Returns the transactions abandoned since the last call that block jobs. */
+  /** Returns the transactions whose workers have given up a staged job since the last call. They block that job. */
   takeAbandoned(): readonly TransactionId[] {
     return this.#abandoned.splice(0)
   }

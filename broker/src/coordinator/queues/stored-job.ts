@@ -19,9 +19,15 @@ export interface Job {
   readonly isTaken: boolean
   /** The lock expiry if the job is taken, else the earliest redelivery time; ms since 1970. */
   readonly deadlineMs: number
-  /** How often it was lost together with other jobs of a worker since its last result, up to {@link SUSPECT_CRASH_COUNT}. */
+  /**
+   * The number of times since its last result that it was lost together with other jobs of a worker, up to
+   * {@link SUSPECT_CRASH_COUNT}.
+   */
   readonly crashCount: number
-  /** Set while its delivery is stored. If the job is not taken, that delivery was in flight when the previous coordinator stopped. */
+  /**
+   * Set while its delivery is stored. If the job is not taken, that delivery was in flight when the previous
+   * coordinator stopped.
+   */
   readonly storedDelivery: DeliveryKind | null
 }
 
@@ -36,7 +42,9 @@ const PREFETCHED = 8
 const FINISHED_EARLY = 16
 const FLAGS_END = 32
 
-/** Omits the delivery in flight unless it is marked as stored, because a coordinator failure is not the job's fault. */
+/**
+ * Does not count the delivery in flight unless it is marked as stored, so that a failover does not use up an attempt.
+ */
 export function storedJob(job: Job): OpenJob {
   const { offset, isTaken, deadlineMs, crashCount, storedDelivery } = job
   const attempts = countedAttempts(job)

@@ -1,4 +1,6 @@
-/** Holds deliveries back until they are saved, so that their attempts count even if the broker crashes with the worker. */
+/**
+ * Holds deliveries back until they are saved, so that their attempts count even if the broker crashes with the worker.
+ */
 import type { AfterSave } from './after-save.ts'
 import type { OpenJobs } from './open-jobs.ts'
 import type { Delivery } from './queue-types.ts'
@@ -43,7 +45,10 @@ export class UnsentDeliveries {
     return batches.flatMap(({ deliveries }) => deliveries.flatMap((delivery) => this.#unsent(delivery) ?? []))
   }
 
-  /** Sends the deliveries that are saved; their locks begin now. @param refund is called for jobs that were finished meanwhile. */
+  /**
+   * Sends the deliveries that are saved, and starts their lock timeouts.
+   * @param refund returns a claim's credit for jobs that were finished in the meantime.
+   */
   send(nowMs: number, refund: (claim: Claim, count: number) => void): void {
     for (const batch of this.#saved.splice(0)) {
       if (!this.#batches.delete(batch)) continue

@@ -3,7 +3,7 @@ import type { JobOptions } from './job-options.ts'
 import type { Delivery, JobContent, JobPlace, WorkerOptions } from './queue-types.ts'
 import type { Job } from './stored-job.ts'
 
-/** A job that was delivered, or waits for earlier jobs of its key. */
+/** The in-memory state of an open job: one that was delivered, or that waits for earlier jobs of its key. */
 export interface KnownJob {
   readonly partition: number
   readonly job: Job
@@ -29,7 +29,10 @@ export interface KnownJob {
   isQueued: boolean
   /** Whether it is taken, but its worker receives it only after the next save. */
   isUnsent: boolean
-  /** These two describe the last delivery: see crash-isolation.ts. */
+  /**
+   * Whether the last delivery was prefetched, and whether its worker may have held other jobs too. See
+   * crash-isolation.ts.
+   */
   isPrefetched: boolean
   hadNeighbours: boolean
   /** See JobStatus. */
@@ -68,7 +71,7 @@ export class Worker {
 
 export class WaitingWorkers {
   readonly #line: Claim[] = []
-  /** The active one among the exclusive workers. */
+  /** The exclusive worker that currently receives jobs. */
   #onlyWorker: Worker | null = null
 
   get count(): number {

@@ -26,7 +26,7 @@ test('the epoch of a member changes with its partitions only', () => {
   assert.equal(members.assign('m', [{ ...ORDERS, partitionCount: 3 }])!.epoch, 2)
 })
 
-test('a member that is silent or has left must join again', () => {
+test('a member that has timed out or left must rejoin', () => {
   const members = new ShareMembers(LIMITS)
   members.heartbeat(beat('silent'), 0)
   members.heartbeat(beat('left'), 500)
@@ -38,7 +38,7 @@ test('a member that is silent or has left must join again', () => {
   assert.equal(codeOf(members.heartbeat(beat('silent', 1), 1001)), 'UNKNOWN_MEMBER_ID')
 })
 
-test('what a member cannot be is refused, and changes nothing', () => {
+test('an invalid heartbeat is rejected and changes nothing', () => {
   const members = new ShareMembers(LIMITS)
   assert.equal(codeOf(members.heartbeat(beat('m', -2), 0)), 'INVALID_REQUEST')
   assert.equal(codeOf(members.heartbeat(beat('m', 0, { topics: [] }), 0)), 'INVALID_REQUEST')

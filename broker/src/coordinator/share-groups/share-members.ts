@@ -116,7 +116,7 @@ export class ShareMembers {
     return changed
   }
 
-  /** Replaces the deadline that its last heartbeat has set. */
+  /** Overrides the session deadline set by the member's last heartbeat. */
   expireAt(memberId: string, deadlineMs: number): void {
     const member = this.#members.get(memberId)
     if (member !== undefined) this.#members.set(memberId, { ...member, deadlineMs })
@@ -141,7 +141,10 @@ export class ShareMembers {
       return new StratalogError('FENCED_MEMBER_EPOCH', text)
     }
     if (former === undefined && this.#members.size >= this.#limits.groupSizeMax) {
-      return new StratalogError('GROUP_MAX_SIZE_REACHED', `group ${groupId} has ${this.#members.size} members already`)
+      return new StratalogError(
+        'GROUP_MAX_SIZE_REACHED',
+        `group ${groupId} has reached its limit of ${this.#members.size} members`,
+      )
     }
     const defaults = { topicPattern: '', assignor: '', rebalanceTimeoutMs: 0, sessionTimeoutMs: 0 }
     const subscription = { ...defaults, topics: topics ?? [], rack: rack ?? '', clientId }
@@ -158,7 +161,7 @@ function invalidFieldOf({ groupId, memberId, memberEpoch, topics, rack }: ShareH
   if (groupId.trim() === '') return invalid('group_id', 'must not be blank')
   if (rack?.trim() === '') return invalid('rack_id', 'must be null or not blank')
   if (memberEpoch < LEAVE_EPOCH) {
-    return invalid('member_epoch', `is ${memberEpoch}; it must be -1, 0 or one that was received`)
+    return invalid('member_epoch', `is ${memberEpoch}; it must be -1, 0 or the last epoch received`)
   }
   const lacksTopics = memberEpoch === JOIN_EPOCH && (topics === null || topics.length === 0)
   return lacksTopics ? invalid('subscribed_topic_names', 'must name a topic when a member joins') : null

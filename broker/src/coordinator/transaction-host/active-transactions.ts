@@ -19,12 +19,12 @@ import type { Result } from '../transactions/transaction-requests.ts'
 import type { TransactionShard } from '../transactions/transaction-shard.ts'
 import type { Marker } from '../transactions/transaction-types.ts'
 
-/** A request to the transactions. It must be synchronous. */
+/** A synchronous operation on the shard's transactions. */
 export type TransactionCommand<Response> = (shard: TransactionShard, nowMs: number) => Result<Response>
 
 /** The partition operations that a coordinator needs in addition to its log. */
 export interface TransactionStorage {
-  /** Bytes of the log. */
+  /** The size of the log in bytes. */
   readonly logBytes: number
   /** Deletes the log below an offset on all replicas. */
   deleteBelow(offset: number): Promise<void>
@@ -40,7 +40,7 @@ export interface ActiveTransactionsOptions {
   readonly newProducerIds: (count: number) => Promise<readonly number[]>
   /** Sends the markers of committed decisions to their participants. */
   readonly send: (markers: readonly Marker[], from: ActiveTransactions) => void
-  /** A batch was not committed, so the state in memory is invalid. Called once. */
+  /** Called once if a batch was not committed, which invalidates the in-memory state. */
   readonly onFailed: (error: StratalogError) => void
   /** Minimum log size before the live records are rewritten. */
   readonly logBytesMin: number
@@ -93,12 +93,15 @@ export class ActiveTransactions {
     while (this.#options.shard.freshIdCount < count && this.#ended === null) await this.#refillIds()
   }
 
-  /** Resolves when the command's records and those before them are committed. Errors: the command's, OVERLOADED, those of {@link end}. */
+  /**
+   * Resolves when the command's records and all earlier ones are committed. Errors: the command's, OVERLOADED, those of
+   * {@link end}.
+   */
   async run<Response>(command: TransactionCommand<Response>): Promise<Response> {
     if (this.#ended !== null) throw this.#ended
     const { pendingBytes } = this.#appender
     if (pendingBytes > PENDING_BYTES_MAX) {
-      const text = `${pendingBytes} bytes of this coordinator wait to be committed; the limit is ${PENDING_BYTES_MAX}`
+      const text = `${pendingBytes} bytes are waiting to be committed on this coordinator; the limit is ${PENDING_BYTES_MAX}`
       throw new StratalogError('OVERLOADED', text)
     }
     const result = command(this.#options.shard, this.#time.nowMs())
@@ -112,7 +115,7 @@ export class ActiveTransactions {
     return result.response
   }
 
-  /** Commits the commands that `work` runs synchronously in one batch. */
+  /** Runs `work`, and commits all commands that it issues synchronously in one batch. */
   together<Answer>(work: () => Answer): Answer {
     const flush = this.#appender.gather()
     try {
@@ -153,7 +156,7 @@ export class ActiveTransactions {
     void this.#maybeRewrite()
   }
 
-  /** Errors are logged: the next request or tick tries again. */
+  /** Allocates more producer ids. Never rejects, because the next request or tick tries again. */
   #refillIds(): Promise<void> {
     const { shard, newProducerIds, logger } = this.#options
     this.#refill ??= newProducerIds(FRESH_ID_COUNT)

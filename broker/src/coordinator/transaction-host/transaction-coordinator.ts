@@ -24,7 +24,7 @@ export interface TransactionCoordinatorOptions extends Pick<ActiveTransactionsOp
   readonly onFatal: (error: unknown) => void
 }
 
-/** Limit on spare ids kept for partitions that do not need them yet. */
+/** Limit on the producer ids kept for a partition when they were allocated while refilling another one. */
 const SPARE_ID_COUNT_MAX = 1000
 
 export function partitionOfProducer(producerId: number, partitionCount: number): number {
@@ -38,7 +38,7 @@ export function partitionOfTransactionalId(transactionalId: string, partitionCou
 export class TransactionCoordinator {
   readonly #options: TransactionCoordinatorOptions
   readonly #hosted = new HostedPartitions<ActiveTransactions>()
-  /** Producer ids that were not used, by partition. */
+  /** Allocated but unused producer ids, by partition. */
   readonly #spareIds = new Map<number, number[]>()
   /** Sends markers to their participants. */
   #send: ActiveTransactionsOptions['send'] = () => undefined
@@ -64,12 +64,12 @@ export class TransactionCoordinator {
     }
   }
 
-  /** Errors: those of TransactionPartition.active. */
+  /** Errors: those of CoordinatorPartitionBase.active. */
   activeOf(producerId: number): ActiveTransactions {
     return this.#activeIn(this.#partitionCount === 0 ? null : partitionOfProducer(producerId, this.#partitionCount))
   }
 
-  /** Errors: those of TransactionPartition.active. */
+  /** Errors: those of CoordinatorPartitionBase.active. */
   activeOfId(transactionalId: string): ActiveTransactions {
     const count = this.#partitionCount
     return this.#activeIn(count === 0 ? null : partitionOfTransactionalId(transactionalId, count))

@@ -86,7 +86,7 @@ class LoadedTransactions implements ReplicatedState {
     for (const { baseOffset, endOffset, records } of batches) {
       for (const { key, value } of records) {
         if (key === null) {
-          throw new StratalogError('CORRUPT_MESSAGE', `the batch at offset ${baseOffset} holds a record without a key`)
+          throw new StratalogError('CORRUPT_MESSAGE', `the batch at offset ${baseOffset} has a record without a key`)
         }
         this.shard.apply(decodeTransactionRecord(key, value))
       }

@@ -95,7 +95,7 @@ export class Decisions {
     if (!isKnown) return fenced(transaction, nextEpoch)
     const error = outcome === 'commit' && isAbandoned ? new StratalogError('TRANSACTION_ABORTED') : null
     const markers = isCommitted ? [] : producer.abortMarkers(producerEpoch, distinctParticipants(participants))
-    // A client with a later epoch received it in an earlier response.
+    // This retry is stale: the client has already received its next epoch in an earlier response.
     if (!isLast) return { records: [], response: { error, next: null }, markers }
     return this.answer(producer, { records: [], markers, error }, nowMs)
   }
@@ -128,13 +128,13 @@ export class Decisions {
     const successor = this.#table.create({ ...value, registration }, nowMs)
     const named = this.#table.set(producerId, { ...value, successorId: successor.producerId })
     const created = this.#table.unchanged(successor.producerId)
-    // In the opposite order, two producers could hold the same transactional id.
+    // Retire the predecessor first. Otherwise a partial write could leave two producers with the same transactional id.
     return { successor, records: [named, created] }
   }
 
   /**
-   * Rejects a request because of something that is absent from the log. It writes a record, because another broker may
-   * be the leader by now and the rejection is valid only once that record commits.
+   * Rejects a request for a reason that a newer leader's log might disprove. It writes a no-op record, so that the
+   * rejection is sent only if this broker is still the leader and can commit it.
    */
   refuse({ producerId }: TransactionId, refusal: StratalogError): Change<StratalogError> {
     return { records: [this.#table.unchanged(producerId)], response: refusal, markers: [] }

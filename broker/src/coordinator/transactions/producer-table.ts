@@ -89,7 +89,7 @@ export class ProducerTable {
     return { type: 'producer', producerId, value }
   }
 
-  /** A record that changes nothing. Only the leader of the partition can commit it. */
+  /** A record of the producer's current state. Committing it also proves that this broker is still the leader. */
   unchanged(producerId: number): TransactionRecord {
     return { type: 'producer', producerId, value: this.#producers.get(producerId)?.value ?? null }
   }
@@ -98,7 +98,7 @@ export class ProducerTable {
   create({ principal, timeoutMs, registration = null }: NewProducer, nowMs: number): Producer {
     const producerId = this.#freshIds.pop()
     invariant(producerId !== undefined, 'there is no fresh producer id')
-    invariant(!this.#producers.has(producerId), () => `producer id ${producerId} was given out before`)
+    invariant(!this.#producers.has(producerId), () => `producer id ${producerId} is already in use`)
     const epochs = { producerEpoch: 0, committedEpoch: null, abandonedEpoch: null }
     this.set(producerId, { principal, timeoutMs, ...epochs, commits: [], successorId: null, registration })
     const producer = this.#producers.get(producerId)!
@@ -146,7 +146,7 @@ export class ProducerTable {
       invariant(isOnce, () => `a participant is in two transactions of producer ${producerId}`)
       if (registration === null || value.successorId !== null) continue
       const isFound = this.#registered.get(registration.transactionalId) === producer
-      invariant(isFound, () => `producer ${producerId} is not found by its transactional id`)
+      invariant(isFound, () => `producer ${producerId} is missing from the transactional id index`)
     }
     invariant(stateBytes === this.#stateBytes, () => `the records have ${stateBytes} bytes, not ${this.#stateBytes}`)
   }

@@ -16,7 +16,7 @@ interface Unconfirmed {
   nextMarker: Marker | null
 }
 
-/** The participants that have queried or joined the open transaction. */
+/** The participants that have joined the open transaction or queried its outcome. */
 export interface Reports {
   /** The earliest known start time of the transaction. */
   sinceMs: number
@@ -45,7 +45,10 @@ export class Producer implements Timed {
     return { producerId: this.producerId, producerEpoch: this.value.producerEpoch }
   }
 
-  /** The time at which the open transaction is aborted; Infinity = never, or only when a participant queries it. */
+  /**
+   * The time at which the open transaction times out; Infinity if there is none, or only a participant's query aborts
+   * it.
+   */
   get timeoutAtMs(): number {
     const { registration, timeoutMs } = this.value
     if (this.reports === null || registration === null || registration.joined.length === 0)
@@ -90,8 +93,9 @@ export class Producer implements Timed {
   }
 
   /**
-   * Whether a participant may have missed an earlier commit, which the next marker would make it abort. Also true if
-   * the unconfirmed and new participants together exceed the limits.
+   * Whether a transaction with these participants must wait for earlier commits to be confirmed. It must if one of them
+   * has an unconfirmed commit, which the next marker would make it abort, or if the unconfirmed and new participants
+   * together exceed the limits.
    */
   mustWaitFor(participants: readonly Participant[]): boolean {
     if (participants.some((each) => this.unconfirmedBy(each) !== null)) return true

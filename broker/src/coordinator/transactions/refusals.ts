@@ -3,22 +3,22 @@ import { StratalogError } from '@stratalog/proto'
 import type { TransactionId } from './transaction-types.ts'
 
 export function unknownTransaction({ producerId, producerEpoch }: TransactionId): StratalogError {
-  const text = `producer ${producerId} is not known, or has not come to epoch ${producerEpoch}; ask for a new producer id`
+  const text = `producer ${producerId} is unknown or has not reached epoch ${producerEpoch}; request a new producer id`
   return StratalogError.answer('UNKNOWN_PRODUCER_ID', text)
 }
 
 export function ownedByAnother({ producerId }: TransactionId): StratalogError {
-  const text = `producer ${producerId} was given to another user`
+  const text = `producer ${producerId} belongs to another user`
   return new StratalogError('TRANSACTIONAL_ID_AUTHORIZATION_FAILED', text)
 }
 
 export function fenced({ producerId, producerEpoch }: TransactionId, nextEpoch: number): StratalogError {
-  const text = `the transaction of producer ${producerId}, epoch ${producerEpoch}, ended with the other outcome, or too long ago: the next epoch is ${nextEpoch}`
+  const text = `the transaction of producer ${producerId}, epoch ${producerEpoch}, ended with the opposite outcome or is too old to retry; the next epoch is ${nextEpoch}`
   return StratalogError.answer('PRODUCER_FENCED', text)
 }
 
 export function takenOver({ producerId, producerEpoch }: TransactionId, transactionalId: string): StratalogError {
-  const text = `another client has started with transactional.id ${JSON.stringify(transactionalId)}, or this one is out of date: it has producer ${producerId}, epoch ${producerEpoch}`
+  const text = `another client has started with transactional.id ${JSON.stringify(transactionalId)}, or this client's producer id ${producerId} and epoch ${producerEpoch} are stale`
   return StratalogError.answer('PRODUCER_FENCED', text)
 }
 

@@ -47,7 +47,7 @@ class Ledger extends TestCoordinator {
   }
 }
 
-test('what has joined is committed, also after a change of leaders', () => {
+test('a transaction commits at the participants that joined, also after a leader change', () => {
   const ledger = new Ledger()
   const first = ledger.register()
   assert.equal(first.producerEpoch, 0)
@@ -75,7 +75,7 @@ test('a partition joins once, with one record', () => {
   assert.equal(ledger.log.length, length)
 })
 
-test('who starts with the same id takes over: the former client is fenced, and what it had open is aborted', () => {
+test('a new client with the same transactional id fences the old one and aborts its transaction', () => {
   const ledger = new Ledger()
   const former = ledger.register()
   ledger.join(former, partition(0), group('g'))
@@ -97,7 +97,7 @@ test('who starts with the same id takes over: the former client is fenced, and w
   ledger.finish(later, 'commit')
 })
 
-test('while nothing can be written, clients that start again and again use up no epochs', () => {
+test('repeated registrations use up no epochs while nothing can be written', () => {
   const ledger = new Ledger()
   const first = ledger.register()
   for (let attempt = 0; attempt < 100; attempt++) {
@@ -124,7 +124,7 @@ test('a client that has seen an error continues with the next epoch, however oft
   assert.deepEqual(ledger.register(third), { ...first, producerEpoch: 3 })
 })
 
-test('an end that comes again has the same answer, and changes nothing of the next transaction', () => {
+test('a retried end request gets the same response and does not affect the next transaction', () => {
   const ledger = new Ledger()
   const first = ledger.register()
   ledger.join(first, partition(0))
@@ -140,14 +140,14 @@ test('an end that comes again has the same answer, and changes nothing of the ne
   refused(ledger.tryFinish(first, 'abort'), 'PRODUCER_FENCED')
 })
 
-test('a commit of nothing is refused, an abort of nothing is done', () => {
+test('an empty transaction can be aborted but not committed', () => {
   const ledger = new Ledger()
   const first = ledger.register()
   answered(ledger.tryFinish(first, 'commit'), 'INVALID_TXN_STATE')
   assert.equal(ledger.finish(first, 'abort').producerEpoch, 1)
 })
 
-test('a transaction that takes too long is aborted where it has joined, and its client may continue', () => {
+test('a timed-out transaction is aborted at its participants, and its client may continue', () => {
   const ledger = new Ledger()
   const first = ledger.register(null, { timeoutMs: 5000 })
   ledger.nowMs += 60_000
@@ -173,7 +173,7 @@ test('a new leader restarts the timeouts of open transactions, as its clock may 
   assert.equal(outcomeOf(ledger.ask(first, partition(0), { ageMs: 5000 })), 'abort')
 })
 
-test('a participant that may not know of the last commit joins once it does', () => {
+test('a participant can join only after it has confirmed the previous commit', () => {
   const ledger = new Ledger()
   const first = ledger.register()
   ledger.join(first, partition(0), partition(1))

@@ -140,8 +140,8 @@ export class RegisteredProducers {
   }
 
   /**
-   * Classifies the id and epoch that a client reports. It is `behind` if it has not received its next id, because its
-   * last transaction was aborted for it or this request is a retry.
+   * Classifies the id and epoch that a client reports. The client is `behind` if it has not received its next id, because
+   * the coordinator aborted its last transaction or because this request is a retry.
    */
   #standOf(known: TransactionId, producer: Producer, transactionalId: string): 'current' | 'behind' | 'fenced' {
     const { alias, renewedFrom } = producer.value.registration!
@@ -167,7 +167,7 @@ export class RegisteredProducers {
     const firstEpoch = isTakenOver ? nextEpoch : value.registration!.firstEpoch
     const renewedFrom = known !== null && isSame(known, value.registration!.alias) ? known : null
     const registration = { transactionalId, firstEpoch, joined: [], alias: null, renewedFrom }
-    // No participant will query the transaction that ends here, and the next transaction is not aborted.
+    // Clear `abandonedEpoch`. No participant will query the transaction that ends here, and the next one is not aborted.
     const change = { principal, timeoutMs, registration, abandonedEpoch: null }
     if (!isUsedUp) return this.#decisions.abandon(producer, change)
     return { records: [this.#table.set(producerId, { ...value, ...change })], markers: [] }

@@ -73,7 +73,7 @@ function sorted(record: TransactionRecord): TransactionRecord {
   return { ...record, value }
 }
 
-test('records come back as they were', () => {
+test('records round-trip', () => {
   fc.assert(
     fc.property(record, (before) => {
       const { key, value } = encodeTransactionRecord(before)
@@ -94,7 +94,7 @@ function refusal(key: Uint8Array, value: Uint8Array | null): TransactionRecordEr
   assert.fail('the record is read')
 }
 
-test('a record of a newer release is refused with what to do', () => {
+test('a record of a newer release is rejected with a hint', () => {
   const { key, value } = encodeTransactionRecord({ type: 'producer', producerId: 5, value: null })
   assert.equal(value, null)
   const newer = refusal(key, Buffer.from('\u0002{}'))
@@ -104,7 +104,7 @@ test('a record of a newer release is refused with what to do', () => {
   assert.equal(refusal(Buffer.from('\u0009{}'), null).code, 'TRANSACTION_RECORD_TOO_NEW')
 })
 
-test('damaged bytes are refused by name', () => {
+test('corrupt records are rejected with a specific error', () => {
   fc.assert(
     fc.property(record, fc.nat(), fc.nat(255), fc.boolean(), (before, place, byte, isKey) => {
       const { key, value } = encodeTransactionRecord(before)

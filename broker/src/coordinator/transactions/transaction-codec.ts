@@ -16,18 +16,18 @@ const PARTITION_MAX = 0x7fff_ffff
 const SEQUENCE_MAX = 0x7fff_ffff
 
 export type TransactionRecordErrorCode =
-  /** The bytes match the format of no release. */
+  /** The bytes are not a valid record in any release. */
   | 'TRANSACTION_RECORD_CORRUPT'
   /** Written by a newer release. */
   | 'TRANSACTION_RECORD_TOO_NEW'
 
 const HINTS: Readonly<Record<TransactionRecordErrorCode, string>> = {
   TRANSACTION_RECORD_CORRUPT:
-    'This replica of the partition of __transaction_state is corrupt. The other replicas are unaffected; rebuild it from them.',
+    'This replica of the __transaction_state partition is corrupt. The other replicas are unaffected; rebuild it from them.',
   TRANSACTION_RECORD_TOO_NEW: 'Start this broker with the release that the other brokers run; nothing was removed.',
 }
 
-/** The replica that finds such a record can no longer coordinate transactions. */
+/** The error for an unreadable record of `__transaction_state`. The replica then stops coordinating transactions. */
 export class TransactionRecordError extends Error {
   override readonly name = 'TransactionRecordError'
   readonly code: TransactionRecordErrorCode
@@ -53,7 +53,7 @@ interface StoredParticipants {
 const stored = {
   partitions: v
     .record(list(wholeNumber(0, PARTITION_MAX), 1))
-    .assert((topics) => Object.keys(topics).every((id) => /^[0-9a-f]{32}$/.test(id)), 'not an id of a topic'),
+    .assert((topics) => Object.keys(topics).every((id) => /^[0-9a-f]{32}$/.test(id)), 'invalid topic id'),
   groups: list(v.string()),
 }
 

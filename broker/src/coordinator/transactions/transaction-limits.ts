@@ -1,4 +1,4 @@
-/** Limits of requests about transactions. Errors name the field, its value and the limit. */
+/** Validates transaction requests against their limits. Errors name the field, its value and the limit. */
 import { StratalogError } from '@stratalog/proto'
 import { TRANSACTION_EPOCH_MAX } from '@stratalog/proto/records'
 import { checkGroupId } from '../consumer-groups/group-limits.ts'
@@ -35,11 +35,11 @@ export function checkRoom(
   { producerCountMax }: TransactionConfig,
 ): StratalogError | null {
   if (size + count > producerCountMax) {
-    const text = `this coordinator has ${size} producers of transactions, and count is ${count}; it may have ${producerCountMax}`
+    const text = `this coordinator has ${size} transactional producers and ${count} more were requested; the limit is ${producerCountMax}`
     return new StratalogError('OVERLOADED', text, { metadata: { field: 'count', limit: String(producerCountMax) } })
   }
   if (count <= freshIdCount) return null
-  return new StratalogError('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is getting producer ids')
+  return new StratalogError('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is allocating producer ids')
 }
 
 /** Errors: INVALID_REQUEST, INVALID_TRANSACTION_TIMEOUT. */
@@ -71,7 +71,7 @@ export function checkTransaction({ producerId, producerEpoch }: TransactionId): 
 
 export function checkParticipants(participants: readonly Participant[]): StratalogError | null {
   if (participants.length > PARTICIPANT_COUNT_MAX) {
-    const text = `a transaction has ${participants.length} partitions and groups; it may have ${PARTICIPANT_COUNT_MAX}`
+    const text = `a transaction has ${participants.length} partitions and groups; the limit is ${PARTICIPANT_COUNT_MAX}`
     return invalid('partitions', text, PARTICIPANT_COUNT_MAX)
   }
   let groupCount = 0
@@ -84,11 +84,15 @@ export function checkParticipants(participants: readonly Participant[]): Stratal
     idBytes += Buffer.byteLength(participant.groupId)
   }
   if (idBytes > GROUP_ID_BYTES_MAX) {
-    const text = `the group ids of a transaction have ${idBytes} bytes; they may have ${GROUP_ID_BYTES_MAX}`
+    const text = `the group ids of a transaction have ${idBytes} bytes; the limit is ${GROUP_ID_BYTES_MAX}`
     return invalid('group_ids', text, GROUP_ID_BYTES_MAX)
   }
   if (groupCount <= GROUP_COUNT_MAX) return null
-  return invalid('group_ids', `a transaction has ${groupCount} groups; it may have ${GROUP_COUNT_MAX}`, GROUP_COUNT_MAX)
+  return invalid(
+    'group_ids',
+    `a transaction has ${groupCount} groups; the limit is ${GROUP_COUNT_MAX}`,
+    GROUP_COUNT_MAX,
+  )
 }
 
 function isWithin(value: number, min: number, max: number): boolean {

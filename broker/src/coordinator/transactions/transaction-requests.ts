@@ -27,8 +27,8 @@ export interface Change<Response> {
   /** Sent once these records and all earlier ones are committed. */
   readonly response: Response
   /**
-   * Sent after the same commit, and retried until the participant confirms: see TransactionShard.markerWritten. Retries
-   * of abort markers may be abandoned.
+   * Markers to send once the records are committed. They are retried until the participant confirms (see
+   * TransactionShard.markerWritten), but retries of abort markers may be abandoned.
    */
   readonly markers: readonly Marker[]
   /**
@@ -57,7 +57,7 @@ export interface Registering {
   readonly principal: string
   readonly timeoutMs: number
   /**
-   * The client's previous id and epoch. Null = it is starting, and fences any current holder of the transactional id.
+   * The client's previous id and epoch. Null for a starting client, which fences any holder of the transactional id.
    */
   readonly known: TransactionId | null
 }
@@ -122,8 +122,8 @@ export type Verdict =
   /** The participant queries again after `timeLeftMs` at the latest. */
   | { readonly kind: 'open'; readonly timeLeftMs: number }
   /**
-   * May concern an earlier transaction of the producer whose commit must come first; the participant then queries
-   * again.
+   * The marker may be the commit of an earlier transaction of the producer, which must be written first. The
+   * participant then queries again.
    */
   | { readonly kind: 'ended'; readonly marker: Marker }
 

@@ -19,7 +19,7 @@ test('a transaction is committed with one record, sent to all participants, and 
   assert.deepEqual(coordinator.log.at(-1)!.value?.commits, [])
 })
 
-test('a coordinator that is lost between decision and answer has committed: the repeated commit says so', () => {
+test('a commit that was decided before a failover is confirmed on retry', () => {
   const coordinator = new TestCoordinator()
   const first = coordinator.init()
   coordinator.end(first, 'commit', partition(0), group('g'))
@@ -34,7 +34,7 @@ test('a coordinator that is lost between decision and answer has committed: the 
   refused(coordinator.tryEnd(first, 'abort', []), 'PRODUCER_FENCED')
 })
 
-test('a decision that is lost with the coordinator was none: the repeated commit decides', () => {
+test('a decision that is lost in a failover has no effect, and the retry decides', () => {
   const coordinator = new TestCoordinator()
   const first = coordinator.init()
   coordinator.end(first, 'commit', partition(0))
@@ -81,7 +81,7 @@ test('a commit races with the abort of its timeout: the first one wins', () => {
   assert.equal(outcomeOf(coordinator.ask(quick, partition(1), { ageMs: 10_000 })), 'abort', 'it did not take part')
 })
 
-test('one transaction after the other, a thousand times, each with an epoch of its own', () => {
+test('each of a thousand consecutive transactions has its own epoch', () => {
   const coordinator = new TestCoordinator()
   let transaction = coordinator.init()
   for (let count = 0; count < 1000; count++) {
@@ -111,7 +111,7 @@ test('epochs are used up by a timeout, and the coordinator is lost: the producer
   answered(coordinator.tryEnd({ ...last, producerEpoch: 3 }, 'commit', []), 'UNKNOWN_PRODUCER_ID')
 })
 
-test('a producer that has used up its epochs while there are no fresh ids has to ask for one', () => {
+test('a producer that exhausts its epochs while no ids are available must request a new id', () => {
   const coordinator = new TestCoordinator({ producerEpochMax: 0 })
   const last = coordinator.init()
   while (coordinator.shard.freshIdCount > 0) coordinator.init()
@@ -171,7 +171,7 @@ test('a partition that cannot be reached holds up only transactions that name it
   coordinator.end(fourth, 'commit', partition(0))
 })
 
-test('an abort follows a commit at once: a participant learns of it when it has confirmed the commit', () => {
+test('an abort marker is withheld until the participant has confirmed the previous commit', () => {
   const coordinator = new TestCoordinator()
   const next = coordinator.end(coordinator.init(), 'commit', partition(0))
   const { markers } = coordinator
@@ -181,7 +181,7 @@ test('an abort follows a commit at once: a participant learns of it when it has 
   assert.deepEqual(coordinator.markers, [{ ...markers[0], producerEpoch: 2, outcome: 'abort' }])
 })
 
-test('a group that asks about a transaction hears of the commit before it first, as it would abort that', () => {
+test('a query from a group returns the previous unconfirmed commit first', () => {
   const coordinator = new TestCoordinator()
   const first = coordinator.init()
   const second = coordinator.end(first, 'commit', group('g'))
@@ -192,7 +192,7 @@ test('a group that asks about a transaction hears of the commit before it first,
   assert.equal(outcomeOf(coordinator.ask(second, group('g'), asked)), 'abort')
 })
 
-test('a member of a group is gone: its transaction is aborted at once, everywhere', () => {
+test('an abandoned transaction is aborted immediately at all participants', () => {
   const coordinator = new TestCoordinator()
   const transaction = coordinator.init({ timeoutMs: 900_000 })
   assert.deepEqual(coordinator.ask(transaction, partition(3)), { kind: 'open', timeLeftMs: 895_000 })
@@ -203,7 +203,7 @@ test('a member of a group is gone: its transaction is aborted at once, everywher
   )
 })
 
-test('what the log does not know is answered only once something is committed: another broker may lead by now', () => {
+test('a response that depends on a missing record waits for a commit, in case another broker leads', () => {
   const coordinator = new TestCoordinator()
   const unknown = { producerId: 77, producerEpoch: 3 }
   answered(coordinator.tryEnd(unknown, 'commit', []), 'UNKNOWN_PRODUCER_ID')
@@ -220,7 +220,7 @@ test('what the log does not know is answered only once something is committed: a
   assert.deepEqual(coordinator.shard.recordsOf(77), [])
 })
 
-test('an operator aborts what is open, and changes nothing of what is committed', () => {
+test('an operator can abort an open transaction, but not a committed one', () => {
   const coordinator = new TestCoordinator()
   const { shard } = coordinator
   const open = coordinator.init()
@@ -230,12 +230,12 @@ test('an operator aborts what is open, and changes nothing of what is committed'
   const next = answer.response.next!
   const last = coordinator.end(next, 'commit', partition(0))
   refused(shard.abort(next), 'INVALID_TXN_STATE', /is committed/)
-  refused(shard.abort(open), 'INVALID_TXN_STATE', /ended long ago/)
+  refused(shard.abort(open), 'INVALID_TXN_STATE', /too old to abort/)
   refused(shard.abort({ ...last, producerEpoch: 9 }), 'UNKNOWN_PRODUCER_ID')
   refused(shard.abort({ producerId: 1234, producerEpoch: 0 }), 'UNKNOWN_PRODUCER_ID')
 })
 
-test('an operator aborts the idle successor of a commit whose answer was lost: the commit is still answered', () => {
+test('a retried commit still succeeds after an operator has aborted the next, idle transaction', () => {
   const coordinator = new TestCoordinator()
   const first = coordinator.init()
   const next = coordinator.end(first, 'commit', partition(0))
@@ -243,7 +243,7 @@ test('an operator aborts the idle successor of a commit whose answer was lost: t
   assert.deepEqual(coordinator.take(coordinator.tryEnd(first, 'commit', [partition(0)])), { error: null, next: null })
 })
 
-test('the list has what is open or not known everywhere, with its age', () => {
+test('the list shows open and unconfirmed transactions with their age', () => {
   const coordinator = new TestCoordinator()
   const first = coordinator.init()
   const second = coordinator.end(first, 'commit', partition(0), partition(1))
@@ -258,7 +258,7 @@ test('the list has what is open or not known everywhere, with its age', () => {
   ])
 })
 
-test('producers are forgotten after an hour, but not while a participant may ask about a commit', () => {
+test('producers expire after an hour, but not while a commit is unconfirmed', () => {
   const coordinator = new TestCoordinator()
   const { shard } = coordinator
   const idle = coordinator.init()
@@ -280,7 +280,7 @@ test('producers are forgotten after an hour, but not while a participant may ask
   assert.deepEqual([shard.producerIds(), shard.stateBytes], [[], 0])
 })
 
-test('a producer belongs to the user who got it', () => {
+test('a producer belongs to the user that created it', () => {
   const coordinator = new TestCoordinator()
   const transaction = coordinator.init({ principal: 'User:ann' })
   for (const principal of ['User:bob', '']) {
@@ -295,7 +295,7 @@ test('errors name the field and the limit', () => {
   const request = { principal: '', count: 1, timeoutMs: 0 }
   refused(shard.init({ ...request, count: 0 }, 0), 'INVALID_REQUEST', /count is 0; it must be 1 to 100/)
   refused(shard.init({ ...request, timeoutMs: 900_001 }, 0), 'INVALID_TRANSACTION_TIMEOUT', /timeout_ms is 900001/)
-  refused(shard.init({ ...request, count: 3 }, 0), 'OVERLOADED', /it may have 2/)
+  refused(shard.init({ ...request, count: 3 }, 0), 'OVERLOADED', /the limit is 2/)
   const transaction = coordinator.init()
   const many = (count: number) => Array.from({ length: count }, (_, number) => partition(number))
   refused(coordinator.tryEnd(transaction, 'commit', many(10_001)), 'INVALID_REQUEST', /10001.*10000/)
@@ -313,7 +313,7 @@ test('errors name the field and the limit', () => {
   refused(coordinator.tryEnd(next, 'commit', [partition(10_000)]), 'CONCURRENT_TRANSACTIONS')
 })
 
-test('the largest record fits into a batch, and the estimate of its size is right to a fifth', () => {
+test('the largest record fits into a batch, and its size estimate is within 20 %', () => {
   const coordinator = new TestCoordinator()
   const bytesOf = (): number => {
     const { key, value } = encodeTransactionRecord(coordinator.log.at(-1)!)

@@ -9,9 +9,9 @@
  * immediately, and returns them with the response and the markers, which are sent once the records commit. If the
  * commit fails or leadership is lost, the owner discards the shard and rebuilds it from the committed log.
  *
- * A broker may have lost leadership without knowing it. What its log records about a transaction stays true, so it may
- * still report that. But its successor may know more, so a response that depends on something being absent from the log
- * also writes a record, which only the real leader can commit.
+ * A broker may have lost leadership without knowing it. The outcomes in its log remain valid, so it may still report
+ * them. But the new leader's log may have more records, so a response that depends on the absence of a record also
+ * writes one, which only the current leader can commit.
  */
 import { invariant } from '@stratalog/proto'
 import { Decisions } from './decisions.ts'
@@ -66,7 +66,7 @@ export class TransactionShard {
 
   /** Applies a committed record. Records of this shard's own requests are applied already. */
   apply({ producerId, value }: TransactionRecord): void {
-    invariant(!this.#isLeading, 'a leader applies its records as it makes them')
+    invariant(!this.#isLeading, 'a leader applies its records when it creates them')
     this.#table.set(producerId, value)
   }
 
@@ -80,16 +80,16 @@ export class TransactionShard {
   }
 
   /**
-   * Starts serving requests, after all committed records are applied. @returns unconfirmed markers, to be sent
-   * immediately.
+   * Starts serving requests, after all committed records are applied.
+   * @returns the unconfirmed markers, to be sent immediately.
    */
   takeLead(nowMs: number): readonly Marker[] {
-    invariant(!this.#isLeading, 'the shard leads already')
+    invariant(!this.#isLeading, 'the shard is already the leader')
     this.#isLeading = true
     const markers: Marker[] = []
     for (const producer of this.#table.values()) {
       const { producerId, value } = producer
-      // Restart their timeouts, because clocks differ between brokers.
+      // Restart the transaction timeout, because clocks differ between brokers.
       for (const participant of value.registration?.joined ?? []) producer.report(participant, nowMs)
       this.#table.startExpiry(producer, nowMs)
       producer.expect(value.commits)
@@ -163,8 +163,8 @@ export class TransactionShard {
   }
 
   /**
-   * Answers a participant's query about a transaction, and aborts it if there is no producer to wait for. The response
-   * may concern an earlier transaction of the producer whose commit the participant has not confirmed.
+   * Handles a participant's query about a transaction, and aborts the transaction if it has timed out or its producer is
+   * gone. The response may concern an earlier transaction of the producer whose commit the participant has not confirmed.
    */
   ask({ transaction, participant, ageMs, isAbandoned }: Question, nowMs: number): Change<Verdict> {
     const { producerId, producerEpoch } = transaction
@@ -218,7 +218,7 @@ export class TransactionShard {
     if (transaction.producerEpoch === producerEpoch) return { ...this.#decisions.abandon(producer), response: null }
     if (transaction.producerEpoch === committedEpoch) return notOpen(transaction, 'is committed')
     if (transaction.producerEpoch === producerEpoch - 1) return { records: [], response: null, markers: [] }
-    return notOpen(transaction, `has ended long ago: the next epoch is ${producerEpoch}`)
+    return notOpen(transaction, `is too old to abort; the next epoch is ${producerEpoch}`)
   }
 
   /** Lists open transactions that a participant has queried, and commits that are not fully confirmed. Leader only. */

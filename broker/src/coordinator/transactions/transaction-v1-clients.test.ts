@@ -64,7 +64,7 @@ test('each transaction has an epoch of its own, and begins with sequence 0', () 
   assert.equal(ledger.finish('abort'), null)
 })
 
-test('an end that comes again is answered as before, the other one is refused', () => {
+test('a retried end request gets the same response, and the opposite outcome is rejected', () => {
   const ledger = new Ledger()
   ledger.register()
   for (const outcome of ['commit', 'abort'] as const) assert.equal(ledger.finish(outcome), 'INVALID_TXN_STATE')
@@ -78,7 +78,7 @@ test('an end that comes again is answered as before, the other one is refused', 
   }
 })
 
-test('after its time-out the client is fenced, until it asks for a new epoch', () => {
+test('after a timeout the client is fenced until it requests a new epoch', () => {
   const ledger = new Ledger()
   const first = ledger.register(null, 5000)
   ledger.join([partition(0)])
@@ -107,7 +107,7 @@ test('a client that starts with the same id takes over', () => {
   assert.equal(ledger.join([partition(0)], former), 'PRODUCER_FENCED')
 })
 
-test('a client outlives the epochs of several producer ids without noticing', () => {
+test('producer ids with exhausted epochs are replaced transparently', () => {
   const ledger = new Ledger({ producerEpochMax: 2 })
   const first = ledger.register()
   const producerIds = new Set<number>()

@@ -3,7 +3,7 @@
  *
  * ```
  *  client:  producer 7, epoch 2 │ sequences 0, 1, 2 │ end │ sequences 3, 4 │ end
- *  here:    producer 7          │ epoch 2: 0, 1, 2  │     │ epoch 3: 0, 1  │
+ *  broker:  producer 7          │ epoch 2: 0, 1, 2  │     │ epoch 3: 0, 1  │
  * ```
  * The broker translates their requests so that each transaction still has its own epoch, and a late request cannot join
  * the next one. These clients add participants before they write. Their requests do not identify a transaction, so only
@@ -65,7 +65,7 @@ export class TransactionV1Clients {
     const { joined, alias } = value.registration
     const key = participantKey(participant)
     if (alias === null || !joined.some((each) => participantKey(each) === key)) {
-      return this.#decisions.refuse(transaction, notOpen(transaction, `has not been joined by ${key}`))
+      return this.#decisions.refuse(transaction, notOpen(transaction, `does not include ${key}`))
     }
     const firstSequence = alias.sequences[key]
     const known = { transaction: found.transaction, firstSequence: firstSequence ?? baseSequence }

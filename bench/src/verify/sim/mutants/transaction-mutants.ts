@@ -16,7 +16,7 @@ const COMPACTED: Mutant['focus'] = {
 
 export const TRANSACTION_MUTANTS: readonly Mutant[] = [
   plant(
-    'shows-what-only-a-marker-that-is-not-committed-decides',
+    'stable-offset-passes-an-uncommitted-marker',
     'Redpanda #7544',
     'log/log-transactions.ts',
     '      if (markerOffset >= endOffset) stable = Math.min(stable, firstOffset)\n',
@@ -24,7 +24,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     TRANSACTIONS,
   ),
   plant(
-    'shows-records-before-they-are-decided',
+    'stable-offset-passes-an-open-transaction',
     'Redpanda #10671',
     'log/log-transactions.ts',
     '      stable = Math.min(stable, firstOffset)\n      break\n',
@@ -40,7 +40,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     TRANSACTIONS,
   ),
   plant(
-    'a-late-batch-begins-a-transaction-again',
+    'a-late-batch-reopens-a-transaction',
     'KAFKA-17754, KIP-890',
     'partition/transaction-path.ts',
     'producers.endTransaction({ producerId, producerEpoch: nextEpoch }',
@@ -48,7 +48,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     TRANSACTIONS,
   ),
   plant(
-    'transactions-not-opened-again-when-their-marker-is-cut-off',
+    'truncated-marker-does-not-reopen-its-transaction',
     'KAFKA-5793',
     'log/log-transactions.ts',
     '[...this.#open.values(), ...reopened]',
@@ -56,7 +56,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     { ...TRANSACTIONS, faults: ['isolate', 'transfer', 'transfer', 'halves', 'flapping'], faultEveryMs: 500 },
   ),
   plant(
-    'open-transactions-not-read-back',
+    'open-transactions-not-recovered',
     'Redpanda #5366',
     'log/log-transactions.ts',
     'if (markerOffset === NOT_ENDED) this.#open.set',
@@ -84,7 +84,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     COMPACTED,
   ),
   plant(
-    'merges-the-first-entries-of-leaders',
+    'merges-batches-across-leader-epochs',
     'this project (compaction-merge.ts)',
     'log/compaction/compaction-merge.ts',
     `this.#isRemovable(bytes, at)
@@ -96,7 +96,7 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     COMPACTED,
   ),
   plant(
-    'removes-markers-before-what-they-end',
+    'removes-markers-before-their-records',
     'KAFKA-8351, KAFKA-13727',
     'log/compaction/compaction-merge.ts',
     ' && !this.#open.has(producerIdOf(bytes, at)!)',

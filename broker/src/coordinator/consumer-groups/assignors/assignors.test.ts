@@ -105,7 +105,7 @@ for (const [name, assign] of [
     fc.assert(fc.property(fc.oneof(equalGroup, mixedGroup), (members) => checkCoverage(members, assign(members))))
   })
 
-  test(`property, ${name}: what was assigned stays when nothing changes`, () => {
+  test(`property, ${name}: the assignment is stable when nothing changes`, () => {
     fc.assert(
       fc.property(fc.oneof(equalGroup, mixedGroup), (members) => {
         const targets = assign(members)
@@ -137,7 +137,7 @@ test('property, uniform: with mixed subscriptions, no single move makes it more 
   )
 })
 
-test('property, uniform: a member that joins or leaves moves no more than an even share takes', () => {
+test('property, uniform: a join or leave moves no more partitions than balance requires', () => {
   fc.assert(
     fc.property(equalGroup, rack, fc.nat(), (members, where, pick) => {
       const settled = withPrevious(members, assignUniform(members))
@@ -175,7 +175,7 @@ test('property, uniform: a member that joins or leaves moves no more than an eve
   )
 })
 
-test('property, uniform: any earlier assignment is kept as far as an even one allows', () => {
+test('property, uniform: a previous assignment is kept as far as balance allows', () => {
   const group = fc.record({ counts: fc.array(fc.nat(20), { minLength: 1, maxLength: 8 }), free: fc.nat(10) })
   fc.assert(
     fc.property(group, ({ counts, free }) => {
@@ -219,7 +219,7 @@ test('property, uniform: where each rack has its share, every partition is read 
   )
 })
 
-test('uniform: what has to go, goes from another rack first', () => {
+test('uniform: partitions of other racks are released first', () => {
   const topics = [topic('t', 1, 4, [['r1'], ['r2'], ['r1'], ['r2']])]
   const all = new Map([[topics[0]!.topicId, [0, 1, 2, 3]]])
   const [first, second] = assignUniform([{ ...member(0, topics, 'r1'), previous: all }, member(1, topics, 'r2')])
@@ -240,14 +240,14 @@ test('property, range: members with equal subscriptions get the same partition n
   )
 })
 
-test('a group uses the assignor that most of its members ask for, the default where they are even', () => {
+test('a group uses the most requested assignor, and the default on a tie', () => {
   assert.equal(mostAskedFor([], 'uniform'), 'uniform')
   assert.equal(mostAskedFor(['range', null, 'range'], 'uniform'), 'range')
   assert.equal(mostAskedFor(['range', null], 'uniform'), 'uniform')
   assert.equal(mostAskedFor(['uniform', null], 'range'), 'range')
 })
 
-test('uniform takes a hundred thousand partitions and a thousand members at once', () => {
+test('uniform handles 100,000 partitions and 1,000 members', () => {
   const topics = Array.from({ length: 100 }, (_, i) => topic(`t-${String(i).padStart(3, '0')}`, i + 1, 1000))
   const members = Array.from({ length: 1000 }, (_, i) => member(i, topics, RACKS[i % 3]!))
   const targets = assignUniform(members)

@@ -8,7 +8,7 @@ import { assignUniform } from './uniform.ts'
 export const ASSIGNORS: Readonly<Record<AssignorName, Assignor>> = { uniform: assignUniform, range: assignRange }
 
 /**
- * Returns the most requested assignor. A tie goes to the broker's default, else to the first.
+ * Returns the most requested assignor. Ties go to the broker's default, then to the first in ASSIGNOR_NAMES.
  * @param wishes each member's requested assignor; null = the default.
  */
 export function mostAskedFor(wishes: Iterable<string | null>, byDefault: AssignorName): AssignorName {

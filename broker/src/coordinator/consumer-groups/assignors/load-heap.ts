@@ -2,7 +2,7 @@
  * A heap of the least or most loaded members that tolerates changing loads. Stale entries are corrected when they reach
  * the top.
  *
- * Invariant: every member has an entry that is not above its load (not below, in a heap of the most loaded).
+ * Invariant: every member has an entry at or below its current load (at or above it, in a max-heap).
  */
 import { Heap } from '../heap.ts'
 import type { PartitionPlan } from './partition-plan.ts'

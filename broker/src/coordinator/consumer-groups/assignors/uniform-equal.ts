@@ -62,7 +62,7 @@ class Distribution {
     }
     for (const position of free) {
       const member = this.#all.peek()
-      invariant(member !== null && this.#hasRoom(member), 'a partition is left that no member can take')
+      invariant(member !== null && this.#hasRoom(member), 'no member has capacity for an unassigned partition')
       this.#give(position, member)
     }
   }

@@ -39,7 +39,10 @@ import { SimCoordinator } from './sim-coordinator.ts'
 import { SimMember, type SimWorld } from './sim-member.ts'
 import { SimTransactions, type Stage, type TransactionalMember } from './sim-transactions.ts'
 
-/** How long faults are injected, and how long the group may take afterwards: a session, a rebalance, and some heartbeats. */
+/**
+ * How long faults are injected, and how long the group may take afterwards: a session, a rebalance, and some
+ * heartbeats.
+ */
 const FAULTY_MS = 60_000
 const HEALING_MS = 40_000
 const SETTINGS: GroupConfig = {

@@ -3,49 +3,49 @@ import { type PlantedBug, plant } from 'raft-ts/testing'
 
 export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
   plant(
-    'hears-a-worker-that-lost-the-job',
+    'accepts-a-result-of-a-stale-attempt',
     'bullmq#3183',
     'queues/job-dispatch.ts',
     ' && delivery.attempt === known.job.attempts',
     '',
   ),
   plant(
-    'forgets-jobs-under-way',
+    'forgets-jobs-in-flight',
     'kafka#18696',
     'queues/job-ledger.ts',
     '      if (page >= pageOf(this.#end) && page <= pageOf(offset)) this.#changedPages.add(page)\n',
     '',
   ),
   plant(
-    'writes-the-end-before-what-is-open',
+    'writes-the-end-offset-before-open-jobs',
     'this project (job-ledger.ts)',
     'queues/job-ledger.ts',
     "records.push({ type: 'queue-end'",
     "records.unshift({ type: 'queue-end'",
   ),
   plant(
-    'brings-back-what-was-written-without-its-end',
+    'restores-pages-without-their-end-offset',
     'this project (job-ledger.ts)',
     'queues/job-ledger.ts',
     '    else this.#changedPages.add(pageOf(stored.offset))\n',
     '',
   ),
   plant(
-    'keeps-a-lapsed-job-until-the-next-event',
+    'delays-redelivery-after-lock-expiry',
     'rabbitmq-server#17317',
     'queues/job-locks.ts',
     '        if (lapsed.length + ready.length === 0) break\n',
     '        if (lapsed.length + ready.length === 0 || lapsed.length > 0) break\n',
   ),
   plant(
-    'repeats-a-job-before-its-time',
+    'ignores-the-retry-delay',
     'pulsar#22716',
     'queues/job-transitions.ts',
     '.release(taken.job, notBeforeMs)',
     '.release(taken.job, 0)',
   ),
   plant(
-    'gives-the-last-job-to-nobody',
+    'never-delivers-the-last-job',
     'kafka#16711',
     'queues/job-sharing.ts',
     'Math.ceil(available / line.rivalCount(partitions))',
@@ -66,21 +66,21 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
     'line.rivalCount(partitions)) : available',
   ),
   plant(
-    'lets-low-priorities-wait-for-ever',
+    'starves-low-priorities',
     'this project (priorities.ts)',
     'queues/priorities.ts',
     'ready.find((each) => (this.#passedCounts[each] ?? 0) >= PASSED_COUNT_MAX) ?? ready[0]',
     'ready[0]',
   ),
   plant(
-    'waits-for-the-only-worker-though-it-is-silent',
+    'keeps-an-unresponsive-exclusive-worker',
     'rabbitmq-server#17317',
     'queues/job-locks.ts',
     '      this.#waiting.passOver(worker)\n',
     '',
   ),
   plant(
-    'hands-out-what-nobody-needs-any-more',
+    'redelivers-expired-jobs',
     'this project (backlog.ts)',
     'queues/backlog.ts',
     'nowMs >= policy.expiryMs(content.timestampMs, known.options)',
@@ -94,14 +94,14 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
     '',
   ),
   plant(
-    'buries-a-job-that-may-come-again',
+    'dead-letters-a-job-before-it-is-saved',
     'this project (job-transitions.ts)',
     'queues/job-transitions.ts',
     '    afterSave.add(() => {\n      if (open.isOpen',
     '    ;((step: () => void): void => step())(() => {\n      if (open.isOpen',
   ),
   plant(
-    'begins-with-a-key-before-the-last-end-is-saved',
+    'unblocks-a-key-before-the-save',
     'this project (keyed-jobs.ts)',
     'queues/keyed-jobs.ts',
     'afterSave.add(() => this.#endTurn(known))',
@@ -115,7 +115,7 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
     'countedAttempts(taken.job) > policy',
   ),
   plant(
-    'leaves-jobs-with-a-worker-that-has-gone',
+    'keeps-locks-of-a-disconnected-worker',
     'redis#9745',
     'queues/job-locks.ts',
     'isBound) this.#transitions.interrupt(taken, DISCONNECTED)',
@@ -128,13 +128,7 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
     'keyed.isRestored ? this.#first(partitions) : null',
     'this.#first(partitions)',
   ),
-  plant(
-    'wakes-nobody-when-the-first-of-a-key-is-done',
-    'pulsar#21199',
-    'queues/keyed-jobs.ts',
-    '    else this.lanes.add(next)\n',
-    '',
-  ),
+  plant('never-unblocks-a-key', 'pulsar#21199', 'queues/keyed-jobs.ts', '    else this.lanes.add(next)\n', ''),
   plant(
     'restores-keys-in-any-order',
     'this project (keyed-jobs.ts)',
@@ -306,4 +300,4 @@ export const QUEUE_MUTANTS: readonly PlantedBug<object>[] = [
 ]
 
 /** Mutants that are detected quickly. */
-export const QUICK_QUEUE_MUTANTS: readonly string[] = ['forgets-jobs-under-way', 'begins-before-the-keys-are-known']
+export const QUICK_QUEUE_MUTANTS: readonly string[] = ['forgets-jobs-in-flight', 'begins-before-the-keys-are-known']
