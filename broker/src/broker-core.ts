@@ -22,7 +22,7 @@ import { isLeaving, LeaderBalancer } from './cluster/leader-balancer.ts'
 import { LeaderSurvey } from './cluster/leader-survey.ts'
 import { LeaderTable } from './cluster/leader-table.ts'
 import { LocalLeaderships } from './cluster/local-leaderships.ts'
-import { LostFolderWatch, RebuildNotice } from './cluster/lost-folders.ts'
+import { LostDirectoryDetector, RebuildNotice } from './cluster/lost-directories.ts'
 import { MetadataFreshness } from './cluster/metadata-freshness.ts'
 import { OwnRemoval } from './cluster/own-removal.ts'
 import { LEADERS } from './cluster/peer-requests.ts'
@@ -38,7 +38,7 @@ import type { MetadataImage } from './metadata/metadata-image.ts'
 import type { MetadataLog } from './metadata/metadata-log.ts'
 import type { Partition } from './partition/partition.ts'
 import type { PartitionContext } from './partition/partition-types.ts'
-import type { ForeignPeer } from './peer/peer-port.ts'
+import type { ForeignPeer } from './peer/peer-network.ts'
 import { PeerRequests } from './peer/peer-requests.ts'
 import { PeerRouter } from './peer/peer-router.ts'
 import { CommittedOffsetsFile } from './replicas/committed-offsets-file.ts'
@@ -53,7 +53,7 @@ import type { GroupApi } from './service/groups/group-api.ts'
 import type { BrokerCoreOptions } from './startup/broker-core-options.ts'
 import { startLogMaintenance } from './startup/log-maintenance.ts'
 import { createPartitionContext } from './startup/partition-context.ts'
-import { coreStore, isOfStore, type RecoveringStore, storeProblems } from './storage/recovering-store.ts'
+import { coreStore, isCausedByStore, type RecoveringStore, storeProblems } from './storage/recovering-store.ts'
 
 /** Interval at which failed replicas are checked and, if recoverable, reopened. */
 const REPAIR_MS = 2000
@@ -74,20 +74,20 @@ export class BrokerCore {
   readonly #announcements: LeaderAnnouncements
   readonly #directory: BrokerDirectory
   readonly #founding: Founding
-  readonly #foreign: ForeignBrokers
+  readonly #foreignBrokers: ForeignBrokers
   /** Whether brokers of another cluster have replaced the controllers, in which case this broker is stopping. */
   #isReplaced = false
   readonly #removal: OwnRemoval
   readonly #router: PeerRouter
   readonly #reconciler: ReplicaReconciler
-  readonly #lost: ReplicaReplacer
+  readonly #replicaReplacer: ReplicaReplacer
   readonly #replicaProblems: ReplicaProblems
   readonly #rebuild: RebuildNotice
-  readonly #lostFolders: LostFolderWatch
-  readonly #follower: ReplicaAssigner
-  readonly #committedMarks: CommittedOffsetsFile | null
+  readonly #lostDirectories: LostDirectoryDetector
+  readonly #assigner: ReplicaAssigner
+  readonly #committedOffsets: CommittedOffsetsFile | null
   #balancer: LeaderBalancer | null = null
-  readonly #member: QuorumMember
+  readonly #quorumMember: QuorumMember
   readonly #resources: HostResources
   readonly groups: GroupApi
   readonly clients: ClientServices
@@ -104,7 +104,7 @@ export class BrokerCore {
     const requests = new PeerRequests(options.identity, network)
     this.#resources = this.#newResources(requests)
     this.environment = this.#newEnvironment(groupStates)
-    this.#committedMarks =
+    this.#committedOffsets =
       dataDirectory === null ? null : new CommittedOffsetsFile({ ...options, directory: dataDirectory })
     this.registry = this.#newRegistry()
     const image = () => this.image
@@ -117,25 +117,25 @@ export class BrokerCore {
       onChange: () => this.status.leadersChanged(),
     })
     this.#rebuild = new RebuildNotice({ brokerId, dataDirectory, logger, partitions: () => this.registry.all() })
-    this.#lostFolders = new LostFolderWatch(logger)
+    this.#lostDirectories = new LostDirectoryDetector(logger)
     this.#replicaProblems = new ReplicaProblems(this.#context, {
-      metadata: () => this.#member.openPartition,
+      metadata: () => this.#quorumMember.openPartition,
       isDirectoryLost: () => this.#rebuild.isActive,
     })
     this.#founding = new Founding(options)
-    this.#foreign = new ForeignBrokers(clock)
+    this.#foreignBrokers = new ForeignBrokers(clock)
     this.#removal = new OwnRemoval(options.identity, (error) => options.onRemoved?.(error))
     this.status = this.#newClusterView()
     this.freshness = this.#newFreshness()
     this.#directory = this.#newDirectory()
     const survey = new LeaderSurvey(clock, () => this.status.partitionStatuses({}, SURVEY_TIMEOUT_MS))
-    this.#member = new QuorumMember(this.#context, {
+    this.#quorumMember = new QuorumMember(this.#context, {
       ...options,
       environment: this.environment,
       cluster: this.status,
       founding: this.#founding,
       foundingIdOf: (id) => this.#router.foundingIdOf(id),
-      extraWrites: (records, before) => this.#follower.extraWrites(records, before),
+      extraWrites: (records, before) => this.#assigner.extraWrites(records, before),
       addresses: () => this.#directory.addresses(),
       isUpAs: (id, run) => this.#router.isUpAs(id, run),
       hasLeader: (...partition) => survey.hasLeader(...partition),
@@ -152,8 +152,8 @@ export class BrokerCore {
     this.#reconciler = new ReplicaReconciler(this.#context, (topicId, partition, target) =>
       this.controller.completeReassignment(topicId, partition, target),
     )
-    this.#lost = new ReplicaReplacer(this.#context, (lost) => this.#member.renew(lost))
-    this.#follower = new ReplicaAssigner({
+    this.#replicaReplacer = new ReplicaReplacer(this.#context, (lost) => this.#quorumMember.renew(lost))
+    this.#assigner = new ReplicaAssigner({
       brokerId,
       topicDefaults: options.topicDefaults,
       registry: this.registry,
@@ -176,7 +176,7 @@ export class BrokerCore {
     const teardown = new Teardown(options.logger)
     const onFatal = (error: unknown): void => {
       // A stopping core does not wait for a failing store.
-      if (!store.hasGivenUp || !isOfStore(error)) options.onFatal(error)
+      if (!store.hasStoppedRetrying || !isCausedByStore(error)) options.onFatal(error)
     }
     const store = coreStore(options.store, options.clock, options.logger, onFatal)
     try {
@@ -189,7 +189,7 @@ export class BrokerCore {
       await core.#start()
       return core
     } catch (error) {
-      store.giveUp()
+      store.stopRetrying()
       await teardown.run()
       throw error
     }
@@ -197,20 +197,20 @@ export class BrokerCore {
 
   /** The cluster metadata that this broker has applied so far. */
   get image(): MetadataImage {
-    return this.#member.image
+    return this.#quorumMember.image
   }
 
   get controller(): ControllerClient {
-    return this.#member.controller
+    return this.#quorumMember.controller
   }
 
   get metadata(): MetadataLog {
-    return this.#member.metadataLog
+    return this.#quorumMember.metadataLog
   }
 
   /** This broker's partitions, including the metadata log. */
   *partitions(): Generator<Partition> {
-    if (this.#member.openPartition !== null) yield this.#member.openPartition
+    if (this.#quorumMember.openPartition !== null) yield this.#quorumMember.openPartition
     yield* this.registry.all()
   }
 
@@ -233,14 +233,14 @@ export class BrokerCore {
 
   /** Stops cleanly: acknowledged records are on disk and the logs are closed. */
   async close(): Promise<void> {
-    this.#options.store.giveUp()
+    this.#options.store.stopRetrying()
     this.#resources.endWaiting()
     await this.#teardown.run()
   }
 
   async #start(): Promise<void> {
     const { network, clock, logger, signal } = this.#options
-    const abort = (): void => this.#member.cancelEntry()
+    const abort = (): void => this.#quorumMember.cancelJoin()
     if (signal?.aborted) abort()
     signal?.addEventListener('abort', abort)
     this.#teardown.add('open files', () => this.environment.openFiles.close())
@@ -248,15 +248,15 @@ export class BrokerCore {
     await this.#resources.room.measure()
     this.#teardown.add('ticks', () => this.environment.ticks.stop())
     this.#teardown.add('marks', () => this.environment.flushedEnds.stop())
-    await this.#startCommittedMarks()
+    await this.#startCommittedOffsets()
     this.#teardown.add('partitions', () => this.registry.close())
     this.#teardown.add('peers', () => network.close())
     this.#teardown.add('waiting for file handles', () => this.#resources.endWaiting())
-    this.#teardown.add('metadata', () => this.#member.close())
+    this.#teardown.add('metadata', () => this.#quorumMember.close())
     this.#teardown.add(
       'repairs',
       clock.every(REPAIR_MS, () => {
-        void this.#member.reopenIfFailed()
+        void this.#quorumMember.reopenIfFailed()
         void this.registry.repair()
         this.#rebuild.update()
       }),
@@ -264,25 +264,25 @@ export class BrokerCore {
     await this.#founding.recover()
     network.begin(this.#router, this.#options.peerAddress)
     network.setPeers(this.#directory.addresses())
-    const registration = await this.#member.enter()
+    const registration = await this.#quorumMember.join()
     signal?.removeEventListener('abort', abort)
     await catchUpAtStart(this.metadata, registration.metadataOffset, { clock, logger }, signal)
     this.#teardown.add('metadata polling', this.freshness.start())
     // Stops well before the logs close, so other brokers can meanwhile elect leaders for partitions that were not
     // transferred.
     this.#teardown.add('replication', () => this.registry.stop())
-    await this.metadata.subscribe(this.#follower)
+    await this.metadata.subscribe(this.#assigner)
     if (registration.storageLost) this.#rebuild.begin()
-    const departed = this.#directory.departed()
+    const departed = this.#directory.removedConfiguredIds()
     if (departed.length > 0)
       logger.warn({ departed }, 'the controllers setting lists brokers that have left the cluster')
     this.#leaderships.reportTopic(null)
-    this.#startCoordinator()
+    this.#startCoordinators()
     this.#teardown.add('clients', () => this.clients.close())
     this.clients.begin()
     this.#startMaintenance()
     logger.info({ partitions: [...this.registry.all()].length }, 'the partitions are open')
-    this.#follower.complete(this.image).catch(this.#options.onFatal)
+    this.#assigner.complete(this.image).catch(this.#options.onFatal)
   }
 
   /** Starts the background work that lasts as long as the broker runs. */
@@ -299,10 +299,10 @@ export class BrokerCore {
       leaderStart,
       finishedEnd,
     )
-    const takesRecords = (id: number): boolean => this.#resources.room.takesRecords(id)
+    const takesRecords = (id: number): boolean => this.#resources.room.acceptsRecords(id)
     const balancer = new LeaderBalancer(this.#context, takesRecords, () => this.#leaderships.partitions())
     this.#balancer = balancer
-    this.#resources.startMakingRoom({
+    this.#resources.startReclaimingSpace({
       retain: () => retention.start(),
       statuses: () => this.status.partitionStatuses(),
       replicaOf: (topic, partition) => {
@@ -314,7 +314,7 @@ export class BrokerCore {
     const logs = {
       replicas: () => this.partitions(),
       partitions: () => this.registry.all(),
-      hasRoom: () => this.#resources.room.takesReplicatedRecords(this.environment.brokerId),
+      hasRoom: () => this.#resources.room.acceptsReplicatedRecords(this.environment.brokerId),
       replicatedEnd: (partition: CompactedPartition) => this.status.leaderRequests.replicatedEnd(nameOf(partition)),
       finishedEnd,
       mergesEmpty: () => this.environment.features.allows('merged-batches'),
@@ -322,7 +322,7 @@ export class BrokerCore {
     startLogMaintenance(this.#options, logs, this.#teardown)
     this.#teardown.add('leader balancer', () => balancer.close())
     this.#teardown.add('reconciler', () => this.#reconciler.close())
-    this.#teardown.add('lost replicas', () => this.#lost.close())
+    this.#teardown.add('lost replicas', () => this.#replicaReplacer.close())
   }
 
   #newFreshness(): MetadataFreshness {
@@ -338,7 +338,7 @@ export class BrokerCore {
     return new BrokerDirectory({
       brokerId: identity().brokerId,
       configured: controllers,
-      introduced: () => this.#member.introduced,
+      registrationRoutes: () => this.#quorumMember.registrationRoutes,
       image: () => this.image,
       clusterId: () => identity().clusterId,
       foundingId: () => identity().foundingId,
@@ -351,16 +351,16 @@ export class BrokerCore {
     return new Coordinators({ ...options, controller: () => this.controller })
   }
 
-  #startCoordinator(): void {
+  #startCoordinators(): void {
     const parts = { cluster: this.status, controller: this.controller }
     this.#teardown.add('coordinators', this.#coordinators.start({ ...this.#context, ...parts }))
   }
 
-  async #startCommittedMarks(): Promise<void> {
-    const marks = this.#committedMarks
-    if (marks === null) return
-    await marks.load()
-    this.#teardown.add('committed offsets', () => marks.stop())
+  async #startCommittedOffsets(): Promise<void> {
+    const offsetsFile = this.#committedOffsets
+    if (offsetsFile === null) return
+    await offsetsFile.load()
+    this.#teardown.add('committed offsets', () => offsetsFile.stop())
   }
 
   /** Returns the highest feature level that a broker supports; null if it is down. */
@@ -370,13 +370,13 @@ export class BrokerCore {
   }
 
   #onForeignPeer(peer: ForeignPeer): void {
-    this.#foreign.add(peer)
+    this.#foreignBrokers.add(peer)
     const isStarting = this.#options.identity().registeredAt === null
     const controllerIds = this.image.controllers.map(({ brokerId }) => brokerId)
-    const error = this.#foreign.replacedQuorum(controllerIds, isStarting ? 'starting' : 'running')
+    const error = this.#foreignBrokers.replacedQuorum(controllerIds, isStarting ? 'starting' : 'running')
     if (error === null || this.#isReplaced) return
     this.#isReplaced = true
-    if (isStarting) this.#member.cancelEntry(error)
+    if (isStarting) this.#quorumMember.cancelJoin(error)
     else this.#options.onFatal(error)
   }
 
@@ -385,7 +385,7 @@ export class BrokerCore {
     this.clients.login.reauthorizer.metadataChanged()
     this.#removal.check(this.image)
     this.#options.dynamicSettings?.refresh()
-    this.#lostFolders.update(this.image, this.metadata.isLeader)
+    this.#lostDirectories.update(this.image, this.metadata.isLeader)
     this.#options.network.setPeers(this.#directory.addresses())
     this.#leaders.retain((topicId) => topicsById.has(topicId), this.#options.clock.monotonicMs())
     this.status.changed()
@@ -408,7 +408,7 @@ export class BrokerCore {
       onAnnouncement: (kind, body, from) =>
         kind === LEADERS.kind ? this.#announcements.receive(body, from) : `of unknown kind ${kind}`,
       onUp: (id) => {
-        this.#foreign.remove(id)
+        this.#foreignBrokers.remove(id)
         this.#announcements.sendAllTo(id)
       },
       onForeign: (peer) => this.#onForeignPeer(peer),
@@ -423,7 +423,7 @@ export class BrokerCore {
     const { network, process, clients } = this.#options
     return new ClusterView(this.#context, {
       onImageChange: (listener) => this.metadata.onAdvance(listener),
-      metadata: () => this.#member.partition,
+      metadata: () => this.#quorumMember.partition,
       groups: this.environment.groups,
       peers: network,
       leaders: this.#leaders,
@@ -431,16 +431,16 @@ export class BrokerCore {
       replicaProblems: () => this.#replicaProblems.all(),
       foundingId: () => this.#options.identity().foundingId,
       process: () => {
-        const facts = process()
-        const notices = [...(facts.notices ?? []), ...aclNotices(this.#context.image(), clients.rights)]
-        return { ...facts, ...this.#resources.disk, notices }
+        const info = process()
+        const notices = [...(info.notices ?? []), ...aclNotices(this.#context.image(), clients.rights)]
+        return { ...info, ...this.#resources.disk, notices }
       },
-      troubles: () => ({
-        ...this.#resources.diskTroubles,
+      hostProblems: () => ({
+        ...this.#resources.diskProblems,
         rebuild: this.#rebuild.problem(),
         others: [
           ...this.freshness.problems(),
-          ...this.#foreign.problems(),
+          ...this.#foreignBrokers.problems(),
           ...this.#resources.shortages(),
           ...this.#coordinators.problems(),
           ...storeProblems(this.#options.store),
@@ -452,12 +452,12 @@ export class BrokerCore {
 
   #newRegistry(): ReplicaRegistry {
     const { topicsDirectory, store } = this.#options
-    const marks = this.#committedMarks
+    const offsetsFile = this.#committedOffsets
     return new ReplicaRegistry({
       topicsDirectory,
       store,
       context: this.environment,
-      ...(marks === null ? {} : { committedOffsets: marks }),
+      ...(offsetsFile === null ? {} : { committedOffsets: offsetsFile }),
     })
   }
 
@@ -503,7 +503,7 @@ export class BrokerCore {
       onReplicaLost: (lost) => {
         this.#options.onReplicaLost?.(lost)
         this.#replicaProblems.noteLoss(lost)
-        this.#lost.report(lost)
+        this.#replicaReplacer.report(lost)
       },
       onLeadership: (partition) => {
         this.#leaderships.report(partition)

@@ -23,7 +23,7 @@ import { REVOKED_CERTIFICATES, RevokedCertificates } from './config/revoked-cert
 import type { Settings } from './config/settings.ts'
 import type { SecurityRecord } from './metadata/security-image.ts'
 import { ListenerAddresses } from './peer/listener-addresses.ts'
-import type { PeerIdentity } from './peer/peer-port.ts'
+import type { PeerIdentity } from './peer/peer-network.ts'
 import type { CertificateFiles } from './runtime/certificate-files.ts'
 import { SYSTEM_CLOCK } from './runtime/clock.ts'
 import { failStop } from './runtime/fail-stop.ts'
@@ -31,19 +31,20 @@ import { createLogger, type Logger } from './runtime/logger.ts'
 import { Teardown } from './runtime/teardown.ts'
 import type { BrokerServer } from './server/broker-server.ts'
 import type { LocalChannel } from './server/grpc/local-channel.ts'
-import { lateClientNotices } from './server/port/late-clients.ts'
+import type { ClientPort } from './server/port/client-port.ts'
+import { unmigratedClientNotices } from './server/port/unmigrated-clients.ts'
 import type { ClientSettings } from './service/client-services.ts'
 import type { BrokerDependencies, Embedding, StartupDependencies } from './startup/broker-dependencies.ts'
 import { openClientTls } from './startup/client-tls.ts'
 import { clientSettings, coreSettings } from './startup/core-settings.ts'
 import { createInitialTopics, type InitialTopic } from './startup/initial-topics.ts'
-import { openDirectory, openFileSystem, warnOfSmallThreadPool } from './startup/local-storage.ts'
+import { openDirectory, openFileSystem, warnIfThreadPoolIsSmall } from './startup/local-storage.ts'
 import { openCompactionEngine } from './startup/log-maintenance.ts'
-import { prepareLogins, storesLogins } from './startup/login-rules.ts'
+import { needsStoredUsers, prepareAuthentication } from './startup/login-rules.ts'
 import { certificateProblems, initialContacts, metadataAgeLimit, startNetwork } from './startup/peer-network.ts'
-import { refusalOf } from './startup/registration-error.ts'
+import { toStartupError } from './startup/registration-error.ts'
 import { newIncarnation } from './storage/incarnations.ts'
-import type { BrokerDirectory } from './storage/memory-directory.ts'
+import type { BrokerStorage } from './storage/memory-directory.ts'
 
 export type { BrokerDependencies, Embedding }
 
@@ -103,7 +104,7 @@ export class Broker {
     this.#core = core
     this.#certificates = certificates
     this.#teardown = teardown
-    this.removed = removal.signal.aborted ? Promise.resolve(removal.signal.reason) : removalOf(removal.signal)
+    this.removed = removal.signal.aborted ? Promise.resolve(removal.signal.reason) : waitForRemoval(removal.signal)
     void this.removed.then((error) => this.#stopAfterRemoval(error))
   }
 
@@ -125,10 +126,17 @@ export class Broker {
       started.settings[REVOKED_CERTIFICATES],
       () => settings[REVOKED_CERTIFICATES],
     )
-    const given = { ...dependencies, logger, certificates, dynamicSettings, revoked, removal: new AbortController() }
+    const startupDependencies = {
+      ...dependencies,
+      logger,
+      certificates,
+      dynamicSettings,
+      revoked,
+      removal: new AbortController(),
+    }
     try {
-      return await startParts(config, given, teardown, (addresses, clusterId, server, core) => {
-        return new Broker(config, addresses, clusterId, logger, server, core, given, teardown)
+      return await startParts(config, startupDependencies, teardown, (addresses, clusterId, server, core) => {
+        return new Broker(config, addresses, clusterId, logger, server, core, startupDependencies, teardown)
       })
     } catch (error) {
       await teardown.run()
@@ -212,7 +220,7 @@ export class Broker {
   }
 }
 
-function removalOf(signal: AbortSignal): Promise<StratalogError> {
+function waitForRemoval(signal: AbortSignal): Promise<StratalogError> {
   return new Promise((resolve) => signal.addEventListener('abort', () => resolve(signal.reason), { once: true }))
 }
 
@@ -232,30 +240,18 @@ async function startParts(
   started: (addresses: ClientAddresses, clusterId: string, server: BrokerServer, core: BrokerCore) => Broker,
 ): Promise<Broker> {
   const { settings } = config
-  const { logger, clock = SYSTEM_CLOCK, certificates } = dependencies
+  const { logger, clock = SYSTEM_CLOCK, certificates, embedding, consoleDirectory = null } = dependencies
   const startedMs = performance.now()
-  const { embedding } = dependencies
   const directory = await openDirectory(config, embedding)
   teardown.add('data directory', () => directory.close())
   const runs = await newIncarnation(directory.store, randomBytes)
-  const { directoryId } = directory.properties
-  warnOfSmallThreadPool(logger)
   const openPort = openPortNotice(settings)
-  if (openPort !== null) logger.warn(openPort)
-  const { path: dataDir } = directory
-  logger.info({ version: VERSION, pid: process.pid, dataDir, directoryId, run: runs.at(-1) }, 'starting')
+  logStart(logger, directory, runs, openPort)
 
   const onInvariantBroken = (error: InvariantError) =>
     dependencies.failStop ? dependencies.failStop(error) : failStop(logger, error)
   const clients = clientSettings(dependencies.dynamicSettings)
-  const tls = await openClientTls(config, clock, logger)
-  if (tls !== null) certificates.push(tls.files)
-  teardown.add('certificates', () => {
-    for (const files of certificates) files.close()
-  })
-  const port = createClientPort(config, clients, logger, tls && { ...tls, revoked: dependencies.revoked })
-  dependencies.dynamicSettings.onChange(() => port.closeRevoked())
-  teardown.add('listening socket', () => port.stop(0))
+  const port = await openClientPort(config, dependencies, teardown, clients)
   const listenerAddresses = new ListenerAddresses()
   const addresses =
     embedding?.isListening === false
@@ -273,16 +269,18 @@ async function startParts(
     listenerAddresses,
     clientAddress: parseAdvertised(settings.advertised) ?? address,
     process: () => {
-      const ofClients = [...(openPort === null ? [] : [openPort]), ...lateClientNotices(settings, port.identified)]
-      const notices = [...ofClients, ...peerTlsNotices(settings)]
+      const clientNotices = [
+        ...(openPort === null ? [] : [openPort]),
+        ...unmigratedClientNotices(settings, port.identified),
+      ]
+      const notices = [...clientNotices, ...peerTlsNotices(settings)]
       return { isStopping: isStopping(), pid: process.pid, version: VERSION, startedAtMs, notices }
     },
   })
   const { clusterId } = core.image
   invariant(clusterId !== null, 'a broker that has registered knows its cluster')
   const change = (records: readonly SecurityRecord[]) => core.controller.changeSecurity(records)
-  await prepareLogins(settings, { ...core.image, change })
-  const { consoleDirectory = null } = dependencies
+  await prepareAuthentication(settings, { ...core.image, change })
   const server = createBrokerServer({
     config,
     port,
@@ -304,9 +302,35 @@ async function startParts(
   return started(addresses, clusterId, server, core)
 }
 
+function logStart(logger: Logger, directory: BrokerStorage, runs: readonly string[], openPort: string | null): void {
+  warnIfThreadPoolIsSmall(logger)
+  if (openPort !== null) logger.warn(openPort)
+  const { path: dataDir, properties } = directory
+  const { directoryId } = properties
+  logger.info({ version: VERSION, pid: process.pid, dataDir, directoryId, run: runs.at(-1) }, 'starting')
+}
+
+/** Loads the certificates and creates the client port, which does not listen yet. */
+async function openClientPort(
+  config: BrokerConfig,
+  { logger, clock = SYSTEM_CLOCK, certificates, revoked, dynamicSettings }: StartupDependencies,
+  teardown: Teardown,
+  clients: ClientSettings,
+): Promise<ClientPort> {
+  const tls = await openClientTls(config, clock, logger)
+  if (tls !== null) certificates.push(tls.files)
+  teardown.add('certificates', () => {
+    for (const files of certificates) files.close()
+  })
+  const port = createClientPort(config, clients, logger, tls && { ...tls, revoked })
+  dynamicSettings.onChange(() => port.closeRevoked())
+  teardown.add('listening socket', () => port.stop(0))
+  return port
+}
+
 /** What the broker core needs in addition to the configuration. */
 interface CoreParts {
-  readonly directory: BrokerDirectory
+  readonly directory: BrokerStorage
   readonly runs: readonly string[]
   readonly clientAddress: HostPort
   readonly addresses: ClientAddresses
@@ -357,9 +381,9 @@ async function startCore(
     random,
     randomBytes,
     newClusterId: randomUUID,
-    neededLevel: storesLogins(settings) ? FEATURES.security.level : 1,
+    neededLevel: needsStoredUsers(settings) ? FEATURES.security.level : 1,
     onRegistered: async (clusterId, metadataOffset) => {
-      await directory.belongTo(clusterId)
+      await directory.storeClusterId(clusterId)
       registeredAt = metadataOffset
     },
     storeFoundingId: (foundingId) => directory.storeFoundingId(foundingId),
@@ -377,7 +401,7 @@ async function startCore(
     logger,
     signal,
   }).catch((error: unknown) => {
-    throw refusalOf(removal.signal.reason ?? error, brokerId)
+    throw toStartupError(removal.signal.reason ?? error, brokerId)
   })
   teardown.add('core', () => core.close())
   return core

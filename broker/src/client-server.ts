@@ -16,7 +16,7 @@ import { kafkaHandlers } from './server/kafka/kafka-handlers.ts'
 import { KafkaProtocol, type KafkaProtocolOptions } from './server/kafka/kafka-protocol.ts'
 import { meteredHandlers } from './server/kafka/metered-handlers.ts'
 import { ClientPort } from './server/port/client-port.ts'
-import { Newcomers } from './server/port/newcomers.ts'
+import { PreAuthConnections } from './server/port/pre-auth-connections.ts'
 import type { ClientTls } from './server/port/tls-handshakes.ts'
 import type { ClientSettings } from './service/client-services.ts'
 import { MetricsApi } from './service/metrics/metrics-api.ts'
@@ -105,8 +105,8 @@ export function createBrokerServer(options: ClientServerOptions): BrokerServer {
   const metrics = brokerMetrics(options)
   const { calls } = metrics
   port.limitRate((address) => services.quotas.connectionWaitMs(address))
-  if (mustLogIn(config))
-    port.requireLogins(new Newcomers(clock, () => Math.ceil(settings['limits.connections.max'] / 4)))
+  if (requiresAuthentication(config))
+    port.requireLogins(new PreAuthConnections(clock, () => Math.ceil(settings['limits.connections.max'] / 4)))
   const shared = { port, logins: services.login, clock, logger, onInvariantBroken }
   const server = new GrpcServer({ ...shared, limits, calls })
   const dataConnections = new DataConnections(port, clock)
@@ -158,7 +158,7 @@ function brokerMetrics({ config, port, core, clients: budgets, certificates, clo
 }
 
 /** Whether every connection must authenticate, by credentials or client certificate. */
-function mustLogIn({ settings }: BrokerConfig): boolean {
+function requiresAuthentication({ settings }: BrokerConfig): boolean {
   if (settings.auth === 'required') return true
   return settings.tls === 'required' && settings['tls.client.certificates'] === 'required'
 }

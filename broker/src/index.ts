@@ -33,7 +33,7 @@ export {
   type VerifyReport,
   verifySegment,
 } from './log/segment-verify.ts'
-export { withoutSecrets } from './metadata/hidden-secrets.ts'
+export { withoutSecrets } from './metadata/redact-secrets.ts'
 export {
   type CertificateIdentity,
   identityOf as certificateIdentityOf,

@@ -147,13 +147,13 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
   }
 
   /** Returns the next offset to be delivered. Errors: INVALID_REQUEST for a partition that is not assigned. */
-  position(place: TopicPartition): number {
-    return this.find(place).nextOffset
+  position(topicPartition: TopicPartition): number {
+    return this.find(topicPartition).nextOffset
   }
 
   /** Returns the number of records up to the last reported visible end, for one partition or all. Sends no request. */
-  lag(place?: TopicPartition): number {
-    if (place !== undefined) return this.find(place).lag
+  lag(topicPartition?: TopicPartition): number {
+    if (topicPartition !== undefined) return this.find(topicPartition).lag
     return this.core.partitions.reduce((sum, partition) => sum + partition.lag, 0)
   }
 
@@ -163,12 +163,12 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
   }
 
   /** Stops delivering and fetching the partition's records. Buffered records are kept. */
-  pause(place: TopicPartition): void {
-    this.core.pause(this.find(place))
+  pause(topicPartition: TopicPartition): void {
+    this.core.pause(this.find(topicPartition))
   }
 
-  resume(place: TopicPartition): void {
-    this.core.resume(this.find(place))
+  resume(topicPartition: TopicPartition): void {
+    this.core.resume(this.find(topicPartition))
   }
 
   /**
@@ -178,20 +178,20 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
    * Errors: INVALID_REQUEST; broker errors and CANCELLED if the position must be looked up, in which case the partition
    * fails too.
    */
-  async seek(place: TopicPartition, position: Position, options: IterationOptions = {}): Promise<void> {
+  async seek(topicPartition: TopicPartition, position: Position, options: IterationOptions = {}): Promise<void> {
     checkOptions('seek', options, ITERATION_OPTIONS)
-    const partition = this.find(place)
-    const wanted = resolvePosition(position, 'position')
+    const partition = this.find(topicPartition)
+    const target = resolvePosition(position, 'position')
     throwIfAborted(options.signal)
     this.core.beginSeek(partition)
     const { generation } = partition
     let offset: number
     try {
-      if (wanted.kind === 'offset') {
-        offset = wanted.offset
+      if (target.kind === 'offset') {
+        offset = target.offset
       } else {
         const ending = AbortSignal.any([this.#ending.signal, ...(options.signal === undefined ? [] : [options.signal])])
-        const request = { topic: partition.topic, partition: partition.partition, start: wanted, end: null }
+        const request = { topic: partition.topic, partition: partition.partition, start: target, end: null }
         const [planned] = await planStart(this.client.admin, [request], 'fail', ending)
         partition.bounds = planned!.bounds
         offset = planned!.offset
@@ -201,7 +201,7 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
       throw error
     }
     if (partition.generation !== generation || this.closed) return
-    this.core.endSeek(partition, offset, wanted.kind !== 'offset')
+    this.core.endSeek(partition, offset, target.kind !== 'offset')
     this.fetcher.onSeek(partition)
     this.onSeek(partition, offset)
   }
@@ -237,8 +237,8 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
   }
 
   /** Returns the state of an assigned partition. Errors: INVALID_REQUEST if it is not assigned. */
-  protected find(place: TopicPartition): PartitionState {
-    const { topic, partition } = place
+  protected find(topicPartition: TopicPartition): PartitionState {
+    const { topic, partition } = topicPartition
     // Take the last match, because a re-created topic may briefly appear twice.
     const found = this.core.partitions.findLast((state) => state.topic === topic && state.partition === partition)
     if (found === undefined) throw invalid(`partition ${partition} of topic ${topic} is not assigned`)

@@ -8,7 +8,7 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 
 interface Frame {
   readonly scope: object
-  readonly isOver: () => boolean
+  readonly isFinished: () => boolean
   readonly outer: Frame | undefined
 }
 
@@ -24,10 +24,10 @@ const frames = new AsyncLocalStorage<Frame>()
 const DEPTH_MAX = 50
 
 /**
- * Runs a handler or a hook. @param scope the subscription that it belongs to. @param isOver whether it has finished.
+ * Runs a handler or a hook. @param scope the subscription that it belongs to. @param isFinished whether it has finished.
  */
-export function callWithin<T>(scope: object, isOver: () => boolean, work: () => T): T {
-  return frames.run({ scope, isOver, outer: frames.getStore() }, work)
+export function callWithin<T>(scope: object, isFinished: () => boolean, work: () => T): T {
+  return frames.run({ scope, isFinished, outer: frames.getStore() }, work)
 }
 
 /** Wraps a hook so that calls made from it can be detected. */
@@ -37,12 +37,12 @@ export function hookWithin<Args extends unknown[]>(
 ): ((...args: Args) => Promise<void>) | undefined {
   if (hook === undefined) return undefined
   return async (...args) => {
-    let isOver = false
-    const hasEnded = (): boolean => isOver
+    let isFinished = false
+    const hasEnded = (): boolean => isFinished
     try {
       await callWithin(scope, hasEnded, () => hook(...args))
     } finally {
-      isOver = true
+      isFinished = true
     }
   }
 }
@@ -50,32 +50,32 @@ export function hookWithin<Args extends unknown[]>(
 /** Whether the caller runs in the async context of an unfinished handler or hook of this subscription. */
 export function isCalledWithin(scope: object): boolean {
   for (let frame = frames.getStore(); frame !== undefined; frame = frame.outer) {
-    if (frame.scope === scope && !frame.isOver()) return true
+    if (frame.scope === scope && !frame.isFinished()) return true
   }
   return false
 }
 
-/** Returns the source location of the function that called `below`; null if the engine does not provide it. */
-export function callerOf(below: (...args: never[]) => unknown): string | null {
-  return callersOf(below, 1)[0] ?? null
+/** Returns the source location of the function that called `callee`; null if the engine does not provide it. */
+export function callerOf(callee: (...args: never[]) => unknown): string | null {
+  return callersOf(callee, 1)[0] ?? null
 }
 
-/** Returns all functions on the call stack of `below`, including async callers. */
-export function callersOf(below: (...args: never[]) => unknown, depth: number = DEPTH_MAX): string[] {
+/** Returns all functions on the call stack of `callee`, including async callers. */
+export function callersOf(callee: (...args: never[]) => unknown, depth: number = DEPTH_MAX): string[] {
   const { prepareStackTrace, stackTraceLimit } = Error
   const holder: { stack?: unknown } = {}
   try {
     Error.stackTraceLimit = depth
     Error.prepareStackTrace = (_error, sites) => sites
-    Error.captureStackTrace(holder, below)
-    return Array.isArray(holder.stack) ? holder.stack.flatMap((site: CallSite) => placeOf(site) ?? []) : []
+    Error.captureStackTrace(holder, callee)
+    return Array.isArray(holder.stack) ? holder.stack.flatMap((site: CallSite) => sourceLocationOf(site) ?? []) : []
   } finally {
     Error.stackTraceLimit = stackTraceLimit
     Error.prepareStackTrace = prepareStackTrace
   }
 }
 
-function placeOf(site: CallSite): string | null {
+function sourceLocationOf(site: CallSite): string | null {
   const line = site.getEnclosingLineNumber?.()
   if (line === undefined) return null
   return `${site.getFileName()}:${line}:${site.getEnclosingColumnNumber?.()} ${site.getFunctionName()}`

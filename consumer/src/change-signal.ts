@@ -17,7 +17,7 @@ export class ChangeSignal {
 }
 
 /** A one-time event: `done` resolves at the first call of `finish`. */
-export class Milestone {
+export class Latch {
   readonly done: Promise<void>
   finish: () => void = () => {}
 

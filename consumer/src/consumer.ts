@@ -201,17 +201,17 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     if (topics.size === 0) throw invalid('neither topics nor partitions are given: specify what to read')
     const given = new Map<string, PartitionAssignment>()
     for (const assignment of what.partitions ?? []) {
-      const place = placeOf(assignment)
-      if (given.has(place)) throw invalid(`partition ${assignment.partition} of ${assignment.topic} is given twice`)
-      given.set(place, assignment)
+      const key = checkedKeyOf(assignment)
+      if (given.has(key)) throw invalid(`partition ${assignment.partition} of ${assignment.topic} is given twice`)
+      given.set(key, assignment)
     }
     // Bypass the cache, because a re-created topic has a new id.
     await metadata.refresh([...topics], { signal })
     for (const name of what.topics ?? []) {
       for (const { partition } of (await metadata.topic(name, { signal })).partitions) {
         const assignment = { topic: name, partition }
-        const place = placeOf(assignment)
-        if (!given.has(place)) given.set(place, assignment)
+        const key = checkedKeyOf(assignment)
+        if (!given.has(key)) given.set(key, assignment)
       }
     }
     const requests = [...given.values()].map((assignment) => ({
@@ -228,7 +228,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
 }
 
 /** Validates a partition's topic and number, and returns its map key. Errors: INVALID_REQUEST. */
-function placeOf({ topic, partition }: PartitionAssignment): string {
+function checkedKeyOf({ topic, partition }: PartitionAssignment): string {
   if (typeof topic !== 'string' || topic === '') throw invalid(`topic is ${JSON.stringify(topic)}; it must be a name`)
   if (!Number.isInteger(partition) || partition < 0) {
     throw invalid(`partition of ${topic} is ${String(partition)}; it must be an integer of 0 or more`)

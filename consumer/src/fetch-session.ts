@@ -26,7 +26,7 @@ export class FetchSession {
   readonly #stream: FetchStream
   #isScheduled = false
   #isFull = false
-  hasAnswered = false
+  hasResponded = false
   readonly openedMs: number = performance.now()
 
   /** Errors: CLIENT_CLOSED, thrown. */

@@ -23,41 +23,41 @@ export interface FetchStreamHandlers {
   readonly onDrain?: () => void
 }
 
-/** Bytes that a stream to a broker in {@link DOUBTED} must carry before it requests a data connection. */
-const DOUBTED_BYTES = 4 * 1024 * 1024
+/** Bytes that a stream to a broker in {@link SUSPECT_BROKERS} must carry before it requests a data connection. */
+const SUSPECT_RETRY_BYTES = 4 * 1024 * 1024
 
 /**
  * Per client, the brokers whose last data connection delivered nothing. A middlebox may cut every data connection, and
  * streams that moved immediately would then never receive a batch.
  */
-const DOUBTED = new WeakMap<Client, Set<string>>()
+const SUSPECT_BROKERS = new WeakMap<Client, Set<string>>()
 
 export class FetchStream {
   readonly #client: Client
   readonly #broker: BrokerAddress
   readonly #handlers: FetchStreamHandlers
   readonly #stream: BrokerStream<FetchRequest, stratalog.v1.FetchResponse>
-  readonly #doubted: Set<string>
+  readonly #suspectBrokers: Set<string>
   readonly #name: string
   /** Handles whose start the broker may not have seen yet. It responds to every start. */
-  readonly #unanswered = new Set<number>()
+  readonly #pendingStarts = new Set<number>()
   /** Batch bytes received on the gRPC stream itself. */
   #batchBytes = 0
-  #hasAsked: boolean
+  #hasRequestedUpgrade: boolean
   /** The data connection; null until the broker offers one, and after it is lost. */
   #data: DataConnection | null = null
-  #hasMoved = false
+  #isUpgraded = false
 
   /** Errors: CLIENT_CLOSED, thrown. */
   constructor(client: Client, broker: BrokerAddress, handlers: FetchStreamHandlers) {
     this.#client = client
     this.#broker = broker
     this.#handlers = handlers
-    this.#doubted = DOUBTED.get(client) ?? new Set()
-    DOUBTED.set(client, this.#doubted)
+    this.#suspectBrokers = SUSPECT_BROKERS.get(client) ?? new Set()
+    SUSPECT_BROKERS.set(client, this.#suspectBrokers)
     this.#name = formatAddress(broker)
     // An in-process broker needs no data connection.
-    this.#hasAsked = client.options.transport !== null
+    this.#hasRequestedUpgrade = client.options.transport !== null
     this.#stream = client.openStream(FetchService.fetchStream, broker, 'fetch', {
       onMessage: (response) => this.#onResponse(response),
       onEnd: (error) => {
@@ -80,9 +80,9 @@ export class FetchStream {
   /** See BrokerStream. */
   write(request: FetchRequest, bytes: number): boolean {
     const { starts, credits, stops } = request
-    for (const { handle } of starts ?? []) this.#unanswered.add(handle ?? 0)
-    if (!this.#hasMoved || this.#data === null || this.#unanswered.size > 0 || !credits || stops?.length) {
-      return this.#stream.write(this.#mayAsk ? this.#asking(request) : request, bytes)
+    for (const { handle } of starts ?? []) this.#pendingStarts.add(handle ?? 0)
+    if (!this.#isUpgraded || this.#data === null || this.#pendingStarts.size > 0 || !credits || stops?.length) {
+      return this.#stream.write(this.#mayRequestUpgrade ? this.#withUpgradeRequest(request) : request, bytes)
     }
     this.#data.grant(credits)
     return true
@@ -94,12 +94,14 @@ export class FetchStream {
     this.#stream.close(options)
   }
 
-  get #mayAsk(): boolean {
-    return !this.#hasAsked && (!this.#doubted.has(this.#name) || this.#batchBytes >= DOUBTED_BYTES)
+  get #mayRequestUpgrade(): boolean {
+    return (
+      !this.#hasRequestedUpgrade && (!this.#suspectBrokers.has(this.#name) || this.#batchBytes >= SUSPECT_RETRY_BYTES)
+    )
   }
 
-  #asking(request: FetchRequest): FetchRequest {
-    this.#hasAsked = true
+  #withUpgradeRequest(request: FetchRequest): FetchRequest {
+    this.#hasRequestedUpgrade = true
     return { ...request, wantsDataConnection: true, recordBytesMax: this.#client.options.receiveMessageBytesMax }
   }
 
@@ -107,32 +109,32 @@ export class FetchStream {
     for (const { recordBatches } of data) this.#batchBytes += recordBatches?.length ?? 0
     if (data.length > 0) this.#onData(data)
     if (dataTicket.length > 0) this.#open(dataTicket)
-    if (dataMoves) this.#move()
+    if (dataMoves) this.#upgrade()
   }
 
   #onData(data: readonly stratalog.v1.FetchData.$Properties[]): void {
-    for (const { handle } of data) this.#unanswered.delete(handle ?? 0)
+    for (const { handle } of data) this.#pendingStarts.delete(handle ?? 0)
     this.#handlers.onData(data)
   }
 
   #open(ticket: Uint8Array): void {
     this.#data = this.#client.openData(this.#broker, ticket, {
       onResponse: ({ data }) => {
-        this.#doubted.delete(this.#name)
+        this.#suspectBrokers.delete(this.#name)
         this.#onData(data ?? [])
       },
       onEnd: (error) => {
         this.#data = null
         // After closing this connection cleanly, the broker ends the stream itself.
-        if (this.#hasMoved && error !== null) this.#fail(error)
+        if (this.#isUpgraded && error !== null) this.#fail(error)
       },
     })
   }
 
   /** Switches to the data connection. Called when the broker has sent its last response on the gRPC stream. */
-  #move(): void {
-    this.#hasMoved = true
-    this.#doubted.add(this.#name)
+  #upgrade(): void {
+    this.#isUpgraded = true
+    this.#suspectBrokers.add(this.#name)
     if (this.#data === null) this.#fail(new StratalogError('NETWORK_EXCEPTION'))
     else this.#data.begin()
   }

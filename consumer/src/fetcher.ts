@@ -212,9 +212,9 @@ export class Fetcher {
 
   #onData(session: FetchSession, data: readonly stratalog.v1.FetchData.$Properties[]): void {
     const { core, emit } = this.#options
-    this.#silentBrokers.answered(session)
-    if (!session.hasAnswered) {
-      session.hasAnswered = true
+    this.#silentBrokers.onResponse(session)
+    if (!session.hasResponded) {
+      session.hasResponded = true
       emit('connected', { broker: session.name })
     }
     let hasRedirects = false
@@ -226,7 +226,7 @@ export class Fetcher {
       const { partition, error, redirect } = received
       if (error === null) {
         this.#failures.delete(partition)
-        this.#silentBrokers.answered(partition)
+        this.#silentBrokers.onResponse(partition)
       } else {
         this.#onHandleError(partition, error)
       }
@@ -261,12 +261,13 @@ export class Fetcher {
 
   #onOutOfRange(partition: PartitionState, cause: StratalogError): void {
     const { core, onOutOfRange } = this.#options
-    const asked = partition.fetchPosition
+    const requestedOffset = partition.fetchPosition
     const bounds = boundsOf(cause, partition.bounds)
-    const error = outOfRangeError(partition, asked, bounds, cause)
+    const error = outOfRangeError(partition, requestedOffset, bounds, cause)
     partition.bounds = bounds
     // Retention overtook the first fetch, so `earliest` or a timestamp now means the first remaining record.
-    if (partition.isAtSymbolicStart && asked < bounds.logStartOffset) core.reset(partition, bounds.logStartOffset)
+    if (partition.isAtSymbolicStart && requestedOffset < bounds.logStartOffset)
+      core.reset(partition, bounds.logStartOffset)
     else if (onOutOfRange === 'fail') core.fail(partition, error)
     else this.#reset(partition, onOutOfRange === 'earliest' ? bounds.logStartOffset : bounds.visibleEnd, error)
   }
@@ -366,10 +367,10 @@ export class Fetcher {
     cause: StratalogError | null,
   ): StratalogError {
     const { emit, stallTimeoutMs } = this.#options
-    const who = broker === null ? 'no leader was reached' : `no response from ${broker}`
-    const error = new StratalogError('STALLED', `${who} for ${stallTimeoutMs} ms`, cause === null ? {} : { cause })
-    const places = partitions.map(({ topic, partition }) => ({ topic, partition }))
-    emit('stalled', { broker, partitions: places, silentMs: stallTimeoutMs, error })
+    const problem = broker === null ? 'no leader was reached' : `no response from ${broker}`
+    const error = new StratalogError('STALLED', `${problem} for ${stallTimeoutMs} ms`, cause === null ? {} : { cause })
+    const topicPartitions = partitions.map(({ topic, partition }) => ({ topic, partition }))
+    emit('stalled', { broker, partitions: topicPartitions, silentMs: stallTimeoutMs, error })
     return error
   }
 }

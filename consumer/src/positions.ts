@@ -97,9 +97,9 @@ export function invalid(message: string): StratalogError {
 type ByPartition = Extract<StartPosition, { readonly offsets: OffsetsByPartition }>
 
 /** Returns the single property name of a position object; null for a string, or for several, conflicting properties. */
-export function onlyNameOf(place: unknown): string | null {
-  if (typeof place !== 'object' || place === null) return null
-  const names = Object.entries(place).flatMap(([name, value]) => (value === undefined ? [] : [name]))
+export function onlyNameOf(position: unknown): string | null {
+  if (typeof position !== 'object' || position === null) return null
+  const names = Object.entries(position).flatMap(([name, value]) => (value === undefined ? [] : [name]))
   return names.length === 1 ? names[0]! : null
 }
 

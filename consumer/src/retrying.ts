@@ -4,14 +4,14 @@ import { backoffDelayMs, delay, isStratalogError, RETRY_BACKOFF, type StratalogE
 /**
  * Errors: CANCELLED; the first non-transient error; any error after `timeoutMs`.
  *
- * @param mayPass whether an error is transient; default: retriable errors. @returns the result of the first successful
+ * @param isTransient whether an error is transient; default: retriable errors. @returns the result of the first successful
  * attempt.
  */
 export async function retrying<T>(
   timeoutMs: number,
   signal: AbortSignal | undefined,
   attempt: () => Promise<T>,
-  mayPass: (error: StratalogError) => boolean = ({ retriable }) => retriable,
+  isTransient: (error: StratalogError) => boolean = ({ retriable }) => retriable,
 ): Promise<T> {
   const deadlineMs = performance.now() + timeoutMs
   for (let failureCount = 1; ; failureCount++) {
@@ -19,8 +19,8 @@ export async function retrying<T>(
       return await attempt()
     } catch (error) {
       const waitMs = backoffDelayMs(failureCount, RETRY_BACKOFF, Math.random)
-      const isWorthIt = isStratalogError(error) && mayPass(error) && performance.now() + waitMs < deadlineMs
-      if (!isWorthIt) throw error
+      const shouldRetry = isStratalogError(error) && isTransient(error) && performance.now() + waitMs < deadlineMs
+      if (!shouldRetry) throw error
       await delay(waitMs, signal)
     }
   }

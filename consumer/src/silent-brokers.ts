@@ -10,7 +10,7 @@ import type { SubscriptionState } from './subscription-state.ts'
 import { Watchdog } from './watchdog.ts'
 
 /** If a session has no first response after this time, its broker may no longer be the leader. */
-const FIRST_ANSWER_MS = 1_000
+const FIRST_RESPONSE_MS = 1_000
 /** Kept short, because it adds to the failover time. */
 const LEADER_CHECK_INTERVAL_MS = 250
 
@@ -49,7 +49,7 @@ export class SilentBrokers {
     for (const timer of this.#timers) clearInterval(timer)
   }
 
-  answered(item: FetchSession | PartitionState): void {
+  onResponse(item: FetchSession | PartitionState): void {
     this.#watchdog.restart(item)
     this.#progress.clear(item)
   }
@@ -102,8 +102,8 @@ export class SilentBrokers {
   }
 
   #isSilent(session: FetchSession): boolean {
-    if (session.hasAnswered) return this.#options.client.silentMs(session.address) >= DOUBT_SILENCE_MS
-    return performance.now() - session.openedMs >= FIRST_ANSWER_MS
+    if (session.hasResponded) return this.#options.client.silentMs(session.address) >= DOUBT_SILENCE_MS
+    return performance.now() - session.openedMs >= FIRST_RESPONSE_MS
   }
 
   async #checkLeaders(session: FetchSession): Promise<void> {

@@ -42,22 +42,22 @@ export async function planEach(
 ): Promise<(PlannedPartition | StratalogError)[]> {
   const queries: OffsetQuery[] = []
   /** @returns the index of the query. */
-  const ask = ({ topic, partition }: TopicPartition, position: OffsetQuery['position']): number =>
+  const addQuery = ({ topic, partition }: TopicPartition, position: OffsetQuery['position']): number =>
     queries.push({ topic, partition, position }) - 1
-  const askTime = (request: PartitionRequest, position: ResolvedPosition | null): number | null =>
-    position?.kind === 'timestamp' ? ask(request, { timestamp: position.timestampMs }) : null
+  const addTimeQuery = (request: PartitionRequest, position: ResolvedPosition | null): number | null =>
+    position?.kind === 'timestamp' ? addQuery(request, { timestamp: position.timestampMs }) : null
   const indexes = requests.map((request) => ({
-    bounds: ask(request, 'latest'),
-    start: askTime(request, request.start),
-    end: askTime(request, request.end),
+    bounds: addQuery(request, 'latest'),
+    start: addTimeQuery(request, request.start),
+    end: addTimeQuery(request, request.end),
   }))
-  const answers = await brokers.listOffsets(queries, { signal })
-  invariant(answers.length === queries.length, 'every query has a result')
+  const results = await brokers.listOffsets(queries, { signal })
+  invariant(results.length === queries.length, 'every query has a result')
   return requests.map((request, index) => {
     const { bounds, start, end } = indexes[index]!
-    const latest = answers[bounds]!
-    const startTime = start === null ? null : answers[start]!
-    const endTime = end === null ? null : answers[end]!
+    const latest = results[bounds]!
+    const startTime = start === null ? null : results[start]!
+    const endTime = end === null ? null : results[end]!
     return latest.error ?? startTime?.error ?? endTime?.error ?? planOne(request, latest, startTime, endTime, policy)
   })
 }
@@ -73,17 +73,17 @@ function planOne(
   const { logStartOffset, highWatermark, visibleEnd } = latest
   const bounds = { logStartOffset, highWatermark, visibleEnd }
   const endOffset = end === null ? null : offsetAt(end, bounds, endTime)
-  const asked = offsetAt(start, bounds, startTime)
+  const requestedOffset = offsetAt(start, bounds, startTime)
   const planned = { topic, partition, endOffset, bounds }
   if (start.kind !== 'offset') {
-    const offset = Math.max(latestOffset ?? asked, logStartOffset)
+    const offset = Math.max(latestOffset ?? requestedOffset, logStartOffset)
     return { ...planned, offset, isSymbolic: true, reset: null }
   }
-  if (isInRange(asked, bounds)) return { ...planned, offset: asked, isSymbolic: false, reset: null }
-  const error = outOfRangeError({ topic, partition }, asked, bounds)
+  if (isInRange(requestedOffset, bounds)) return { ...planned, offset: requestedOffset, isSymbolic: false, reset: null }
+  const error = outOfRangeError({ topic, partition }, requestedOffset, bounds)
   if (policy === 'fail') return error
   const offset = policy === 'earliest' ? logStartOffset : visibleEnd
-  return { ...planned, offset, isSymbolic: false, reset: { from: asked, error } }
+  return { ...planned, offset, isSymbolic: false, reset: { from: requestedOffset, error } }
 }
 
 function offsetAt(position: ResolvedPosition, bounds: PartitionBounds, time: OffsetAnswer | null): number {

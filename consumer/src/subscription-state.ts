@@ -416,10 +416,10 @@ export class SubscriptionState {
     const { handle, sessionId } = partition
     invariant(handle !== null && sessionId !== null, 'attached without a handle')
     const windowBytes = this.windowBytes
-    const room = windowBytes - partition.outstandingBytes - partition.bufferedBytes
-    if (room < windowBytes / 2) return
-    partition.outstandingBytes += room
-    this.#outbox.grant(sessionId, handle, room)
+    const freeBytes = windowBytes - partition.outstandingBytes - partition.bufferedBytes
+    if (freeBytes < windowBytes / 2) return
+    partition.outstandingBytes += freeBytes
+    this.#outbox.grant(sessionId, handle, freeBytes)
   }
 
   /** Skips empty slices at the head of the queue, and reports whether the partition is deliverable. */

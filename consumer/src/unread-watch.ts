@@ -58,10 +58,10 @@ export class UnreadNotice {
       const names = unread.partitions.map(nameOf)
       const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : ''
       const waiting = unread.partitions.reduce((sum, partition) => sum + waitingCount(partition), 0)
-      const who = group === null ? 'the subscription' : `the member of group ${group}`
+      const subject = group === null ? 'the subscription' : `the member of group ${group}`
       client.notices.report({
         code: 'RECORDS_NOT_READ',
-        message: `${who} does not read ${names.slice(0, NAMES_MAX).join(', ')}${more}: ${waiting} records wait`,
+        message: `${subject} does not read ${names.slice(0, NAMES_MAX).join(', ')}${more}: ${waiting} records wait`,
         hint: `${unread.paused ? PAUSED_HINT : LEFT_HINT}${group === null ? '' : GROUP_HINT}`,
         details: { group, partitions: names, waiting, paused: unread.paused },
       })
@@ -96,8 +96,8 @@ export class UnreadWatch {
     for (const name of this.#states.keys()) if (!present.has(name)) this.#states.delete(name)
     const found = partitions.filter((partition) => this.#isUnread(partition, isBusy))
     return [true, false].flatMap((paused) => {
-      const alike = found.filter((partition) => partition.paused === paused)
-      return alike.length === 0 ? [] : [{ partitions: alike, paused }]
+      const matching = found.filter((partition) => partition.paused === paused)
+      return matching.length === 0 ? [] : [{ partitions: matching, paused }]
     })
   }
 

@@ -30,7 +30,7 @@ const EXEC_ARGV = [
   `--import=${new URL('./untracked-promises.mjs', import.meta.url).href}`,
 ]
 /** The message of `node:test` for an error that it cannot attribute to a test. */
-const CAUGHT_NOWHERE = /created the error "(.*)" which triggered an (?:uncaughtException|unhandledRejection) event/s
+const UNATTRIBUTED_ERROR = /created the error "(.*)" which triggered an (?:uncaughtException|unhandledRejection) event/s
 
 export function runTestFile(path: string, timeoutMs: number): Promise<TestFileResult> {
   const signal = AbortSignal.timeout(timeoutMs)
@@ -58,12 +58,12 @@ export async function runTestBatch(
   }
   child.stdout?.on('data', keep)
   child.stderr?.on('data', keep)
-  const answered: TestFileResult[] = []
-  child.once('message', (message) => answered.push(message as TestFileResult))
+  const results: TestFileResult[] = []
+  child.once('message', (message) => results.push(message as TestFileResult))
   const how = await new Promise((resolve) => child.once('close', (status, signal) => resolve(signal ?? status)))
   const durationMs = performance.now() - startedAtMs
   const written = indent(output.trimEnd())
-  const [result] = answered
+  const [result] = results
   if (result === undefined) {
     const unfinished = `FAILED the batch as a whole: it ended with ${how}\n${written}`
     return { passed: 0, failed: 1, skipped: 0, durationMs, failures: [unfinished], skips: [] }
@@ -81,7 +81,7 @@ export async function collect(options: Parameters<typeof run>[0]): Promise<TestF
     if (event.type === 'test:fail' && event.data.details.type !== 'suite') {
       failures.push(describeFailure(event))
     } else if (event.type === 'test:diagnostic') {
-      const [, error] = CAUGHT_NOWHERE.exec(event.data.message) ?? []
+      const [, error] = UNATTRIBUTED_ERROR.exec(event.data.message) ?? []
       if (error !== undefined) failures.push(`FAILED with an uncaught error: ${error}`)
     } else if (event.type === 'test:pass' && (event.data.skip || event.data.todo)) {
       const reason = event.data.skip || event.data.todo

@@ -17,7 +17,9 @@ const OWN = /^(\.|\/|@stratalog\/|raft-ts|stratalog(\/|$))/
  */
 export async function bundle({ entryPoints, outdir, conditions = [] }) {
   await build({
-    ...{ entryPoints, outdir, conditions },
+    entryPoints,
+    outdir,
+    conditions,
     bundle: true,
     splitting: true,
     format: 'esm',

@@ -1,10 +1,10 @@
 /** Entry point of the CLI. */
 import { outputError } from './cli/command-error.ts'
 import { CommandRun } from './cli/command-run.ts'
-import { endWithOutput } from './cli/output/closed-output.ts'
+import { exitOnOutputError } from './cli/output/closed-output.ts'
 
 const run = new CommandRun(process.argv.slice(2))
-endWithOutput((error) => {
+exitOnOutputError((error) => {
   void run.fail(outputError(error)).then((status) => process.exit(status))
 })
 process.exitCode = await run.start()

@@ -36,7 +36,7 @@ export class BatchCompleter {
   onAcknowledged(batch: ProducerBatch, ack: BatchAck): void {
     this.counters.acknowledged(batch, ack)
     batch.acknowledge(ack)
-    this.#memory.boundBytes = this.#drainRate.heldBytesMax
+    this.#memory.boundBytes = this.#drainRate.bufferedBytesMax
     this.#memory.release(batch.reservedBytes)
   }
 

@@ -16,7 +16,7 @@ export class BatchLimit {
   /** Unacknowledged batches of this round. */
   #count = 0
 
-  hasRoom(nowMs: number): boolean {
+  hasCapacity(nowMs: number): boolean {
     return this.#count < ROUND_COUNT_MAX || nowMs >= this.#roundEndMs
   }
 

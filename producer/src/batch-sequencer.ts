@@ -78,7 +78,7 @@ export class BatchSequencer {
    * @param isBehindOther whether an earlier batch is still in flight or awaits a retry.
    * @returns whether the batch may be retried.
    */
-  refused(batch: ProducerBatch, error: StratalogError, isBehindOther: boolean): boolean {
+  onSequenceRejected(batch: ProducerBatch, error: StratalogError, isBehindOther: boolean): boolean {
     if (isBehindOther && !this.#hasGap) return true
     const isExpected = this.#hasGap || error.code === 'UNKNOWN_PRODUCER_ID'
     this.#hasGap = true
@@ -86,9 +86,9 @@ export class BatchSequencer {
   }
 
   /** Removes the stamp of the first batch that is certainly unwritten, and of all batches after it. */
-  unstampRefused(batches: readonly ProducerBatch[]): void {
+  unstampRejected(batches: readonly ProducerBatch[]): void {
     const stamped = batches.filter(({ identity }) => identity !== null).sort((a, b) => a.ordinal - b.ordinal)
-    const firstRefused = stamped.findIndex(({ uncertain }) => !uncertain)
-    if (firstRefused >= 0) for (const batch of stamped.slice(firstRefused)) batch.unstamp()
+    const firstRejected = stamped.findIndex(({ uncertain }) => !uncertain)
+    if (firstRejected >= 0) for (const batch of stamped.slice(firstRejected)) batch.unstamp()
   }
 }

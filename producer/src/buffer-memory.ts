@@ -19,7 +19,7 @@ interface Waiter {
 export class BufferMemory {
   readonly capacityBytes: number
   /** Bytes that the brokers can accept within the time limit. */
-  #takenBytes: number
+  #drainableBytes: number
   #boundBytes: number
   #heldBytes = 0
   #usedBytes = 0
@@ -27,7 +27,7 @@ export class BufferMemory {
 
   constructor(capacityBytes: number, boundBytes: number = capacityBytes) {
     this.capacityBytes = capacityBytes
-    this.#takenBytes = boundBytes
+    this.#drainableBytes = boundBytes
     this.#boundBytes = boundBytes
   }
 
@@ -37,7 +37,7 @@ export class BufferMemory {
   }
 
   set boundBytes(bytes: number) {
-    this.#takenBytes = bytes
+    this.#drainableBytes = bytes
     this.#boundBytes = Math.min(bytes, this.capacityBytes - this.#heldBytes)
   }
 
@@ -54,14 +54,14 @@ export class BufferMemory {
   }
 
   tryReserve(bytes: number): boolean {
-    if (this.#waiters.length > 0 || !this.#hasRoom(bytes)) return false
+    if (this.#waiters.length > 0 || !this.#hasSpace(bytes)) return false
     this.#usedBytes += bytes
     return true
   }
 
   /**
    * Waits for buffer space. A request for zero bytes waits for earlier callers. Errors: CANCELLED; the error given to
-   * `refuseWaiters`.
+   * `rejectWaiters`.
    */
   reserve(bytes: number, signal?: AbortSignal): Promise<void> {
     invariant(bytes <= this.capacityBytes, 'more than the whole buffer can never be reserved')
@@ -115,7 +115,7 @@ export class BufferMemory {
     this.#usedBytes += bytes
   }
 
-  refuseWaiters(error: StratalogError): void {
+  rejectWaiters(error: StratalogError): void {
     const waiters = this.#waiters
     this.#waiters = []
     for (const waiter of waiters) waiter.refuse(error)
@@ -124,10 +124,10 @@ export class BufferMemory {
   #setHeld(bytes: number): void {
     invariant(bytes >= 0, 'more was released than held')
     this.#heldBytes = bytes
-    this.boundBytes = this.#takenBytes
+    this.boundBytes = this.#drainableBytes
   }
 
-  #hasRoom(bytes: number): boolean {
+  #hasSpace(bytes: number): boolean {
     const usedBytes = this.#usedBytes + bytes
     return usedBytes <= this.capacityBytes && (usedBytes <= this.#boundBytes || this.#usedBytes === 0)
   }
@@ -135,7 +135,7 @@ export class BufferMemory {
   #grant(): void {
     let granted = 0
     for (const waiter of this.#waiters) {
-      if (!this.#hasRoom(waiter.bytes)) break
+      if (!this.#hasSpace(waiter.bytes)) break
       this.#usedBytes += waiter.bytes
       granted++
       waiter.grant()

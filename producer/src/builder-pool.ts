@@ -23,9 +23,9 @@ const SLAB_STEP_BYTES = 32 * 1024
  * Decay of the expected size per large batch that does not exceed it. Slow, because sizes vary and outgrowing a slab
  * costs a copy.
  */
-const EXPECTED_SHARE = 0.99
+const EXPECTED_SIZE_DECAY = 0.99
 /** A slab is reused if it has at least this fraction of the expected size. */
-const FITTING_SHARE = 0.75
+const REUSE_FRACTION_MIN = 0.75
 
 export class BuilderPool {
   readonly #codec: CompressionName
@@ -64,7 +64,7 @@ export class BuilderPool {
       this.#expectedBytes = Math.max(SMALL_BYTES, this.#expectedBytes >> 1)
       this.#popSlab()
     } else {
-      this.#expectedBytes = Math.max(builder.sizeBytes, Math.floor(this.#expectedBytes * EXPECTED_SHARE))
+      this.#expectedBytes = Math.max(builder.sizeBytes, Math.floor(this.#expectedBytes * EXPECTED_SIZE_DECAY))
       if (!this.compresses) return
     }
     const count = this.#idle.length + 1
@@ -92,7 +92,7 @@ export class BuilderPool {
   }
 
   #fits(slabBytes: number): boolean {
-    return slabBytes > SMALL_BYTES && slabBytes >= this.#expectedBytes * FITTING_SHARE
+    return slabBytes > SMALL_BYTES && slabBytes >= this.#expectedBytes * REUSE_FRACTION_MIN
   }
 
   #reuse(bytesMin: number): Buffer | null {

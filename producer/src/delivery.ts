@@ -103,29 +103,29 @@ export class BulkRun implements DeliveryRun {
 export class UnawaitedRun implements DeliveryRun {
   recordCount = 0
   /** Flat pairs of first number and count, one for each range of consecutive numbers. */
-  readonly #stretches: number[] = []
+  readonly #ranges: number[] = []
 
   get firstNumber(): number {
-    return this.#stretches[0] ?? Number.POSITIVE_INFINITY
+    return this.#ranges[0] ?? Number.POSITIVE_INFINITY
   }
 
   /** Adds `count` records, numbered from `number` on. */
   add(number: number, count = 1): void {
-    const stretches = this.#stretches
-    const last = stretches.length - 2
-    if (last >= 0 && stretches[last]! + stretches[last + 1]! === number) stretches[last + 1]! += count
-    else stretches.push(number, count)
+    const ranges = this.#ranges
+    const last = ranges.length - 2
+    if (last >= 0 && ranges[last]! + ranges[last + 1]! === number) ranges[last + 1]! += count
+    else ranges.push(number, count)
     this.recordCount += count
   }
 
   slice(start: number, end: number): UnawaitedRun {
     const run = new UnawaitedRun()
     let passed = 0
-    for (let at = 0; at < this.#stretches.length; at += 2) {
-      const count = this.#stretches[at + 1]!
+    for (let at = 0; at < this.#ranges.length; at += 2) {
+      const count = this.#ranges[at + 1]!
       const from = Math.max(start - passed, 0)
       const to = Math.min(end - passed, count)
-      if (from < to) run.add(this.#stretches[at]! + from, to - from)
+      if (from < to) run.add(this.#ranges[at]! + from, to - from)
       passed += count
     }
     return run

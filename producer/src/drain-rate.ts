@@ -8,36 +8,39 @@ import type { ProducerBatch } from './producer-batch.ts'
 /**
  * The fraction of the delivery timeout that a record may spend queued behind others. The rest is reserved for retries.
  */
-const WAIT_SHARE = 0.25
+const WAIT_FRACTION = 0.25
 const WAIT_MS_MAX = 3_000
 /** Bytes that may be buffered before the rate is known. They take half a minute to send at 0.3 Mbit/s. */
-const FIRST_BYTES = 1024 * 1024
+const INITIAL_BYTES = 1024 * 1024
 /** Bytes that may be buffered however slow the link is. */
-const LEAST_BYTES = 256 * 1024
+const BUFFERED_BYTES_MIN = 256 * 1024
 
 export class DrainRate {
   readonly #rate = new LineRate()
   readonly #waitMs: number
 
   constructor(deliveryTimeoutMs: number) {
-    this.#waitMs = Math.min(WAIT_MS_MAX, deliveryTimeoutMs * WAIT_SHARE)
+    this.#waitMs = Math.min(WAIT_MS_MAX, deliveryTimeoutMs * WAIT_FRACTION)
   }
 
-  get heldBytesMax(): number {
-    return Math.max(this.#rate.isMeasured ? LEAST_BYTES : FIRST_BYTES, (this.#rate.bytesPerMs ?? 0) * this.#waitMs)
+  get bufferedBytesMax(): number {
+    return Math.max(
+      this.#rate.isMeasured ? BUFFERED_BYTES_MIN : INITIAL_BYTES,
+      (this.#rate.bytesPerMs ?? 0) * this.#waitMs,
+    )
   }
 
   sent(batch: ProducerBatch, nowMs: number): void {
-    batch.underWay = this.#rate.sent(batch.reservedBytes, nowMs)
+    batch.transfer = this.#rate.sent(batch.reservedBytes, nowMs)
   }
 
   acknowledged(batch: ProducerBatch, nowMs: number): void {
-    if (batch.underWay !== null) this.#rate.delivered(batch.underWay, nowMs)
-    batch.underWay = null
+    if (batch.transfer !== null) this.#rate.delivered(batch.transfer, nowMs)
+    batch.transfer = null
   }
 
   failed(batch: ProducerBatch): void {
-    if (batch.underWay !== null) this.#rate.lost(batch.underWay)
-    batch.underWay = null
+    if (batch.transfer !== null) this.#rate.lost(batch.transfer)
+    batch.transfer = null
   }
 }

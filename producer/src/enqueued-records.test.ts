@@ -5,7 +5,7 @@ import { EnqueuedRecords } from './enqueued-records.ts'
 test('the end is the first record that is not acknowledged, wherever it is', () => {
   const records = new EnqueuedRecords()
   assert.equal(records.acknowledgedEnd(Infinity), 0)
-  const waiting = records.takeUnplaced()
+  const waiting = records.takeUnbatched()
   for (let count = 0; count < 9; count++) records.take()
   assert.equal(records.acknowledgedEnd(Infinity), 0)
   records.settled(waiting)

@@ -10,32 +10,32 @@ export class EnqueuedRecords {
   #takenCount = 0
   #firstLost = Infinity
   /** Numbers of the records that no batch tracks, in ascending order. */
-  readonly #unplaced = new Set<number>()
+  readonly #unbatched = new Set<number>()
 
   take(): number {
     return this.#takenCount++
   }
 
   /** Assigns a number to a record that is tracked here until `settled` or `lost` is called. */
-  takeUnplaced(): number {
+  takeUnbatched(): number {
     const number = this.take()
-    this.#unplaced.add(number)
+    this.#unbatched.add(number)
     return number
   }
 
   /** Stops tracking a record, because it was acknowledged or a batch now tracks its number. */
   settled(number: number): void {
-    this.#unplaced.delete(number)
+    this.#unbatched.delete(number)
   }
 
   lost(number: number): void {
-    this.#unplaced.delete(number)
+    this.#unbatched.delete(number)
     this.#firstLost = Math.min(this.#firstLost, number)
   }
 
   /** @param oldestOutstanding lowest record number in unsettled batches; Infinity if there is none. */
   acknowledgedEnd(oldestOutstanding: number): number {
-    const [oldestUnplaced = Infinity] = this.#unplaced
-    return Math.min(this.#takenCount, this.#firstLost, oldestOutstanding, oldestUnplaced)
+    const [oldestUnbatched = Infinity] = this.#unbatched
+    return Math.min(this.#takenCount, this.#firstLost, oldestOutstanding, oldestUnbatched)
   }
 }

@@ -46,7 +46,7 @@ export function actionFor(error: StratalogError): ErrorAction {
 }
 
 /** Whether the broker and this client reject each other's connection or credentials. A retry cannot fix that. */
-export function isNotAdmitted({ code }: StratalogError): boolean {
+export function isAuthenticationError({ code }: StratalogError): boolean {
   return code === 'SASL_AUTHENTICATION_FAILED' || code === 'BROKER_NOT_TRUSTED'
 }
 

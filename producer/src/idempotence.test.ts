@@ -19,7 +19,7 @@ function setUp(answers: (ProducerIdentity | StratalogError)[]) {
     after: (_ms, callback) => void timers.push(callback),
     random: () => 0.5,
     onIdentity: () => identityCount++,
-    onRefused: (error) => refused.push(error),
+    onRejected: (error) => refused.push(error),
     logger: SILENT_LOGGER,
   })
   return { idempotence, asked, timers, refused, identityCount: () => identityCount }

@@ -29,27 +29,27 @@ export interface IdentitySource {
   renew(stale: ProducerIdentity | null): void
 }
 
-export interface IdentityPort {
+export interface IdempotenceOptions {
   /** Requests the next epoch of `previous`, or a new id. Rejects with StratalogError. */
   readonly init: (previous: ProducerIdentity | null) => Promise<ProducerIdentity>
   readonly after: (ms: number, callback: () => void) => void
   readonly random: () => number
   readonly onIdentity: () => void
   /** Called when the request for an identity fails with a non-retriable error. */
-  readonly onRefused: (error: StratalogError) => void
+  readonly onRejected: (error: StratalogError) => void
   readonly logger: Logger
 }
 
 export class Idempotence implements IdentitySource {
-  readonly #port: IdentityPort
+  readonly #options: IdempotenceOptions
   #current: ProducerIdentity | null = null
   #previous: ProducerIdentity | null = null
-  #asking = false
+  #isRequesting = false
   #failureCount = 0
   #closed = false
 
-  constructor(port: IdentityPort) {
-    this.#port = port
+  constructor(options: IdempotenceOptions) {
+    this.#options = options
   }
 
   /** The identity for new batches; `null` while one is requested. */
@@ -58,9 +58,9 @@ export class Idempotence implements IdentitySource {
   }
 
   request(): void {
-    if (this.#current !== null || this.#asking || this.#closed) return
-    this.#asking = true
-    void this.#ask()
+    if (this.#current !== null || this.#isRequesting || this.#closed) return
+    this.#isRequesting = true
+    void this.#fetchIdentity()
   }
 
   /** Replaces `stale`, which some partition can no longer use, unless it was already replaced. */
@@ -76,18 +76,18 @@ export class Idempotence implements IdentitySource {
     this.#closed = true
   }
 
-  async #ask(): Promise<void> {
+  async #fetchIdentity(): Promise<void> {
     try {
-      this.#current = await this.#port.init(this.#previous)
+      this.#current = await this.#options.init(this.#previous)
     } catch (thrown) {
-      this.#asking = false
+      this.#isRequesting = false
       this.#failed(asStratalogError(thrown))
       return
     }
-    this.#asking = false
+    this.#isRequesting = false
     this.#previous = null
     this.#failureCount = 0
-    if (!this.#closed) this.#port.onIdentity()
+    if (!this.#closed) this.#options.onIdentity()
   }
 
   #failed(error: StratalogError): void {
@@ -95,11 +95,11 @@ export class Idempotence implements IdentitySource {
     if (error.code === 'UNKNOWN_PRODUCER_ID' || error.code === 'INVALID_PRODUCER_EPOCH') {
       this.#previous = null
     } else if (!error.retriable) {
-      this.#port.onRefused(error)
+      this.#options.onRejected(error)
       return
     }
     this.#failureCount++
-    this.#port.logger.debug({ err: error }, 'no producer id yet')
-    this.#port.after(backoffDelayMs(this.#failureCount, RETRY_BACKOFF, this.#port.random), () => this.request())
+    this.#options.logger.debug({ err: error }, 'no producer id yet')
+    this.#options.after(backoffDelayMs(this.#failureCount, RETRY_BACKOFF, this.#options.random), () => this.request())
   }
 }

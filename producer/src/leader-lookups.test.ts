@@ -3,11 +3,11 @@ import { test } from 'node:test'
 import { setImmediate as turn } from 'node:timers/promises'
 import { LeaderLookups } from './leader-lookups.ts'
 import type { PartitionQueue } from './partition-queue.ts'
-import type { SenderPort } from './sender-port.ts'
+import type { SenderEnvironment } from './sender-environment.ts'
 
 function lookupsOf(partitionCount: number) {
   const asked: (readonly number[])[] = []
-  const port: Pick<SenderPort, 'random' | 'after' | 'refresh' | 'nextLeader'> = {
+  const port: Pick<SenderEnvironment, 'random' | 'after' | 'refresh' | 'nextLeader'> = {
     random: () => 0,
     after: () => () => {},
     refresh: async (_topic, partitions) => {
@@ -20,7 +20,7 @@ function lookupsOf(partitionCount: number) {
     },
   }
   const queues = Array.from({ length: partitionCount }, (_, partition) => ({ topic: 't', partition }) as PartitionQueue)
-  return { lookups: new LeaderLookups(port as SenderPort, () => {}), queues, asked }
+  return { lookups: new LeaderLookups(port as SenderEnvironment, () => {}), queues, asked }
 }
 
 test('a lookup includes only the partitions that need one, not those whose leader is now known', async () => {

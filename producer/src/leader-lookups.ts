@@ -2,7 +2,7 @@
  * Refreshes the metadata of topics whose partition leaders are unknown, failed or unresponsive.
  *
  * At most one lookup per topic is in flight. Consecutive lookups back off until each affected partition has had a batch
- * acknowledged; the SenderPort backs off after failed lookups. Between lookups, a long poll returns as soon as
+ * acknowledged; the SenderEnvironment backs off after failed lookups. Between lookups, a long poll returns as soon as
  * the partition has a new leader, which keeps the gap after an election short. Brokers of release 0.1.0 lack the long
  * poll and are polled repeatedly. A lookup includes only the partitions that have requested one since their last
  * lookup, because thousands of others may be queued for a known leader.
@@ -10,7 +10,7 @@
 import { leaderBackoffDelayMs } from '@stratalog/client'
 import type { StratalogError } from '@stratalog/proto'
 import type { PartitionQueue } from './partition-queue.ts'
-import type { SenderPort } from './sender-port.ts'
+import type { SenderEnvironment } from './sender-environment.ts'
 
 interface TopicLookups {
   /** Completed lookups per partition since it first needed one. */
@@ -21,13 +21,13 @@ interface TopicLookups {
 }
 
 export class LeaderLookups {
-  readonly #port: SenderPort
+  readonly #environment: SenderEnvironment
   readonly #onDone: (topic: string, error: StratalogError | null) => void
   readonly #topics = new Map<string, TopicLookups>()
 
   /** @param onDone called after each lookup, with `null` or the error that prevented describing the topic. */
-  constructor(port: SenderPort, onDone: (topic: string, error: StratalogError | null) => void) {
-    this.#port = port
+  constructor(environment: SenderEnvironment, onDone: (topic: string, error: StratalogError | null) => void) {
+    this.#environment = environment
     this.#onDone = onDone
   }
 
@@ -48,7 +48,7 @@ export class LeaderLookups {
     lookups.running = true
     let countMin = Infinity
     for (const each of wanted) countMin = Math.min(countMin, counts.get(each)!)
-    const delayMs = leaderBackoffDelayMs(countMin, this.#port.random)
+    const delayMs = leaderBackoffDelayMs(countMin, this.#environment.random)
     if (delayMs === 0) void this.#lookUp(queue.topic, lookups)
     else this.#awaitLeader(queue, lookups, delayMs)
   }
@@ -69,27 +69,32 @@ export class LeaderLookups {
   /** Looks up the topic after the delay, unless the partition gets a new leader first. */
   #awaitLeader({ topic, partition }: PartitionQueue, lookups: TopicLookups, delayMs: number): void {
     let isOver = false
-    const cancel = this.#port.after(delayMs, () => {
+    const cancel = this.#environment.after(delayMs, () => {
       isOver = true
       void this.#lookUp(topic, lookups)
     })
-    const asked = [...lookups.wanted]
-    void this.#port.nextLeader(topic, partition, delayMs, partitionsOf(asked)).then((hasLeader) => {
+    const requested = [...lookups.wanted]
+    void this.#environment.nextLeader(topic, partition, delayMs, partitionsOf(requested)).then((hasLeader) => {
       if (!hasLeader || isOver) return
       cancel()
-      this.#finish(topic, lookups, asked, null)
+      this.#finish(topic, lookups, requested, null)
     })
   }
 
   async #lookUp(topic: string, lookups: TopicLookups): Promise<void> {
-    const asked = [...lookups.wanted]
-    this.#finish(topic, lookups, asked, await this.#port.refresh(topic, partitionsOf(asked)))
+    const requested = [...lookups.wanted]
+    this.#finish(topic, lookups, requested, await this.#environment.refresh(topic, partitionsOf(requested)))
   }
 
-  #finish(topic: string, lookups: TopicLookups, asked: readonly PartitionQueue[], error: StratalogError | null): void {
+  #finish(
+    topic: string,
+    lookups: TopicLookups,
+    requested: readonly PartitionQueue[],
+    error: StratalogError | null,
+  ): void {
     const { counts, wanted } = lookups
     lookups.running = false
-    for (const queue of error === null ? asked : []) {
+    for (const queue of error === null ? requested : []) {
       if (wanted.delete(queue)) counts.set(queue, counts.get(queue)! + 1)
     }
     if (counts.size === 0) this.#topics.delete(topic)

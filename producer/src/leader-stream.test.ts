@@ -3,10 +3,10 @@ import { test } from 'node:test'
 import { StratalogError, stratalog, toErrorDetail } from '@stratalog/proto'
 import { BuilderPool } from './builder-pool.ts'
 import type { AcksName } from './config.ts'
-import { type AwaitedBatch, LeaderStream } from './leader-stream.ts'
+import { type InFlightBatch, LeaderStream } from './leader-stream.ts'
 import { PartitionQueue } from './partition-queue.ts'
 import { ProducerBatch } from './producer-batch.ts'
-import type { ProduceHandlers, SenderPort } from './sender-port.ts'
+import type { ProduceHandlers, SenderEnvironment } from './sender-environment.ts'
 
 const BROKER = { brokerId: 0, host: 'none', port: 1 }
 const BYTES = Buffer.from('batch')
@@ -30,7 +30,7 @@ class Harness {
     const options = { idempotent: false, maxInFlight: 5, lingerMs: 0, deliveryTimeoutMs: 1_000, compresses: false }
     const events = { sealed: ignore, split: () => [], acknowledged: ignore, failed: ignore }
     this.#queue = new PartitionQueue('t', 0, { ...options, random: () => 0 }, events)
-    const tell = (what: string, { batch }: AwaitedBatch): void => void this.log.push(`${batch.ordinal} ${what}`)
+    const tell = (what: string, { batch }: InFlightBatch): void => void this.log.push(`${batch.ordinal} ${what}`)
     this.link = new LeaderStream(
       BROKER,
       this.#port(),
@@ -38,12 +38,12 @@ class Harness {
       {
         onAck: (awaited, ack) => tell(ack.durability, awaited),
         onError: (awaited, error) => tell(error.code, awaited),
-        onRefused: (error) => this.log.push(`refused ${error.code} ${error.topic}-${error.partition}`),
+        onBatchRejected: (error) => this.log.push(`refused ${error.code} ${error.topic}-${error.partition}`),
         onUndelivered: ({ recordCount, error }) => this.log.push(`undelivered ${recordCount} ${error.code}`),
         onLost: (lost, error) => {
           for (const awaited of lost) tell(`lost ${error.code}`, awaited)
         },
-        onRoom: ignore,
+        onWritable: ignore,
       },
     )
   }
@@ -60,7 +60,7 @@ class Harness {
     for (const timer of [...this.#timers]) if (timer.atMs <= this.nowMs && this.#timers.delete(timer)) timer.callback()
   }
 
-  #port(): SenderPort {
+  #port(): SenderEnvironment {
     return {
       now: () => this.nowMs,
       soon: (callback) => setImmediate(callback),
@@ -73,7 +73,7 @@ class Harness {
       leaderOf: () => ({ kind: 'unknown' }),
       refresh: () => Promise.resolve(null),
       nextLeader: () => Promise.resolve(false),
-      doubt: ignore,
+      markSuspect: ignore,
       applyLeader: () => false,
       prepare: ignore,
       openStream: (_broker, handlers) => {
@@ -150,9 +150,9 @@ test('a periodic confirmation holds back new batches, and limits what a later fa
   harness.send(0)
   harness.written[0]?.()
   harness.advance(10_000)
-  assert.equal(harness.link.hasRoom(harness.nowMs), false)
+  assert.equal(harness.link.hasCapacity(harness.nowMs), false)
   harness.handlers?.onEnd(null)
-  assert.equal(harness.link.hasRoom(harness.nowMs), true)
+  assert.equal(harness.link.hasCapacity(harness.nowMs), true)
   harness.send(1)
   harness.written[1]?.()
   harness.handlers?.onEnd(new StratalogError('NETWORK_EXCEPTION'))

@@ -2,7 +2,7 @@
  * The produce stream to one broker. A message carries batches of several partitions; each is acknowledged by its
  * correlation id.
  *
- * Invariant: a batch is in `#awaited` from when it is added to a message until its response or the end of the stream.
+ * Invariant: a batch is in `#inFlight` from when it is added to a message until its response or the end of the stream.
  * With `acks: 'none'` it counts as acknowledged once the message is written to the socket, and moves to `#unconfirmed`.
  * Invariant: every batch in `#unconfirmed` is either confirmed (see `confirm`) or reported by `onUndelivered`.
  * Invariant: after a failure, the next stream opens only after a capped, jittered backoff, unless the broker has since
@@ -24,15 +24,15 @@ import type { PartitionQueue } from './partition-queue.ts'
 import type { ProducerBatch } from './producer-batch.ts'
 import type { BatchAck } from './record-ack.ts'
 import { type BatchBound, SendWindow } from './send-window.ts'
-import type { ProduceStream, SenderPort } from './sender-port.ts'
+import type { ProduceStream, SenderEnvironment } from './sender-environment.ts'
 import { type LostRecords, UnconfirmedBatches } from './unconfirmed-batches.ts'
 
-export interface AwaitedBatch {
+export interface InFlightBatch {
   readonly queue: PartitionQueue
   readonly batch: ProducerBatch
 }
 
-interface SentBatch extends AwaitedBatch {
+interface SentBatch extends InFlightBatch {
   readonly frame: FrameLease
   readonly sizeBytes: number
   /** See BatchLimit. */
@@ -40,21 +40,21 @@ interface SentBatch extends AwaitedBatch {
 }
 
 export interface LeaderStreamEvents {
-  readonly onAck: (awaited: AwaitedBatch, ack: BatchAck) => void
-  readonly onError: (awaited: AwaitedBatch, error: StratalogError) => void
+  readonly onAck: (inFlight: InFlightBatch, ack: BatchAck) => void
+  readonly onError: (inFlight: InFlightBatch, error: StratalogError) => void
   /** With `acks: 'none'`: the broker rejected a batch that counted as sent. `onUndelivered` reports its records. */
-  readonly onRefused: (error: StratalogError) => void
+  readonly onBatchRejected: (error: StratalogError) => void
   /** With `acks: 'none'`: records that counted as sent were rejected, or their stream ended without a confirmation. */
   readonly onUndelivered: (lost: LostRecords) => void
   /** The stream has ended; these batches may or may not have been written. */
-  readonly onLost: (awaited: readonly AwaitedBatch[], error: StratalogError) => void
-  readonly onRoom: () => void
+  readonly onLost: (inFlight: readonly InFlightBatch[], error: StratalogError) => void
+  readonly onWritable: () => void
 }
 
 /** Extra time to wait for the response that the broker itself sends when `requestTimeoutMs` expires. */
-const ANSWER_GRACE_MS = 2_000
+const RESPONSE_GRACE_MS = 2_000
 /** A transfer may take this many times as long as the link's rate predicts. */
-const LINE_TIME_FACTOR = 3
+const TRANSFER_TIME_FACTOR = 3
 /**
  * A broker that is silent for this long after a response was due may have lost its leaderships, so other brokers are
  * queried. This is shorter than the brokers' own failure detection, so the client is already waiting when the next
@@ -97,17 +97,17 @@ export class LeaderStream {
    * them.
    */
   isDeposed = false
-  readonly #port: SenderPort
+  readonly #environment: SenderEnvironment
   readonly #options: Pick<ProducerConfig, 'acks' | 'requestTimeoutMs'>
   readonly #events: LeaderStreamEvents
   /** Batches in flight, by correlation id. */
-  readonly #awaited = new Map<number, SentBatch>()
-  /** Total size of the batches in `#awaited`. */
-  #awaitedBytes = 0
+  readonly #inFlight = new Map<number, SentBatch>()
+  /** Total size of the batches in `#inFlight`. */
+  #inFlightBytes = 0
   readonly #window = new SendWindow()
   readonly #limit = new BatchLimit()
   #stream: ProduceStream | null = null
-  #room = true
+  #isWritable = true
   #nextCorrelationId = 1
   /** The batches of the next message, which is not written yet. */
   #batches: stratalog.v1.ProduceBatch.$Properties[] = []
@@ -125,19 +125,19 @@ export class LeaderStream {
    * sender.
    */
   #retryAtMs = -Infinity
-  #lastAnswerMs = 0
+  #lastResponseMs = 0
   /** Until this time the broker throttles the client for exceeding its quota, so no response counts as late. */
   #throttledUntilMs = 0
   #receivedBytes = 0
 
   constructor(
     broker: BrokerAddress,
-    port: SenderPort,
+    environment: SenderEnvironment,
     options: Pick<ProducerConfig, 'acks' | 'requestTimeoutMs'>,
     events: LeaderStreamEvents,
   ) {
     this.broker = broker
-    this.#port = port
+    this.#environment = environment
     this.#options = options
     this.#events = events
   }
@@ -156,7 +156,7 @@ export class LeaderStream {
 
   /** How long batches should grow before they are sent because the broker is busy, in ms; 0 if it is not. */
   growthMs(nowMs: number): number {
-    const isBusy = this.#awaitedBytes >= BUSY_BYTES || this.#awaited.size >= BUSY_BATCH_COUNT
+    const isBusy = this.#inFlightBytes >= BUSY_BYTES || this.#inFlight.size >= BUSY_BATCH_COUNT
     // No long delay for a silent broker, because only sending a batch triggers the lookup of its partition's new
     // leader.
     if (isBusy && nowMs < this.silentAtMs) return BUSY_GROWTH_MS
@@ -173,19 +173,19 @@ export class LeaderStream {
   }
 
   /** Returns whether any data has arrived from the broker since the last call, while responses are outstanding. */
-  takeKeepAlive(): boolean {
+  pollActivity(): boolean {
     const { receivedBytes = 0 } = this.#stream ?? {}
     const isNew = receivedBytes > 0 && receivedBytes !== this.#receivedBytes
     this.#receivedBytes = receivedBytes
-    return isNew && this.#awaited.size > 0
+    return isNew && this.#inFlight.size > 0
   }
 
   /** Returns the partitions whose responses are overdue while the broker is silent. */
   silentQueues(nowMs: number): Set<PartitionQueue> {
     const silent = new Set<PartitionQueue>()
     const limitMs = SILENCE_MS + this.#window.expectedMs
-    if (this.#options.acks === 'none' || nowMs - this.#lastAnswerMs < limitMs) return silent
-    for (const { queue, batch } of this.#awaited.values()) if (nowMs - batch.sentAtMs >= limitMs) silent.add(queue)
+    if (this.#options.acks === 'none' || nowMs - this.#lastResponseMs < limitMs) return silent
+    for (const { queue, batch } of this.#inFlight.values()) if (nowMs - batch.sentAtMs >= limitMs) silent.add(queue)
     return silent
   }
 
@@ -194,27 +194,30 @@ export class LeaderStream {
    * in flight.
    */
   get silentAtMs(): number {
-    const [oldest] = this.#awaited.values()
+    const [oldest] = this.#inFlight.values()
     if (this.#options.acks === 'none' || oldest === undefined) return Infinity
-    return Math.max(this.#lastAnswerMs, oldest.batch.sentAtMs) + SILENCE_MS + this.#window.expectedMs
+    return Math.max(this.#lastResponseMs, oldest.batch.sentAtMs) + SILENCE_MS + this.#window.expectedMs
   }
 
   /** Removes and returns the in-flight batches of a partition that has a new leader. They may have been written. */
-  abandon(queue: PartitionQueue): AwaitedBatch[] {
-    const abandoned: AwaitedBatch[] = []
-    for (const [correlationId, awaited] of this.#awaited) {
-      if (awaited.queue !== queue) continue
+  abandon(queue: PartitionQueue): InFlightBatch[] {
+    const abandoned: InFlightBatch[] = []
+    for (const [correlationId, inFlight] of this.#inFlight) {
+      if (inFlight.queue !== queue) continue
       this.#settle(correlationId)
-      this.#window.abandon(awaited.frame)
-      if (!awaited.batch.done) abandoned.push(awaited)
+      this.#window.abandon(inFlight.frame)
+      if (!inFlight.batch.done) abandoned.push(inFlight)
     }
     return abandoned
   }
 
-  hasRoom(nowMs: number): boolean {
+  hasCapacity(nowMs: number): boolean {
     if (this.#confirmation !== null) return false
     return (
-      this.#room && this.#window.hasRoom(this.#messageBytes) && this.#limit.hasRoom(nowMs) && nowMs >= this.retryAtMs
+      this.#isWritable &&
+      this.#window.hasCapacity(this.#messageBytes) &&
+      this.#limit.hasCapacity(nowMs) &&
+      nowMs >= this.retryAtMs
     )
   }
 
@@ -222,8 +225,8 @@ export class LeaderStream {
   add(queue: PartitionQueue, batch: ProducerBatch, bytes: Buffer, topicId: Uint8Array): void {
     const correlationId = this.#nextCorrelationId++
     const round = this.#limit.sent(batch.sentAtMs)
-    this.#awaited.set(correlationId, { queue, batch, frame: this.#frame, sizeBytes: bytes.length, round })
-    this.#awaitedBytes += bytes.length
+    this.#inFlight.set(correlationId, { queue, batch, frame: this.#frame, sizeBytes: bytes.length, round })
+    this.#inFlightBytes += bytes.length
     const { topic, partition } = batch
     this.#batches.push({ correlationId, topic, partition, topicId, recordBatch: bytes })
     this.#messageBytes += bytes.length + BATCH_OVERHEAD_BYTES
@@ -241,9 +244,9 @@ export class LeaderStream {
     this.#stream ??= this.#open()
     const { acks, requestTimeoutMs } = this.#options
     const message = { acks: ACKS[acks], timeoutMs: requestTimeoutMs, batches, recordEncoder: RECORD_ENCODER }
-    if (acks !== 'none') this.#window.sent(frame, bytes, this.#port.now())
+    if (acks !== 'none') this.#window.sent(frame, bytes, this.#environment.now())
     const listeners = acks === 'none' ? { onWritten: this.#onWritten(this.#stream, batches) } : frame
-    this.#room = this.#stream.write(message, bytes, listeners)
+    this.#isWritable = this.#stream.write(message, bytes, listeners)
   }
 
   /**
@@ -251,9 +254,9 @@ export class LeaderStream {
    * transfer time.
    */
   checkStall(nowMs: number): void {
-    const lineMs = Math.ceil(this.#window.expectedMs * LINE_TIME_FACTOR)
-    const limitMs = this.#options.requestTimeoutMs + ANSWER_GRACE_MS + lineMs
-    const [oldest] = this.#awaited.values()
+    const transferMs = Math.ceil(this.#window.expectedMs * TRANSFER_TIME_FACTOR)
+    const limitMs = this.#options.requestTimeoutMs + RESPONSE_GRACE_MS + transferMs
+    const [oldest] = this.#inFlight.values()
     if (oldest === undefined || nowMs - Math.max(oldest.batch.sentAtMs, this.#throttledUntilMs) < limitMs) return
     this.#stream?.close({ discardConnection: true })
     this.#lost(this.#networkError(`did not respond within ${limitMs} ms`))
@@ -286,11 +289,11 @@ export class LeaderStream {
 
   /** Fails the stream if the broker does not end it in time. Time for which the broker throttles the client does not count. */
   #limitConfirmation(stream: ProduceStream, timeoutCount: number): void {
-    const limitMs = this.#options.requestTimeoutMs + ANSWER_GRACE_MS
-    const startMs = this.#port.now()
+    const limitMs = this.#options.requestTimeoutMs + RESPONSE_GRACE_MS
+    const startMs = this.#environment.now()
     const { receivedBytes } = stream
     this.#cancelConfirmTimer?.()
-    this.#cancelConfirmTimer = this.#port.after(limitMs, () => {
+    this.#cancelConfirmTimer = this.#environment.after(limitMs, () => {
       if (this.#throttledUntilMs > startMs) this.#limitConfirmation(stream, timeoutCount)
       else if (stream.receivedBytes !== receivedBytes && timeoutCount < CONFIRM_TIMEOUTS_MAX) {
         this.#limitConfirmation(stream, timeoutCount + 1)
@@ -317,67 +320,67 @@ export class LeaderStream {
       this.#failureCount = 0
       for (const batch of batches) {
         const correlationId = batch.correlationId ?? 0
-        const awaited = this.#awaited.get(correlationId)
-        if (awaited === undefined) continue
+        const inFlight = this.#inFlight.get(correlationId)
+        if (inFlight === undefined) continue
         this.#settle(correlationId)
-        if (awaited.batch.done) continue
-        this.#unconfirmed.add(correlationId, awaited.batch)
-        this.#events.onAck(awaited, NO_ACK)
+        if (inFlight.batch.done) continue
+        this.#unconfirmed.add(correlationId, inFlight.batch)
+        this.#events.onAck(inFlight, NO_ACK)
       }
       if (this.#stream !== stream) return
       if (this.#unconfirmed.size >= UNCONFIRMED_BATCHES_MAX) void this.confirm()
-      else this.#cancelConfirmTimer ??= this.#port.after(CONFIRM_INTERVAL_MS, () => void this.confirm())
+      else this.#cancelConfirmTimer ??= this.#environment.after(CONFIRM_INTERVAL_MS, () => void this.confirm())
     }
   }
 
   #open(): ProduceStream {
-    const stream: ProduceStream = this.#port.openStream(this.broker, {
+    const stream: ProduceStream = this.#environment.openStream(this.broker, {
       onMessage: (message) => {
         if (this.#stream !== stream) return
-        this.#lastAnswerMs = this.#port.now()
+        this.#lastResponseMs = this.#environment.now()
         this.isDeposed = false
-        if (message.throttleMs) this.#throttledUntilMs = this.#lastAnswerMs + message.throttleMs
-        for (const ack of message.acks ?? []) this.#onAnswer(ack)
+        if (message.throttleMs) this.#throttledUntilMs = this.#lastResponseMs + message.throttleMs
+        for (const ack of message.acks ?? []) this.#onProduceAck(ack)
       },
       onDrain: () => {
         if (this.#stream !== stream) return
-        this.#room = true
-        this.#events.onRoom()
+        this.#isWritable = true
+        this.#events.onWritable()
       },
       onEnd: (error) => {
         if (this.#stream !== stream) return
-        if (error === null && this.#confirmation !== null && this.#awaited.size === 0) {
+        if (error === null && this.#confirmation !== null && this.#inFlight.size === 0) {
           this.#reset()
-          this.#events.onRoom()
+          this.#events.onWritable()
         } else this.#lost(error ?? this.#networkError('ended the stream'))
       },
     })
     return stream
   }
 
-  #onAnswer(answer: stratalog.v1.ProduceAck.$Properties): void {
-    const correlationId = answer.correlationId ?? 0
-    const awaited = this.#awaited.get(correlationId)
-    if (awaited === undefined) {
-      if (answer.error) this.#onRejected(correlationId, answer.error)
+  #onProduceAck(produceAck: stratalog.v1.ProduceAck.$Properties): void {
+    const correlationId = produceAck.correlationId ?? 0
+    const inFlight = this.#inFlight.get(correlationId)
+    if (inFlight === undefined) {
+      if (produceAck.error) this.#onRejected(correlationId, produceAck.error)
       return
     }
     this.#settle(correlationId)
-    this.#window.answered(awaited.frame, this.#port.now())
-    awaited.frame.answered()
-    if (awaited.batch.done) return
-    if (answer.error) {
-      const { topic, partition } = awaited.batch
-      this.#events.onError(awaited, fromErrorDetail(answer.error, { topic, partition }))
+    this.#window.acknowledged(inFlight.frame, this.#environment.now())
+    inFlight.frame.responded()
+    if (inFlight.batch.done) return
+    if (produceAck.error) {
+      const { topic, partition } = inFlight.batch
+      this.#events.onError(inFlight, fromErrorDetail(produceAck.error, { topic, partition }))
       return
     }
     this.#failureCount = 0
-    this.#events.onAck(awaited, {
-      baseOffset: answer.baseOffset ?? 0,
-      leaderEpoch: answer.leaderEpoch ?? 0,
-      logAppendTimeMs: answer.logAppendTimeMs ?? -1,
-      durability: durabilityName(answer.durability),
-      duplicate: answer.duplicate ?? false,
+    this.#events.onAck(inFlight, {
+      baseOffset: produceAck.baseOffset ?? 0,
+      leaderEpoch: produceAck.leaderEpoch ?? 0,
+      logAppendTimeMs: produceAck.logAppendTimeMs ?? -1,
+      durability: durabilityName(produceAck.durability),
+      duplicate: produceAck.duplicate ?? false,
     })
   }
 
@@ -386,22 +389,23 @@ export class LeaderStream {
     if (batch === undefined) return
     const error = fromErrorDetail(detail, { topic: batch.topic, partition: batch.partition })
     this.#events.onUndelivered({ ...batch, error })
-    this.#events.onRefused(error)
+    this.#events.onBatchRejected(error)
   }
 
   /** Removes a batch that has received its response or never will. */
   #settle(correlationId: number): void {
-    const { sizeBytes, round } = this.#awaited.get(correlationId)!
-    this.#awaitedBytes -= sizeBytes
+    const { sizeBytes, round } = this.#inFlight.get(correlationId)!
+    this.#inFlightBytes -= sizeBytes
     this.#limit.settled(round)
-    this.#awaited.delete(correlationId)
+    this.#inFlight.delete(correlationId)
   }
 
   #lost(error: StratalogError): void {
     invariant(this.#batches.length === 0, 'a message is written in the turn in which it is begun')
     this.#failureCount++
-    this.#retryAtMs = this.#port.now() + backoffDelayMs(this.#failureCount, RETRY_BACKOFF, this.#port.random)
-    const lost = [...this.#awaited.values()].filter(({ batch }) => !batch.done)
+    this.#retryAtMs =
+      this.#environment.now() + backoffDelayMs(this.#failureCount, RETRY_BACKOFF, this.#environment.random)
+    const lost = [...this.#inFlight.values()].filter(({ batch }) => !batch.done)
     const undelivered = this.#undelivered(error)
     this.#reset()
     for (const each of undelivered) this.#events.onUndelivered(each)
@@ -410,10 +414,10 @@ export class LeaderStream {
 
   #reset(): void {
     this.#stream = null
-    this.#room = true
+    this.#isWritable = true
     this.#throttledUntilMs = 0
-    this.#awaited.clear()
-    this.#awaitedBytes = 0
+    this.#inFlight.clear()
+    this.#inFlightBytes = 0
     this.#limit.clear()
     this.#window.abandonAll()
     this.#unconfirmed.clear()
@@ -435,7 +439,7 @@ export class LeaderStream {
 class FrameLease implements WriteListeners {
   #frame: Uint8Array | null = null
   #written = false
-  #answered = false
+  #responded = false
 
   readonly onFramed = (frame: Uint8Array): void => {
     this.#frame = frame
@@ -446,13 +450,13 @@ class FrameLease implements WriteListeners {
     this.#freeIfDone()
   }
 
-  answered(): void {
-    this.#answered = true
+  responded(): void {
+    this.#responded = true
     this.#freeIfDone()
   }
 
   #freeIfDone(): void {
-    if (!this.#written || !this.#answered || this.#frame === null) return
+    if (!this.#written || !this.#responded || this.#frame === null) return
     freeFrame(this.#frame)
     this.#frame = null
   }

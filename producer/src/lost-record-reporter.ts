@@ -30,7 +30,7 @@ export class LostRecordReporter {
     await this.#printing
   }
 
-  reportRest(): void {
+  reportPending(): void {
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#timer = null
     for (const [name, kind] of this.#kinds) {
@@ -41,7 +41,7 @@ export class LostRecordReporter {
   }
 
   #count(loss: DeliveryFailure, count: number): void {
-    this.#timer ??= setTimeout(() => this.reportRest(), INTERVAL_MS).unref()
+    this.#timer ??= setTimeout(() => this.reportPending(), INTERVAL_MS).unref()
     const name = `${loss.topic} ${loss.error.code}`
     const known = this.#kinds.get(name)
     this.#kinds.set(name, { count: known === undefined ? 0 : known.count + count, last: loss })

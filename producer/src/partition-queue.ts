@@ -26,7 +26,7 @@ import { actionFor, needsLeaderLookup } from './error-action.ts'
 import type { IdentitySource, ProducerIdentity } from './idempotence.ts'
 import type { ProducerBatch } from './producer-batch.ts'
 import type { BatchAck } from './record-ack.ts'
-import { type BatchBound, UNKNOWN_LINE } from './send-window.ts'
+import { type BatchBound, INITIAL_BATCH_BOUND } from './send-window.ts'
 
 export interface QueueOptions
   extends Pick<ProducerConfig, 'idempotent' | 'maxInFlight' | 'lingerMs' | 'deliveryTimeoutMs'> {
@@ -70,7 +70,7 @@ export class PartitionQueue {
   /** Set when the known leader has failed. Nothing is sent until the leader has been looked up again. */
   leaderSuspect = false
   /** Limits the batch size according to the rate of the link to the leader. */
-  batchBound: BatchBound = UNKNOWN_LINE
+  batchBound: BatchBound = INITIAL_BATCH_BOUND
   /** The batch being filled. */
   open: ProducerBatch | null = null
   readonly #options: QueueOptions
@@ -127,7 +127,7 @@ export class PartitionQueue {
   }
 
   /** Whether the open batch can take a record of this size without growing beyond `batchBytesMax`. */
-  hasRoomFor(recordBytes: number, batchBytesMax: number): boolean {
+  hasSpaceFor(recordBytes: number, batchBytesMax: number): boolean {
     if (this.open === null) return true
     return this.open.builder!.sizeBytes + recordBytes <= Math.min(batchBytesMax, this.batchBound.batchBytesMax)
   }
@@ -186,7 +186,7 @@ export class PartitionQueue {
   }
 
   onAck(batch: ProducerBatch, ack: BatchAck, nowMs: number): void {
-    this.#leaveFlight(batch)
+    this.#removeInFlight(batch)
     this.#failureCount = 0
     this.#lastAckMs = nowMs
     if (this.#resend.length === 0) this.#sequencer.acknowledged(batch)
@@ -201,11 +201,11 @@ export class PartitionQueue {
       this.onAck(batch, DUPLICATE_ACK, nowMs)
       return
     }
-    this.#leaveFlight(batch)
+    this.#removeInFlight(batch)
     this.#sequencer.isEstablished = false
     switch (action) {
       case 'retry':
-        this.#repeat(batch, true, error)
+        this.#retry(batch, true, error)
         break
       case 'refused':
         if (error.code === 'UNKNOWN_TOPIC_ID') {
@@ -213,13 +213,13 @@ export class PartitionQueue {
           batch.uncertain = false
           this.#sequencer.breakSequence(batch)
         }
-        this.#repeat(batch, false, error)
+        this.#retry(batch, false, error)
         break
       case 'sequence':
       case 'written': {
         // An earlier batch may still be in flight to the previous leader.
         const isBehindOther = [...this.#resend, ...this.#inFlight].some(({ ordinal }) => ordinal < batch.ordinal)
-        if (this.#sequencer.refused(batch, error, isBehindOther)) this.#resend.push(batch)
+        if (this.#sequencer.onSequenceRejected(batch, error, isBehindOther)) this.#resend.push(batch)
         else this.#fail(batch, error)
         break
       }
@@ -241,8 +241,8 @@ export class PartitionQueue {
     this.#sequencer.isEstablished = false
     for (const batch of batches) {
       batch.lastError = error
-      this.#leaveFlight(batch)
-      this.#repeat(batch, isUncertain, error)
+      this.#removeInFlight(batch)
+      this.#retry(batch, isUncertain, error)
     }
     this.#maybeResume(nowMs, null)
   }
@@ -260,8 +260,8 @@ export class PartitionQueue {
       const text = `not acknowledged within ${limitMs} ms, after ${attempts}${last}`
       const cause = lastError ?? undefined
       // QUEUE_FULL is reported only for batches that were certainly not written.
-      const isRefused = lastError?.code === 'QUEUE_FULL' && !batch.uncertain && !this.#inFlight.includes(batch)
-      const code = isRefused ? 'QUEUE_FULL' : 'DELIVERY_TIMED_OUT'
+      const isRejected = lastError?.code === 'QUEUE_FULL' && !batch.uncertain && !this.#inFlight.includes(batch)
+      const code = isRejected ? 'QUEUE_FULL' : 'DELIVERY_TIMED_OUT'
       this.failBatch(batch, new StratalogError(code, text, { topic, partition, cause }))
     }
     this.#maybeResume(nowMs)
@@ -294,14 +294,14 @@ export class PartitionQueue {
     return isAlone ? 1 : this.#options.maxInFlight
   }
 
-  #leaveFlight(batch: ProducerBatch): void {
+  #removeInFlight(batch: ProducerBatch): void {
     const index = this.#inFlight.indexOf(batch)
     invariant(index >= 0, 'only a batch in flight is answered')
     this.#inFlight.splice(index, 1)
   }
 
   /** @param isUncertain whether the failed attempt may have written the batch. */
-  #repeat(batch: ProducerBatch, isUncertain: boolean, error: StratalogError): void {
+  #retry(batch: ProducerBatch, isUncertain: boolean, error: StratalogError): void {
     if (isUncertain) batch.uncertain = true
     if (batch.uncertain && !this.#options.idempotent) this.#fail(batch, error)
     else this.#resend.push(batch)
@@ -329,7 +329,7 @@ export class PartitionQueue {
   /** Moves the batches to retry to the front of the queue once nothing is in flight. */
   #maybeResume(nowMs: number, backoff: BackoffOptions | null = BATCH_BACKOFF): void {
     if (this.#inFlight.length > 0) return
-    if (this.identityToRenew !== null) this.#sequencer.unstampRefused([...this.#resend, ...this.#ready])
+    if (this.identityToRenew !== null) this.#sequencer.unstampRejected([...this.#resend, ...this.#ready])
     if (this.#resend.length === 0) return
     this.#resend.sort((a, b) => a.ordinal - b.ordinal)
     this.#ready = [...this.#resend, ...this.#ready]

@@ -55,7 +55,7 @@ export class ProducerBatch {
   lastError: StratalogError | null = null
   sentAtMs = 0
   /** The batch's entry in DrainRate; null while it is not in flight. */
-  underWay: UnderWay | null = null
+  transfer: UnderWay | null = null
   /** Whether the batch is settled; later responses are ignored. */
   done = false
   /** Whether the bytes are still needed elsewhere after the acknowledgement. */
@@ -93,7 +93,7 @@ export class ProducerBatch {
    * The bytes, if their memory can be reused after the acknowledgement; otherwise null. Only after a single attempt is
    * it certain that no socket still needs them.
    */
-  get spareBytes(): Buffer | null {
+  get reusableBytes(): Buffer | null {
     return this.attemptCount === 1 && !this.#isShared ? this.bytes : null
   }
 

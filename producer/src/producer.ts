@@ -27,7 +27,7 @@ import { EnqueuedRecords } from './enqueued-records.ts'
 import { Idempotence } from './idempotence.ts'
 import { LostRecordReporter } from './lost-record-reporter.ts'
 import type { ProducerBatch } from './producer-batch.ts'
-import { ProducerPort } from './producer-port.ts'
+import { ProducerEnvironment } from './producer-environment.ts'
 import type { ProducerStats } from './producer-stats.ts'
 import type { ProducerRecord } from './record.ts'
 import { RecordAccumulator } from './record-accumulator.ts'
@@ -54,7 +54,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   readonly #pool: BuilderPool
   readonly #accumulator: RecordAccumulator
   readonly #idempotence: Idempotence | null
-  readonly #port: ProducerPort
+  readonly #environment: ProducerEnvironment
   readonly #sender: Sender
   readonly #topics: TopicDirectory
   /** `null` until the first transaction. */
@@ -68,14 +68,14 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     this.#rejectAck = reject
   }
   /** Size of the largest record that `enqueue` has rejected since `ready` last resolved. */
-  #refusedBytes = 0
+  #rejectedBytes = 0
   #flushCount = 0
   #closing: Promise<void> | null = null
   #closingTime: ClosingTime | null = null
   readonly #lostRecords: LostRecordReporter
   readonly #releaseClient: () => void
   /** The error for all later records, once `close` has stopped waiting. */
-  #ended: StratalogError | null = null
+  #closedError: StratalogError | null = null
 
   constructor(client: Client, options: ProducerOptions<K, V>, ownsClient: boolean) {
     this.client = client
@@ -86,11 +86,11 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     this.#releaseClient = client.closeFirst((closing) => this.close(closing))
     this.#logger = client.options.logger
     const { config } = this
-    const port = new ProducerPort(client)
-    this.#port = port
-    this.#preparer = new RecordPreparer(options, config, (nowMs) => port.dateOf(nowMs))
+    const environment = new ProducerEnvironment(client)
+    this.#environment = environment
+    this.#preparer = new RecordPreparer(options, config, (nowMs) => environment.dateOf(nowMs))
     this.#drainRate = new DrainRate(config.deliveryTimeoutMs)
-    this.#memory = new BufferMemory(config.bufferMemoryBytes, this.#drainRate.heldBytesMax)
+    this.#memory = new BufferMemory(config.bufferMemoryBytes, this.#drainRate.bufferedBytesMax)
     const completer = new BatchCompleter({
       memory: this.#memory,
       drainRate: this.#drainRate,
@@ -100,7 +100,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     this.#completer = completer
     const pool = new BuilderPool(config.compression, config.compressionLevel)
     this.#pool = pool
-    const queueOptions = { ...config, compresses: pool.compresses, random: this.#port.random }
+    const queueOptions = { ...config, compresses: pool.compresses, random: this.#environment.random }
     this.#accumulator = new RecordAccumulator(pool, queueOptions, {
       sealed: (batch, queue) => this.#sender.compress(batch, queue),
       acknowledged: (batch, ack) => completer.onAcknowledged(batch, ack),
@@ -108,7 +108,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     })
     this.#idempotence = config.idempotent ? this.#makeIdempotence() : null
     this.#sender = new Sender({
-      port: this.#port,
+      environment: this.#environment,
       accumulator: this.#accumulator,
       drainRate: this.#drainRate,
       idempotence: this.#idempotence,
@@ -123,10 +123,10 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     })
     this.#topics = new TopicDirectory({
       metadata: client.metadata,
-      now: () => port.now(),
+      now: () => environment.now(),
       accumulator: this.#accumulator,
       config,
-      place: (topic, record) => this.#append(topic, record),
+      append: (topic, record) => this.#append(topic, record),
       release: (bytes) => this.#memory.release(bytes),
     })
   }
@@ -159,7 +159,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
       try {
         throwIfAborted(signal)
         const record = traced === null ? records[index]! : traced.begin(index, records[index]!)
-        let prepared = this.#preparer.prepare(record, this.#port.now())
+        let prepared = this.#preparer.prepare(record, this.#environment.now())
         if (!this.#memory.tryReserve(prepared.recordBytes)) {
           prepared = { ...prepared }
           this.#sender.wake()
@@ -169,8 +169,8 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
       } catch (error) {
         // Any error other than a StratalogError was thrown by a getter of the application's record.
         const text = `a record could not be read: ${messageOf(error)}`
-        const isOurs = error instanceof StratalogError
-        bulk.settle(index, isOurs ? error : new StratalogError('INVALID_RECORD', text, { cause: error }))
+        const isStratalogError = error instanceof StratalogError
+        bulk.settle(index, isStratalogError ? error : new StratalogError('INVALID_RECORD', text, { cause: error }))
       }
     }
     return done
@@ -190,9 +190,9 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
 
   #enqueueTraced(traced: TracedRecord<K, V>): boolean {
     try {
-      const isTaken = this.#enqueue(traced.record, traced)
-      if (!isTaken) traced.settled(false)
-      return isTaken
+      const isAccepted = this.#enqueue(traced.record, traced)
+      if (!isAccepted) traced.settled(false)
+      return isAccepted
     } catch (error) {
       traced.failed(error)
       throw error
@@ -200,29 +200,29 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   }
 
   #enqueue(record: ProducerRecord<K, V>, traced: TracedRecord<K, V> | null): boolean {
-    const prepared = this.#preparer.prepare(record, this.#port.now())
+    const prepared = this.#preparer.prepare(record, this.#environment.now())
     if (!this.#memory.tryReserve(prepared.recordBytes)) {
-      this.#refusedBytes = Math.max(this.#refusedBytes, prepared.recordBytes)
+      this.#rejectedBytes = Math.max(this.#rejectedBytes, prepared.recordBytes)
       this.#sender.wake()
       return false
     }
     const topic = this.#admit(record.topic, prepared)
     if (traced === null && topic.partitionCount > 0) this.#append(topic, prepared).unawaited(this.#enqueued.take())
-    else this.#place(topic, prepared, traced)
+    else this.#enqueueSlowPath(topic, prepared, traced)
     return true
   }
 
   /** Slow path, for a record that is traced or whose topic metadata is still being fetched. */
-  #place(topic: TopicBuffer, prepared: PreparedRecord, traced: TracedRecord<K, V> | null): void {
+  #enqueueSlowPath(topic: TopicBuffer, prepared: PreparedRecord, traced: TracedRecord<K, V> | null): void {
     const { timestamp } = prepared
     const batch = topic.partitionCount > 0 ? this.#append(topic, prepared) : null
-    const number = this.#enqueued.takeUnplaced()
+    const number = this.#enqueued.takeUnbatched()
     const failed = (error: StratalogError): void => {
       this.#enqueued.lost(number)
       traced?.failed(error)
       this.#onError({ topic: topic.name, partition: error.partition, recordCount: 1, error })
     }
-    const placed = (into: ProducerBatch): void => {
+    const appended = (into: ProducerBatch): void => {
       if (traced === null) {
         this.#enqueued.settled(number)
         into.unawaited(number)
@@ -234,8 +234,8 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
       }
       into.awaitedBy(timestamp, acknowledged, failed)
     }
-    if (batch !== null) placed(batch)
-    else this.#topics.wait(topic, prepared, { placed, failed })
+    if (batch !== null) appended(batch)
+    else this.#topics.wait(topic, prepared, { appended, failed })
   }
 
   /**
@@ -246,13 +246,13 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     const signal = signalOf('ready', options)
     this.#check(signal)
     const { capacityBytes, boundBytes } = this.#memory
-    const roomBytes = Math.max(this.#refusedBytes, Math.ceil(Math.min(capacityBytes, boundBytes) / 10))
-    if (!this.#memory.tryReserve(roomBytes)) {
+    const spaceBytes = Math.max(this.#rejectedBytes, Math.ceil(Math.min(capacityBytes, boundBytes) / 10))
+    if (!this.#memory.tryReserve(spaceBytes)) {
       this.#sender.wake()
-      await this.#memory.reserve(roomBytes, signal)
+      await this.#memory.reserve(spaceBytes, signal)
     }
-    this.#refusedBytes = 0
-    this.#memory.release(roomBytes)
+    this.#rejectedBytes = 0
+    this.#memory.release(spaceBytes)
   }
 
   /**
@@ -267,7 +267,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   async transaction<T>(work: (tx: Transaction<K, V>) => T | Promise<T>, options: TransactionOptions = {}): Promise<T> {
     this.#check(undefined)
     this.#transactions ??= openTransactions(this.client, {
-      port: this.#port,
+      environment: this.#environment,
       config: this.config,
       preparer: this.#preparer,
       memory: this.#memory,
@@ -339,7 +339,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     try {
       const signal = signalOf('send', options)
       this.#check(signal)
-      const prepared = this.#preparer.prepare(record, this.#port.now())
+      const prepared = this.#preparer.prepare(record, this.#environment.now())
       if (!this.#memory.tryReserve(prepared.recordBytes)) return this.#sendLater(record.topic, { ...prepared }, signal)
       const promise = this.#sendNow(record.topic, prepared)
       return signal === undefined ? promise : withAbort(promise, signal)
@@ -358,7 +358,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     }
     return new Promise((resolve, failed) => {
       const { timestamp } = prepared
-      this.#topics.wait(topic, prepared, { placed: (batch) => batch.awaitedBy(timestamp, resolve, failed), failed })
+      this.#topics.wait(topic, prepared, { appended: (batch) => batch.awaitedBy(timestamp, resolve, failed), failed })
     })
   }
 
@@ -375,7 +375,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     if (topic.partitionCount > 0) this.#append(topic, prepared).partOf(timestamp, bulk, index)
     else {
       this.#topics.wait(topic, prepared, {
-        placed: (batch) => batch.partOf(timestamp, bulk, index),
+        appended: (batch) => batch.partOf(timestamp, bulk, index),
         failed: (error) => bulk.settle(index, error),
       })
     }
@@ -383,18 +383,18 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
 
   /** Throws if the producer is closed, which may have happened while the record waited for buffer space. */
   #admit(topicName: string, prepared: PreparedRecord): TopicBuffer {
-    if (this.#ended === null) return this.#topics.topic(topicName)
+    if (this.#closedError === null) return this.#topics.topic(topicName)
     this.#memory.release(prepared.recordBytes)
-    throw this.#ended
+    throw this.#closedError
   }
 
   /** Encodes the record into a batch of its partition. Releases its memory when it throws. */
   #append(topic: TopicBuffer, prepared: PreparedRecord): ProducerBatch {
     try {
       checkUnchanged(prepared, topic.name)
-      const queue = topic.queueFor(prepared, this.#port.random)
-      const { recordBytes, takenMs } = prepared
-      const batch = this.#accumulator.append(queue, prepared, recordBytes, topic.batchBytesMax, takenMs)
+      const queue = topic.queueFor(prepared, this.#environment.random)
+      const { recordBytes, acceptedMs } = prepared
+      const batch = this.#accumulator.append(queue, prepared, recordBytes, topic.batchBytesMax, acceptedMs)
       this.#sender.wake()
       return batch
     } catch (error) {
@@ -407,13 +407,13 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     return new Idempotence({
       init: async (previous) => {
         const { producerId = -1, producerEpoch = -1 } = previous ?? {}
-        const answer = await this.client.call(ProduceService.initProducerId, { producerId, producerEpoch })
-        return { producerId: answer.producerId, producerEpoch: answer.producerEpoch }
+        const response = await this.client.call(ProduceService.initProducerId, { producerId, producerEpoch })
+        return { producerId: response.producerId, producerEpoch: response.producerEpoch }
       },
-      after: (ms, callback) => this.#port.after(ms, callback),
-      random: this.#port.random,
+      after: (ms, callback) => this.#environment.after(ms, callback),
+      random: this.#environment.random,
       onIdentity: () => this.#sender.wake(),
-      onRefused: (error) => this.#sender.failAll(error),
+      onRejected: (error) => this.#sender.failAll(error),
       logger: this.#logger,
     })
   }
@@ -433,33 +433,38 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   }
 
   /** Time since any broker with outstanding requests last sent data, in ms. */
-  #unservedMs(): number {
-    return Math.max(this.#sender.unservedMs(), this.#topics.unservedMs(), this.#transactions?.unservedMs() ?? 0)
+  #unresponsiveMs(): number {
+    return Math.max(
+      this.#sender.unresponsiveMs(),
+      this.#topics.unresponsiveMs(),
+      this.#transactions?.unresponsiveMs() ?? 0,
+    )
   }
 
   async #close(timeoutMs: number | undefined): Promise<void> {
     if (timeoutMs !== 0) {
-      const timeOver = new Promise<void>((resolve) => {
-        this.#closingTime = new ClosingTime(timeoutMs, { silentMs: () => this.#unservedMs(), onOver: resolve })
+      const timedOut = new Promise<void>((resolve) => {
+        this.#closingTime = new ClosingTime(timeoutMs, { silentMs: () => this.#unresponsiveMs(), onOver: resolve })
       })
       const finished = Promise.all([this.#flushAll(), this.#transactions?.idle()])
-      await Promise.race([finished, timeOver])
+      await Promise.race([finished, timedOut])
       this.#closingTime?.end()
     }
-    const unservedMs = this.#unservedMs()
-    const why = unservedMs < 1_000 ? '' : `, and no broker had responded for ${Math.round(unservedMs / 1_000)} s`
+    const unresponsiveMs = this.#unresponsiveMs()
+    const why =
+      unresponsiveMs < 1_000 ? '' : `, and no broker had responded for ${Math.round(unresponsiveMs / 1_000)} s`
     const error = new StratalogError('CLIENT_CLOSED', `the producer was closed before the acknowledgement came${why}`, {
       hint: 'The record may or may not have been written. Close with a longer timeoutMs, or await the sends first.',
     })
-    this.#ended = error
-    this.#memory.refuseWaiters(error)
+    this.#closedError = error
+    this.#memory.rejectWaiters(error)
     this.#topics.close(error)
     this.#sender.failAll(error)
     this.#sender.close()
     this.#transactions?.close()
     this.#idempotence?.close()
-    this.#port.close()
-    this.#lostRecords.reportRest()
+    this.#environment.close()
+    this.#lostRecords.reportPending()
     await this.#lostRecords.printed()
     this.#releaseClient()
     if (this.#ownsClient) await this.client.close()

@@ -10,7 +10,7 @@ import type { MeasuredRecord } from '@stratalog/proto/records'
 import type { BuilderPool } from './builder-pool.ts'
 import { PartitionQueue, type QueueEvents, type QueueOptions } from './partition-queue.ts'
 import { type EncodedBatch, ProducerBatch } from './producer-batch.ts'
-import type { SenderQueues } from './sender-port.ts'
+import type { SenderQueues } from './sender-environment.ts'
 
 interface SettleWaiter {
   /** Waits for all batches with a lower ordinal. */
@@ -42,7 +42,7 @@ export class RecordAccumulator implements SenderQueues {
       sealed: events.sealed,
       split: (batch, partCount) => this.#split(batch, partCount),
       acknowledged: (batch, ack) => {
-        const bytes = batch.spareBytes
+        const bytes = batch.reusableBytes
         events.acknowledged(batch, ack)
         if (bytes !== null) this.#pool.recycle(bytes)
         this.#settled(batch)
@@ -97,7 +97,7 @@ export class RecordAccumulator implements SenderQueues {
    * Encodes a record into the queue's open batch, or into a new one when it does not fit.
    *
    * @param recordBytes upper bound of the record's encoded size, which is added to the batch's reserved memory.
-   * @param takenMs when the record was passed to the producer. A batch's age is that of its first record.
+   * @param acceptedMs when the record was passed to the producer. A batch's age is that of its first record.
    * @returns the batch to which the record was appended.
    */
   append(
@@ -105,12 +105,12 @@ export class RecordAccumulator implements SenderQueues {
     record: MeasuredRecord,
     recordBytes: number,
     batchBytesMax: number,
-    takenMs: number,
+    acceptedMs: number,
   ): ProducerBatch {
-    if (!queue.hasRoomFor(recordBytes, batchBytesMax)) queue.seal()
+    if (!queue.hasSpaceFor(recordBytes, batchBytesMax)) queue.seal()
     let batch = queue.open
     if (batch === null) {
-      batch = new ProducerBatch(queue.topic, queue.partition, this.#nextOrdinal++, takenMs, this.#pool.acquire())
+      batch = new ProducerBatch(queue.topic, queue.partition, this.#nextOrdinal++, acceptedMs, this.#pool.acquire())
       queue.open = batch
       this.#outstanding.add(batch)
       this.active.add(queue)
@@ -120,10 +120,10 @@ export class RecordAccumulator implements SenderQueues {
     return batch
   }
 
-  /** Appends a complete batch to its queue. @param takenMs as for `append`. */
-  appendEncoded(encoded: EncodedBatch, takenMs: number): ProducerBatch {
+  /** Appends a complete batch to its queue. @param acceptedMs as for `append`. */
+  appendEncoded(encoded: EncodedBatch, acceptedMs: number): ProducerBatch {
     const queue = this.queue(encoded.topic, encoded.partition)
-    const batch = ProducerBatch.of(encoded, this.#nextOrdinal++, takenMs)
+    const batch = ProducerBatch.of(encoded, this.#nextOrdinal++, acceptedMs)
     queue.seal()
     queue.open = batch
     queue.seal()

@@ -28,7 +28,7 @@ export class RecordPreparer<K, V> {
     partition: null,
     choose: null,
     recordBytes: 0,
-    takenMs: 0,
+    acceptedMs: 0,
   }
 
   /** @param dateOf converts a time of the producer's steady clock to system time. */
@@ -65,7 +65,7 @@ export class RecordPreparer<K, V> {
       if (!Number.isSafeInteger(scratch.recordBytes))
         throw new TypeError('header values are strings, Uint8Arrays or null')
     } catch (cause) {
-      throw unserialisable(topic, field, cause)
+      throw serializationError(topic, field, cause)
     }
     if (!Number.isSafeInteger(timestamp) || timestamp < 0) {
       const hint = unitHint(timestamp)
@@ -76,7 +76,7 @@ export class RecordPreparer<K, V> {
     }
     if (this.#onWarning !== null && !isUsualTimestamp(timestamp)) this.#warnOfUnit(topic, timestamp)
     scratch.timestamp = timestamp
-    scratch.takenMs = nowMs
+    scratch.acceptedMs = nowMs
     scratch.partition = partition
     scratch.choose = partition === null && this.#partitioner !== null ? this.#chooser(this.#partitioner, record) : null
     this.#checkSize(topic, scratch.recordBytes)
@@ -118,7 +118,7 @@ export class RecordPreparer<K, V> {
 
 type RecordField = 'key' | 'value' | 'headers'
 
-function unserialisable(topic: string, field: RecordField, cause: unknown): StratalogError {
+function serializationError(topic: string, field: RecordField, cause: unknown): StratalogError {
   const hint =
     field === 'headers'
       ? 'Pass headers as an object of strings, or as a list of {key, value}.'

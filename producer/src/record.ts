@@ -27,7 +27,7 @@ export interface ProducerRecord<K = Bytes, V = Bytes> {
  * Errors: INVALID_RECORD naming the field.
  */
 export function checkFields(record: ProducerRecord<unknown, unknown>): void {
-  if (typeof record !== 'object' || record === null) throw noRecord(record)
+  if (typeof record !== 'object' || record === null) throw notARecordError(record)
   for (const name in record) {
     switch (name) {
       case 'topic':
@@ -51,7 +51,7 @@ export function missingField(record: ProducerRecord<unknown, unknown>): Stratalo
     : invalidRecord(record, 'topic', `has no topic: it is ${String(record.topic)}`)
 }
 
-function noRecord(given: unknown): StratalogError {
+function notARecordError(given: unknown): StratalogError {
   const what = given === null ? 'null' : `a ${typeof given}`
   return invalidRecord({ topic: undefined }, 'record', `is an object, not ${what}`)
 }

@@ -19,54 +19,54 @@ export interface BatchBound {
   readonly batchBytesMax: number
 }
 
-export const UNKNOWN_LINE: BatchBound = { batchBytesMax: UNKNOWN_LINE_BYTES }
+export const INITIAL_BATCH_BOUND: BatchBound = { batchBytesMax: UNKNOWN_LINE_BYTES }
 
 export class SendWindow implements BatchBound {
   batchBytesMax: number = UNKNOWN_LINE_BYTES
-  readonly #line = new LineRate()
-  readonly #unanswered = new Map<object, UnderWay>()
+  readonly #linkRate = new LineRate()
+  readonly #inFlight = new Map<object, UnderWay>()
 
   /** Whether the broker has enough messages pending that batches should grow instead of being sent immediately. */
   get isBusy(): boolean {
-    return this.#unanswered.size >= BUSY_MESSAGE_COUNT
+    return this.#inFlight.size >= BUSY_MESSAGE_COUNT
   }
 
   /** The size at which a message is written, even if more batches are ready. */
   get messageBytes(): number {
-    return Math.min(MESSAGE_BYTES, this.#line.messageBytes)
+    return Math.min(MESSAGE_BYTES, this.#linkRate.messageBytes)
   }
 
   /** Expected transfer time of the data in flight, in ms. */
   get expectedMs(): number {
-    return this.#line.expectedMs
+    return this.#linkRate.expectedMs
   }
 
   /** Whether the window allows more data. @param pendingBytes size of the message that is not written yet. */
-  hasRoom(pendingBytes: number): boolean {
-    const { underWayBytes, boundBytes } = this.#line
+  hasCapacity(pendingBytes: number): boolean {
+    const { underWayBytes, boundBytes } = this.#linkRate
     return underWayBytes + pendingBytes < boundBytes
   }
 
   sent(message: object, bytes: number, nowMs: number): void {
-    this.#unanswered.set(message, this.#line.sent(bytes, nowMs))
+    this.#inFlight.set(message, this.#linkRate.sent(bytes, nowMs))
   }
 
-  answered(message: object, nowMs: number): void {
-    const underWay = this.#unanswered.get(message)
-    if (underWay === undefined) return
-    this.#unanswered.delete(message)
-    this.#line.delivered(underWay, nowMs)
-    this.batchBytesMax = Math.max(BATCH_BYTES_MIN, Math.floor(this.#line.messageBytes))
+  acknowledged(message: object, nowMs: number): void {
+    const transfer = this.#inFlight.get(message)
+    if (transfer === undefined) return
+    this.#inFlight.delete(message)
+    this.#linkRate.delivered(transfer, nowMs)
+    this.batchBytesMax = Math.max(BATCH_BYTES_MIN, Math.floor(this.#linkRate.messageBytes))
   }
 
   abandon(message: object): void {
-    const underWay = this.#unanswered.get(message)
-    if (underWay === undefined) return
-    this.#unanswered.delete(message)
-    this.#line.lost(underWay)
+    const transfer = this.#inFlight.get(message)
+    if (transfer === undefined) return
+    this.#inFlight.delete(message)
+    this.#linkRate.lost(transfer)
   }
 
   abandonAll(): void {
-    for (const message of [...this.#unanswered.keys()]) this.abandon(message)
+    for (const message of [...this.#inFlight.keys()]) this.abandon(message)
   }
 }

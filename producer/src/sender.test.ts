@@ -5,7 +5,7 @@ import { BuilderPool } from './builder-pool.ts'
 import { DrainRate } from './drain-rate.ts'
 import { RecordAccumulator } from './record-accumulator.ts'
 import { Sender, type WaitingCallers } from './sender.ts'
-import type { ProduceHandlers, ProduceStream } from './sender-port.ts'
+import type { ProduceHandlers, ProduceStream } from './sender-environment.ts'
 
 const BROKER = { brokerId: 1, host: 'none', port: 1 }
 const ignore = (): void => {}
@@ -40,10 +40,12 @@ class Bench {
       undelivered: ignore,
     }
     this.sender = new Sender({
-      ...{ accumulator, pool, ...rest },
+      accumulator,
+      pool,
+      ...rest,
       config: { acks: 'all', requestTimeoutMs: 30_000 },
       logger: { debug: ignore, info: ignore, warn: ignore, error: ignore },
-      port: {
+      environment: {
         now: () => this.nowMs,
         soon: (callback) => this.#soon.push(callback),
         after: (ms, callback) => {
@@ -62,7 +64,7 @@ class Bench {
           return Promise.resolve(null)
         },
         nextLeader: () => Promise.resolve(false),
-        doubt: () => this.doubts.push(this.nowMs),
+        markSuspect: () => this.doubts.push(this.nowMs),
         applyLeader: () => false,
         prepare: ignore,
         openStream: (_broker, handlers) => {

@@ -1,6 +1,6 @@
 /**
  * Sends batches from the queues to their partition leaders and reports the results to the queues. All waiting goes
- * through the SenderPort, so that a simulation can run it on virtual time.
+ * through the SenderEnvironment, so that a simulation can run it on virtual time.
  *
  * Invariant: batches are taken only in `#drain`, which runs at most once per event loop turn and sends each broker as
  * few messages as possible.
@@ -12,14 +12,14 @@ import { messageOf, StratalogError } from '@stratalog/proto'
 import type { BuilderPool } from './builder-pool.ts'
 import type { ProducerConfig } from './config.ts'
 import type { DrainRate } from './drain-rate.ts'
-import { isNotAdmitted, needsLeaderLookup } from './error-action.ts'
+import { isAuthenticationError, needsLeaderLookup } from './error-action.ts'
 import type { IdentitySource } from './idempotence.ts'
 import { LeaderLookups } from './leader-lookups.ts'
-import { type AwaitedBatch, LeaderStream } from './leader-stream.ts'
+import { type InFlightBatch, LeaderStream } from './leader-stream.ts'
 import type { PartitionQueue } from './partition-queue.ts'
 import type { ProducerBatch } from './producer-batch.ts'
 import type { BatchAck } from './record-ack.ts'
-import type { SenderPort, SenderQueues } from './sender-port.ts'
+import type { SenderEnvironment, SenderQueues } from './sender-environment.ts'
 import type { LostRecords } from './unconfirmed-batches.ts'
 
 /**
@@ -28,7 +28,7 @@ import type { LostRecords } from './unconfirmed-batches.ts'
 export type WaitingCallers = 'for-space' | 'for-all' | null
 
 export interface SenderOptions {
-  readonly port: SenderPort
+  readonly environment: SenderEnvironment
   readonly accumulator: SenderQueues
   readonly drainRate: DrainRate
   /** Used for queues without their own identity source; `null` if their batches need no identity. */
@@ -53,19 +53,19 @@ const GRACE_INTERVAL_MS = 10_000
 
 export class Sender {
   readonly #options: SenderOptions
-  /** Streams to leaders, by `host:port`. */
+  /** Streams to leaders, by `host:environment`. */
   readonly #streams = new Map<string, LeaderStream>()
   /** The same streams by address object, to avoid formatting the address. */
   readonly #streamsTo = new WeakMap<BrokerAddress, LeaderStream>()
   readonly #lookups: LeaderLookups
   #scheduled = false
   /** The queues are not scanned again before this time, in ms since 1970. */
-  #restEndMs = 0
-  #cancelRest: () => void = () => {}
+  #nextScanMs = 0
+  #cancelScanDelay: () => void = () => {}
   #cancelTimer: () => void = () => {}
   #timerAtMs = Infinity
   /** The last time that a broker with outstanding requests sent data, in ms since 1970. */
-  #servedMs = 0
+  #lastResponseMs = 0
   /** Streams and batches do not time out before this time, in ms since 1970. */
   #graceEndMs = 0
   #closed = false
@@ -73,27 +73,27 @@ export class Sender {
 
   constructor(options: SenderOptions) {
     this.#options = options
-    this.#lookups = new LeaderLookups(options.port, (topic, error) => this.#onLookedUp(topic, error))
+    this.#lookups = new LeaderLookups(options.environment, (topic, error) => this.#onLookedUp(topic, error))
   }
 
   /** Time since any broker with outstanding requests last sent data, in ms; 0 if no batch is outstanding. */
-  unservedMs(): number {
+  unresponsiveMs(): number {
     let oldestMs = Infinity
     for (const queue of this.#options.accumulator.queues()) oldestMs = Math.min(oldestMs, queue.oldestMs)
-    return oldestMs === Infinity ? 0 : this.#options.port.now() - Math.max(oldestMs, this.#servedMs)
+    return oldestMs === Infinity ? 0 : this.#options.environment.now() - Math.max(oldestMs, this.#lastResponseMs)
   }
 
   wake(): void {
     if (this.#scheduled || this.#closed) return
     this.#scheduled = true
-    const { port } = this.#options
+    const { environment } = this.#options
     const drain = (): void => {
       this.#scheduled = false
       if (!this.#closed) this.#drain()
     }
-    const restMs = this.#restEndMs - port.now()
-    if (restMs > 0) this.#cancelRest = port.after(restMs, drain)
-    else port.soon(drain)
+    const scanDelayMs = this.#nextScanMs - environment.now()
+    if (scanDelayMs > 0) this.#cancelScanDelay = environment.after(scanDelayMs, drain)
+    else environment.soon(drain)
   }
 
   /** Compresses a complete batch, then sends it. */
@@ -134,14 +134,14 @@ export class Sender {
   close(): void {
     this.#closed = true
     this.#cancelTimer()
-    this.#cancelRest()
+    this.#cancelScanDelay()
     for (const stream of this.#streams.values()) stream.close()
     this.#streams.clear()
   }
 
   #drain(): void {
-    const { port, accumulator } = this.#options
-    const nowMs = port.now()
+    const { environment, accumulator } = this.#options
+    const nowMs = environment.now()
     const waiting = this.#options.waiting()
     for (const queue of accumulator.active) {
       if (queue.hasUnsent && !this.#sendOne(queue, nowMs, waiting)) continue
@@ -150,7 +150,7 @@ export class Sender {
       if (queue.hasUnsent) accumulator.active.add(queue)
     }
     for (const stream of this.#streams.values()) stream.flush()
-    this.#restEndMs = nowMs + Math.floor(accumulator.active.size / WAITING_QUEUES_PER_MS)
+    this.#nextScanMs = nowMs + Math.floor(accumulator.active.size / WAITING_QUEUES_PER_MS)
     this.#armTimer(nowMs)
   }
 
@@ -160,7 +160,7 @@ export class Sender {
       this.#lookups.request(queue)
       return false
     }
-    const leader = this.#options.port.leaderOf(queue.topic, queue.partition)
+    const leader = this.#options.environment.leaderOf(queue.topic, queue.partition)
     const stream = leader.kind === 'leader' ? this.#streamTo(leader.broker) : null
     if (leader.kind === 'leader' && queue.noteLeader(leader.leaderEpoch)) stream?.resetBackoff()
     if (stream?.isDeposed) this.#lookups.request(queue)
@@ -176,7 +176,7 @@ export class Sender {
       this.#lookups.request(queue)
       return false
     }
-    if (!stream.hasRoom(nowMs)) {
+    if (!stream.hasCapacity(nowMs)) {
       if (stream.retryAtMs > nowMs) this.#lookups.request(queue)
       return false
     }
@@ -198,13 +198,13 @@ export class Sender {
     const name = formatAddress(broker)
     let stream = this.#streams.get(name)
     if (stream === undefined) {
-      stream = new LeaderStream(broker, this.#options.port, this.#options.config, {
-        onAck: (awaited, ack) => this.#onAck(awaited, ack),
-        onError: (awaited, error) => this.#onError(broker, awaited, error),
-        onRefused: (error) => this.#onRefused(broker, error),
+      stream = new LeaderStream(broker, this.#options.environment, this.#options.config, {
+        onAck: (inFlight, ack) => this.#onAck(inFlight, ack),
+        onError: (inFlight, error) => this.#onError(broker, inFlight, error),
+        onBatchRejected: (error) => this.#onBatchRejected(broker, error),
         onUndelivered: this.#options.undelivered,
-        onLost: (awaited, error) => this.#onStreamLost(broker, awaited, error),
-        onRoom: () => this.wake(),
+        onLost: (inFlight, error) => this.#onStreamLost(broker, inFlight, error),
+        onWritable: () => this.wake(),
       })
       this.#streams.set(name, stream)
     }
@@ -212,23 +212,23 @@ export class Sender {
     return stream
   }
 
-  #onAck({ queue, batch }: AwaitedBatch, ack: BatchAck): void {
-    const nowMs = this.#options.port.now()
-    this.#servedMs = nowMs
+  #onAck({ queue, batch }: InFlightBatch, ack: BatchAck): void {
+    const nowMs = this.#options.environment.now()
+    this.#lastResponseMs = nowMs
     this.#lookups.succeeded(queue)
     this.#options.drainRate.acknowledged(batch, nowMs)
     queue.onAck(batch, ack, nowMs)
     this.#continue(queue)
   }
 
-  #onError(broker: BrokerAddress, { queue, batch }: AwaitedBatch, error: StratalogError): void {
-    const { port, logger, drainRate } = this.#options
+  #onError(broker: BrokerAddress, { queue, batch }: InFlightBatch, error: StratalogError): void {
+    const { environment, logger, drainRate } = this.#options
     drainRate.failed(batch)
     logger.debug(
       { topic: queue.topic, partition: queue.partition, attempt: batch.attemptCount, err: error },
       'batch rejected',
     )
-    queue.onError(batch, error, port.now())
+    queue.onError(batch, error, environment.now())
     this.#noteLeader(queue, broker, error)
     // The topic's size limit has changed. The lookup fetches the new one for later batches.
     if (error.code === 'MESSAGE_TOO_LARGE') this.#lookups.request(queue)
@@ -236,7 +236,7 @@ export class Sender {
   }
 
   /** Handles a rejection with `acks: 'none'`. The batch is lost, but later ones can still be delivered. */
-  #onRefused(broker: BrokerAddress, error: StratalogError): void {
+  #onBatchRejected(broker: BrokerAddress, error: StratalogError): void {
     const { topic, partition } = error
     if (topic === null) return
     const queue = this.#options.accumulator.queuesOf(topic).find((each) => each.partition === partition)
@@ -244,7 +244,7 @@ export class Sender {
   }
 
   #noteLeader(queue: PartitionQueue, broker: BrokerAddress, error: StratalogError): void {
-    const isNewLeader = this.#options.port.applyLeader(error)
+    const isNewLeader = this.#options.environment.applyLeader(error)
     if (needsLeaderLookup(error) && !isNewLeader) this.#suspect(queue, broker)
   }
 
@@ -253,18 +253,19 @@ export class Sender {
    * leader.
    */
   #suspect(queue: PartitionQueue, broker: BrokerAddress): void {
-    const leader = this.#options.port.leaderOf(queue.topic, queue.partition)
+    const leader = this.#options.environment.leaderOf(queue.topic, queue.partition)
     if (leader.kind === 'leader' && formatAddress(leader.broker) !== formatAddress(broker)) return
-    if (!queue.leaderSuspect && !this.#lookups.has(queue)) this.#options.port.prepare(queue.topic, queue.partition)
+    if (!queue.leaderSuspect && !this.#lookups.has(queue))
+      this.#options.environment.prepare(queue.topic, queue.partition)
     queue.leaderSuspect = true
   }
 
-  #onStreamLost(broker: BrokerAddress, lost: readonly AwaitedBatch[], error: StratalogError): void {
+  #onStreamLost(broker: BrokerAddress, lost: readonly InFlightBatch[], error: StratalogError): void {
     if (error.code === 'CLIENT_CLOSED') {
       this.failAll(error)
       return
     }
-    if (isNotAdmitted(error)) {
+    if (isAuthenticationError(error)) {
       for (const { queue, batch } of lost) {
         this.#options.drainRate.failed(batch)
         queue.failAll(error)
@@ -279,7 +280,7 @@ export class Sender {
     this.#onLost(lost, error)
   }
 
-  #onLost(lost: readonly AwaitedBatch[], error: StratalogError): void {
+  #onLost(lost: readonly InFlightBatch[], error: StratalogError): void {
     const byQueue = new Map<PartitionQueue, ProducerBatch[]>()
     for (const { queue, batch } of lost) {
       this.#options.drainRate.failed(batch)
@@ -288,7 +289,7 @@ export class Sender {
       else batches.push(batch)
     }
     for (const [queue, batches] of byQueue) {
-      queue.onConnectionLost(batches, error, this.#options.port.now())
+      queue.onConnectionLost(batches, error, this.#options.environment.now())
       this.#continue(queue)
     }
     this.wake()
@@ -300,7 +301,7 @@ export class Sender {
       if (error !== null && !error.retriable) queue.failAll(error)
       else if (error === null) queue.leaderSuspect = false
     }
-    if (error === null) this.#leaveSilentBrokers(topic)
+    if (error === null) this.#rerouteFromSilentBrokers(topic)
     this.#lookUpSilent()
     this.wake()
   }
@@ -309,24 +310,24 @@ export class Sender {
    * Looks up the leaders of partitions on silent brokers, repeatedly, until the broker responds or the leader changes.
    */
   #lookUpSilent(): void {
-    const { port } = this.#options
+    const { environment } = this.#options
     for (const stream of this.#streams.values()) {
-      const queues = stream.silentQueues(port.now())
-      if (queues.size > 0) port.doubt(stream.broker)
+      const queues = stream.silentQueues(environment.now())
+      if (queues.size > 0) environment.markSuspect(stream.broker)
       for (const queue of queues) {
-        if (!this.#lookups.has(queue)) port.prepare(queue.topic, queue.partition)
+        if (!this.#lookups.has(queue)) environment.prepare(queue.topic, queue.partition)
         this.#lookups.request(queue)
       }
     }
   }
 
   /** Resends batches that wait for a silent broker if their partition has a new leader. */
-  #leaveSilentBrokers(topic: string): void {
-    const { port, logger } = this.#options
+  #rerouteFromSilentBrokers(topic: string): void {
+    const { environment, logger } = this.#options
     for (const [broker, stream] of this.#streams) {
-      for (const queue of stream.silentQueues(port.now())) {
+      for (const queue of stream.silentQueues(environment.now())) {
         if (queue.topic !== topic) continue
-        const leader = port.leaderOf(topic, queue.partition)
+        const leader = environment.leaderOf(topic, queue.partition)
         if (leader.kind !== 'leader' || formatAddress(leader.broker) === broker) continue
         const error = new StratalogError(
           'NETWORK_EXCEPTION',
@@ -359,16 +360,16 @@ export class Sender {
       if (retryAtMs > nowMs) atMs = Math.min(atMs, retryAtMs)
       if (silentAtMs > nowMs) atMs = Math.min(atMs, silentAtMs)
     }
-    atMs = Math.max(atMs, this.#restEndMs)
+    atMs = Math.max(atMs, this.#nextScanMs)
     // Do not replace a timer that is due: under load it would never fire.
     if (atMs === Infinity || atMs >= this.#timerAtMs) return
     this.#cancelTimer()
     this.#timerAtMs = atMs
-    this.#cancelTimer = this.#options.port.after(Math.max(1, atMs - nowMs), () => this.#onTimer())
+    this.#cancelTimer = this.#options.environment.after(Math.max(1, atMs - nowMs), () => this.#onTimer())
   }
 
   #onTimer(): void {
-    const nowMs = this.#options.port.now()
+    const nowMs = this.#options.environment.now()
     const lateMs = nowMs - this.#timerAtMs
     this.#timerAtMs = Infinity
     if (this.#closed) return
@@ -377,13 +378,13 @@ export class Sender {
     }
     this.#lookUpSilent()
     // Node runs timers before it reads sockets: read the responses that have arrived before anything times out.
-    this.#options.port.soon(() => this.#options.port.soon(() => this.#checkTimeouts()))
+    this.#options.environment.soon(() => this.#options.environment.soon(() => this.#checkTimeouts()))
     this.#drain()
   }
 
   #checkTimeouts(): void {
-    const nowMs = this.#options.port.now()
-    for (const stream of this.#streams.values()) if (stream.takeKeepAlive()) this.#servedMs = nowMs
+    const nowMs = this.#options.environment.now()
+    for (const stream of this.#streams.values()) if (stream.pollActivity()) this.#lastResponseMs = nowMs
     if (this.#closed || nowMs < this.#graceEndMs) return
     for (const stream of this.#streams.values()) stream.checkStall(nowMs)
     let hasExpired = false

@@ -4,7 +4,7 @@
  */
 
 /** For this long after a comparison with the monotonic clock, the system time is trusted without another one. */
-const COMPARED_FOR_MS = 50
+const COMPARE_INTERVAL_MS = 50
 /** Smaller differences are ignored. They result from reading the clocks one after the other, and from clock slewing. */
 const TOLERANCE_MS = 25
 
@@ -17,7 +17,7 @@ export class SteadyTime {
   now(): number {
     const nowMs = Date.now() - this.#aheadMs
     const sinceMs = nowMs - this.#comparedMs
-    return sinceMs >= 0 && sinceMs < COMPARED_FOR_MS ? nowMs : this.#compare(nowMs)
+    return sinceMs >= 0 && sinceMs < COMPARE_INTERVAL_MS ? nowMs : this.#compare(nowMs)
   }
 
   /** Converts a value that `now` has just returned to system time. */
@@ -27,10 +27,10 @@ export class SteadyTime {
 
   #compare(nowMs: number): number {
     const monotonicMs = performance.now()
-    const setByMs = Math.round(nowMs - this.#comparedMs - (monotonicMs - this.#comparedMonotonicMs))
-    const isSet = Math.abs(setByMs) > TOLERANCE_MS
-    if (isSet) this.#aheadMs += setByMs
-    this.#comparedMs = isSet ? nowMs - setByMs : nowMs
+    const jumpMs = Math.round(nowMs - this.#comparedMs - (monotonicMs - this.#comparedMonotonicMs))
+    const hasJumped = Math.abs(jumpMs) > TOLERANCE_MS
+    if (hasJumped) this.#aheadMs += jumpMs
+    this.#comparedMs = hasJumped ? nowMs - jumpMs : nowMs
     this.#comparedMonotonicMs = monotonicMs
     return this.#comparedMs
   }

@@ -20,13 +20,13 @@ export interface PreparedRecord {
   /** Buffer memory that is reserved for the record. */
   recordBytes: number
   /** When the record was passed to the producer, in ms since 1970. The delivery timeout starts then. */
-  takenMs: number
+  acceptedMs: number
 }
 
 export interface WaitingRecord {
   readonly record: PreparedRecord
   /** Called right after the record was appended to `batch`, as its last one. */
-  readonly placed: (batch: ProducerBatch) => void
+  readonly appended: (batch: ProducerBatch) => void
   readonly failed: (error: StratalogError) => void
 }
 
@@ -92,7 +92,7 @@ export class TopicBuffer {
       return this.#sticky
     }
     const queue = this.queues[this.#sticky]!
-    if (!queue.hasRoomFor(recordBytes, this.batchBytesMax)) queue.seal()
+    if (!queue.hasSpaceFor(recordBytes, this.batchBytesMax)) queue.seal()
     if (queue.open === null) this.#sticky = (this.#sticky + 1) % this.partitionCount
     return this.#sticky
   }

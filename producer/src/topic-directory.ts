@@ -13,16 +13,16 @@ import type { RecordAccumulator } from './record-accumulator.ts'
 import { type PreparedRecord, TopicBuffer, type WaitingRecord } from './topic-buffer.ts'
 
 /** Delay between metadata requests, in addition to the backoff of the metadata cache. */
-const PAUSE: BackoffOptions = { initialMs: 10, maxMs: 250 }
+const METADATA_BACKOFF: BackoffOptions = { initialMs: 10, maxMs: 250 }
 
 export interface DirectoryOptions {
   readonly metadata: MetadataCache
-  /** The clock that the records' `takenMs` refers to. */
+  /** The clock that the records' `acceptedMs` refers to. */
   readonly now: () => number
   readonly accumulator: RecordAccumulator
   readonly config: ProducerConfig
   /** Puts a record into a batch; releases its memory when it throws. */
-  readonly place: (topic: TopicBuffer, record: PreparedRecord) => ProducerBatch
+  readonly append: (topic: TopicBuffer, record: PreparedRecord) => ProducerBatch
   /** Releases the memory of a record that is in no batch. */
   readonly release: (bytes: number) => void
 }
@@ -59,7 +59,7 @@ export class TopicDirectory {
   }
 
   /** Buffers a copy of the record until its topic's metadata has arrived. */
-  wait(topic: TopicBuffer, record: PreparedRecord, callbacks: Pick<WaitingRecord, 'placed' | 'failed'>): void {
+  wait(topic: TopicBuffer, record: PreparedRecord, callbacks: Pick<WaitingRecord, 'appended' | 'failed'>): void {
     topic.waiting.push({ record: { ...record }, ...callbacks })
     if (this.#describing.has(topic.name)) return
     const done = this.#describe(topic).finally(() => this.#describing.delete(topic.name))
@@ -67,10 +67,10 @@ export class TopicDirectory {
   }
 
   /** How long the oldest record has waited for its topic's metadata, in ms; 0 if none is waiting. */
-  unservedMs(): number {
+  unresponsiveMs(): number {
     let oldestMs = Infinity
     for (const { waiting } of this.#topics.values()) {
-      oldestMs = Math.min(oldestMs, waiting[0]?.record.takenMs ?? Infinity)
+      oldestMs = Math.min(oldestMs, waiting[0]?.record.acceptedMs ?? Infinity)
     }
     return oldestMs === Infinity ? 0 : this.#options.now() - oldestMs
   }
@@ -89,13 +89,13 @@ export class TopicDirectory {
     const { metadata, config } = this.#options
     let cause = new StratalogError('BROKER_NOT_AVAILABLE', 'no broker responded')
     for (let failureCount = 1; topic.waiting.length > 0; failureCount++) {
-      const deadlineMs = topic.waiting[0]!.record.takenMs + config.deliveryTimeoutMs
+      const deadlineMs = topic.waiting[0]!.record.acceptedMs + config.deliveryTimeoutMs
       const expiry = new AbortController()
       const cancelDeadline = startDeadline(deadlineMs - this.#options.now(), () => expiry.abort())
       const signal = AbortSignal.any([this.#closing.signal, expiry.signal])
       try {
         topic.describe(await metadata.topic(topic.name, { signal }))
-        this.#placeWaiting(topic)
+        this.#appendWaiting(topic)
         return
       } catch (thrown) {
         if (this.#closing.signal.aborted) return
@@ -109,21 +109,21 @@ export class TopicDirectory {
       } finally {
         cancelDeadline()
       }
-      const pauseMs = backoffDelayMs(failureCount, PAUSE, Math.random)
+      const pauseMs = backoffDelayMs(failureCount, METADATA_BACKOFF, Math.random)
       await delay(pauseMs, this.#closing.signal).catch(() => {})
     }
   }
 
-  #placeWaiting(topic: TopicBuffer): void {
-    for (const { record, placed, failed } of topic.waiting.splice(0)) {
+  #appendWaiting(topic: TopicBuffer): void {
+    for (const { record, appended, failed } of topic.waiting.splice(0)) {
       let batch: ProducerBatch
       try {
-        batch = this.#options.place(topic, record)
+        batch = this.#options.append(topic, record)
       } catch (error) {
         failed(asStratalogError(error))
         continue
       }
-      placed(batch)
+      appended(batch)
     }
   }
 
@@ -131,7 +131,7 @@ export class TopicDirectory {
   #expire({ name, waiting }: TopicBuffer, cause: StratalogError): void {
     const { deliveryTimeoutMs } = this.#options.config
     const nowMs = this.#options.now()
-    const keptFrom = waiting.findIndex(({ record }) => nowMs - record.takenMs < deliveryTimeoutMs)
+    const keptFrom = waiting.findIndex(({ record }) => nowMs - record.acceptedMs < deliveryTimeoutMs)
     const expired = waiting.splice(0, keptFrom < 0 ? waiting.length : keptFrom)
     const problem = `topic ${name} could not be looked up within ${deliveryTimeoutMs} ms`
     const text = `${problem}, the last error: ${cause.code}: ${cause.message}`

@@ -28,7 +28,7 @@ const QUEUE_MS = 1_000
 /** The limit for bytes in flight, and per message, until the link has proved slow: two seconds at 1 Mbit/s. */
 export const UNKNOWN_LINE_BYTES: number = 256 * 1024
 /** Lowest bound on the bytes in flight. */
-const LEAST_BYTES = 32 * 1024
+const BOUND_BYTES_MIN = 32 * 1024
 /** A message's fraction of the bound, so that responses arrive evenly and the next message is ready when one does. */
 const MESSAGE_SHARE = 0.25
 /**
@@ -41,14 +41,14 @@ const DELAY_MS_MAX = 2_000
 const UNKNOWN_RATE = 32
 
 export class LineRate {
-  #underWayBytes = 0
+  #inFlightBytes = 0
   #deliveredBytes = 0
   #deliveredMs = 0
   /** The best rate of this period, and of the previous one, in bytes per ms. */
   #rate = 0
   #lastRate = 0
   #periodStartMs = 0
-  #leastDelayMs = DELAY_MS_MAX
+  #minDelayMs = DELAY_MS_MAX
   #isMeasured = false
 
   /** Bytes per ms; `null` before the first response. */
@@ -63,13 +63,13 @@ export class LineRate {
   }
 
   get underWayBytes(): number {
-    return this.#underWayBytes
+    return this.#inFlightBytes
   }
 
   /** Bytes that may be in flight. A single message may be larger. */
   get boundBytes(): number {
-    const leastBytes = this.#isMeasured ? LEAST_BYTES : UNKNOWN_LINE_BYTES
-    return Math.max(leastBytes, (this.bytesPerMs ?? 0) * (this.#leastDelayMs + QUEUE_MS))
+    const leastBytes = this.#isMeasured ? BOUND_BYTES_MIN : UNKNOWN_LINE_BYTES
+    return Math.max(leastBytes, (this.bytesPerMs ?? 0) * (this.#minDelayMs + QUEUE_MS))
   }
 
   /** Size up to which messages should grow. */
@@ -80,17 +80,17 @@ export class LineRate {
 
   /** Whether more may be sent. */
   get hasRoom(): boolean {
-    return this.#underWayBytes < this.boundBytes
+    return this.#inFlightBytes < this.boundBytes
   }
 
   /** The expected time to deliver the bytes in flight, in ms. */
   get expectedMs(): number {
-    return this.#underWayBytes / (this.bytesPerMs ?? UNKNOWN_RATE)
+    return this.#inFlightBytes / (this.bytesPerMs ?? UNKNOWN_RATE)
   }
 
   sent(bytes: number, nowMs: number): UnderWay {
-    if (this.#underWayBytes === 0) this.#deliveredMs = nowMs
-    this.#underWayBytes += bytes
+    if (this.#inFlightBytes === 0) this.#deliveredMs = nowMs
+    this.#inFlightBytes += bytes
     return {
       bytes,
       sentMs: nowMs,
@@ -101,13 +101,13 @@ export class LineRate {
   }
 
   delivered(message: UnderWay, nowMs: number): void {
-    this.#underWayBytes -= message.bytes
+    this.#inFlightBytes -= message.bytes
     this.#deliveredBytes += message.bytes
     this.#deliveredMs = nowMs
     const delayMs = Math.max(1, nowMs - message.sentMs)
-    this.#leastDelayMs = Math.min(this.#leastDelayMs, delayMs)
+    this.#minDelayMs = Math.min(this.#minDelayMs, delayMs)
     const rate = (this.#deliveredBytes - message.deliveredBytes) / Math.max(1, nowMs - message.deliveredMs)
-    const showsLimit = message.isFull || delayMs > this.#leastDelayMs + QUEUE_MS
+    const showsLimit = message.isFull || delayMs > this.#minDelayMs + QUEUE_MS
     if (showsLimit) this.#isMeasured = true
     if (showsLimit && nowMs - this.#periodStartMs >= PERIOD_MS) {
       this.#lastRate = this.#rate
@@ -119,6 +119,6 @@ export class LineRate {
 
   /** Records that no response to the message is expected. */
   lost(message: UnderWay): void {
-    this.#underWayBytes -= message.bytes
+    this.#inFlightBytes -= message.bytes
   }
 }

@@ -28,21 +28,21 @@ export type Advice = Readonly<Record<string, string>>
 /**
  * Validates option names. An option whose value is `undefined` counts as omitted.
  *
- * @param taker the function that takes the options, for the message: `createClient`, `onError.retry of run`.
+ * @param functionName the function that takes the options, for the message: `createClient`, `onError.retry of run`.
  * Errors: INVALID_CONFIG naming the option, the closest match and all valid names; or naming an option that must be a
  * list.
  */
 export function checkOptions(
-  taker: string,
+  functionName: string,
   given: object,
   names: Readonly<Record<string, true | 'list'>>,
   advice?: Advice,
 ): void {
-  if (typeof given !== 'object' || given === null || Array.isArray(given)) throw noObject(taker, given)
+  if (typeof given !== 'object' || given === null || Array.isArray(given)) throw notObjectError(functionName, given)
   for (const [name, value] of Object.entries(given)) {
     if (value === undefined) continue
-    if (!Object.hasOwn(names, name)) throw unknownOption(taker, name, Object.keys(names), advice)
-    if (names[name] === 'list' && !isList(value)) throw noList(taker, name, value)
+    if (!Object.hasOwn(names, name)) throw unknownOption(functionName, name, Object.keys(names), advice)
+    if (names[name] === 'list' && !isList(value)) throw notListError(functionName, name, value)
   }
 }
 
@@ -51,21 +51,21 @@ function isList(value: unknown): boolean {
   return value === null || (typeof value === 'object' && Symbol.iterator in value)
 }
 
-function noList(taker: string, name: string, value: unknown): StratalogError {
+function notListError(functionName: string, name: string, value: unknown): StratalogError {
   const isObject = typeof value === 'object'
   const text = isObject
     ? 'an object'
     : typeof value === 'string'
       ? JSON.stringify(shortText(value, 100))
       : String(value)
-  return new StratalogError('INVALID_CONFIG', `${name} of ${taker} is ${text}; it must be a list`, {
+  return new StratalogError('INVALID_CONFIG', `${name} of ${functionName} is ${text}; it must be a list`, {
     hint: `Use a list, even for a single value: ${name}: [${isObject ? '{...}' : text}].`,
     metadata: { field: name },
   })
 }
 
 export function unknownOption(
-  taker: string,
+  functionName: string,
   name: string,
   names: readonly string[],
   advice: Advice = {},
@@ -73,8 +73,8 @@ export function unknownOption(
   const nearest = nearestName(name, names) ?? names.find((known) => beginsLike(known, name)) ?? null
   const known = `it takes ${names.join(', ')}`
   const instead = Object.hasOwn(advice, name) ? advice[name] : nearest === null ? known : `did you mean ${nearest}?`
-  return new StratalogError('INVALID_CONFIG', `${taker} has no option ${shortText(name, 100)}: ${instead}`, {
-    hint: `For ${taker}: ${known}. Remove options that belong elsewhere.`,
+  return new StratalogError('INVALID_CONFIG', `${functionName} has no option ${shortText(name, 100)}: ${instead}`, {
+    hint: `For ${functionName}: ${known}. Remove options that belong elsewhere.`,
     metadata: { field: name, ...(nearest === null ? {} : { nearest }) },
   })
 }
@@ -85,7 +85,7 @@ function beginsLike(known: string, name: string): boolean {
   return Math.min(a.length, b.length) > 3 && (a.startsWith(b) || b.startsWith(a))
 }
 
-function noObject(taker: string, given: unknown): StratalogError {
+function notObjectError(functionName: string, given: unknown): StratalogError {
   const what = Array.isArray(given) ? 'a list' : given === null ? 'null' : `a ${typeof given}`
-  return new StratalogError('INVALID_CONFIG', `${taker} takes an object of options, not ${what}`)
+  return new StratalogError('INVALID_CONFIG', `${functionName} takes an object of options, not ${what}`)
 }

@@ -7,7 +7,7 @@ import type { TurnRecord } from './results/turn-record.ts'
 import type { ContenderInfo, WorkloadRun } from './results/workload-run.ts'
 import { KNOWN_SCENARIOS } from './scenarios/known-scenarios.ts'
 import type { ScenarioContext } from './scenarios/scenario.ts'
-import { inOrder, turnFolder } from './scenarios/turns.ts'
+import { inOrder, turnDirectory } from './scenarios/turns.ts'
 import { type Contender, parseContender } from './systems/contender.ts'
 import type { Workload } from './workload/workload.ts'
 
@@ -35,7 +35,9 @@ export async function runWorkload(workload: Workload, options: RunOptions): Prom
   progress.begin(inOrder(contenders, rounds).map(({ contender }) => contender.name))
   const samples = await scenario(workload.parameters, {
     ...options,
-    ...{ contenders, rounds, nodeFlags },
+    contenders,
+    rounds,
+    nodeFlags,
     onSettings: (contender, settings) => infos.set(contender, { ...infos.get(contender)!, settings }),
     onTurnStart: (turn) => progress.startTurn(turn),
     onProgress: (step) => progress.step(step),
@@ -45,7 +47,7 @@ export async function runWorkload(workload: Workload, options: RunOptions): Prom
     },
   })
   const profiled = [...infos.values()].map(async (info) => {
-    const directory = profileDirectory(profiledAs(nodeFlags, turnFolder(info)))
+    const directory = profileDirectory(profiledAs(nodeFlags, turnDirectory(info)))
     return directory === null ? info : { ...info, profiles: await summarizeProfiles(directory) }
   })
   return { workload, scale: options.scale, contenders: await Promise.all(profiled), turns, samples }

@@ -6,7 +6,10 @@ import type { Sample } from '../perf/results/samples.ts'
 import { renderTable, wrapWords } from './text-table.ts'
 
 const sample = (contender: string, round: number, figures: Sample['figures']): Sample => ({
-  ...{ contender, round, durabilityClass: 'D4', cell: '1 KiB' },
+  contender,
+  round,
+  durabilityClass: 'D4',
+  cell: '1 KiB',
   figures,
 })
 

@@ -102,7 +102,7 @@ export class RawNode<D> {
 
   /** Whether the leader is waiting for some followers to confirm quiescence, and sends nothing to the others. */
   get hushing(): boolean {
-    return this.#raft.hushTicks > 0
+    return this.#raft.quiesceWaitTicks > 0
   }
 
   /** Advances time by one tick. */
@@ -213,7 +213,7 @@ export class RawNode<D> {
     if (peer === undefined || peer.wantsCommits) return
     peer.wantsCommits = true
     // The followers of a quiescent group know the commit position.
-    if (!this.#raft.quiescent && this.#raft.hushTicks === 0) this.#raft.sendsPending = true
+    if (!this.#raft.quiescent && this.#raft.quiesceWaitTicks === 0) this.#raft.sendsPending = true
   }
 
   /** A snapshot message to `id` was delivered, or failed and is repeated after a heartbeat. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { EMPTY_IMAGE, type MetadataImage } from '../metadata/metadata-image.ts'
-import type { PeerAddress, PeerIdentity } from '../peer/peer-port.ts'
+import type { PeerAddress, PeerIdentity } from '../peer/peer-network.ts'
 import { BrokerDirectory } from './broker-directory.ts'
 
 const METADATA_OFFSET = 40
@@ -36,7 +36,7 @@ function mayReplicate(peer: Partial<PeerIdentity>, image: MetadataImage = IMAGE)
   const directory = new BrokerDirectory({
     brokerId: 1,
     configured: new Map(),
-    introduced: () => new Map(),
+    registrationRoutes: () => new Map(),
     image: () => image,
     clusterId: () => 'c',
     foundingId: () => 'first',
@@ -84,7 +84,7 @@ function addresses(configured: readonly [number, PeerAddress][], image: Metadata
   const directory = new BrokerDirectory({
     brokerId: 1,
     configured: new Map(configured),
-    introduced: () => new Map([[4, at(9504)]]),
+    registrationRoutes: () => new Map([[4, at(9504)]]),
     image: () => image,
     clusterId: () => 'c',
     foundingId: () => 'first',

@@ -15,14 +15,14 @@ import {
   type PeerIdentity,
   type PeerRoute,
   type Rejection,
-} from '../peer/peer-port.ts'
+} from '../peer/peer-network.ts'
 
 export interface BrokerDirectoryOptions {
   readonly brokerId: number
   /** From this broker's settings. */
   readonly configured: ReadonlyMap<number, PeerAddress>
   /** Addresses from the response to this broker's registration; empty once the image includes that registration. */
-  readonly introduced: () => ReadonlyMap<number, PeerRoute>
+  readonly registrationRoutes: () => ReadonlyMap<number, PeerRoute>
   readonly image: () => MetadataImage
   /** Null while this broker belongs to no cluster. */
   readonly clusterId: () => string | null
@@ -39,7 +39,7 @@ export class BrokerDirectory {
 
   /** Returns the addresses of all other brokers that this one should be connected to. */
   addresses(): Map<number, PeerRoute> {
-    const { brokerId, configured, introduced, image } = this.#options
+    const { brokerId, configured, registrationRoutes, image } = this.#options
     const { brokers, removedBrokers } = image()
     const found = new Map<number, PeerAddress[]>()
     const add = (id: number, addresses: readonly PeerAddress[]): void => {
@@ -49,7 +49,7 @@ export class BrokerDirectory {
       for (const address of addresses) if (!known.some((each) => isSame(each, address))) known.push(address)
     }
     for (const [id, address] of configured) add(id, [address])
-    const newer = introduced()
+    const newer = registrationRoutes()
     for (const { brokerId: id, peerHost: host, peerPort: port } of brokers.values()) {
       const route = newer.get(id)
       add(id, [...(route === undefined ? [] : addressesOf(route)), { host, port }])
@@ -59,7 +59,7 @@ export class BrokerDirectory {
   }
 
   /** Returns the brokers in the settings that have left the cluster. */
-  departed(): number[] {
+  removedConfiguredIds(): number[] {
     const { configured, image } = this.#options
     const { brokers, removedBrokers } = image()
     return [...configured.keys()].filter((id) => removedBrokers.has(id) && !brokers.has(id))

@@ -9,13 +9,13 @@ import type {
   BrokerHealth,
   BrokerReport,
   BrokerStatus,
-  DamagedReplica,
   PartitionFilter,
   PartitionProblemKind,
   PartitionStatus,
   ReplicaStatus,
+  UnservedReplica,
 } from './cluster-types.ts'
-import { wantedReplicas } from './replica-reconciler.ts'
+import { partitionImageOf } from './replica-reconciler.ts'
 
 /** Problems beyond this number are only counted. */
 const PROBLEMS_MAX = 100
@@ -23,7 +23,7 @@ const PROBLEMS_MAX = 100
 export type ProcessInfo = Pick<BrokerReport, 'isStopping' | 'pid' | 'version' | 'startedAtMs' | 'disk' | 'notices'>
 
 /** A broker's problems that do not concern a partition. */
-export interface BrokerTroubles extends Pick<BrokerHealth, 'room' | 'rebuild' | 'others'> {
+export interface HostProblems extends Pick<BrokerHealth, 'room' | 'rebuild' | 'others'> {
   /** Disk space problems, one sentence each. */
   readonly disk: readonly string[]
 }
@@ -31,8 +31,8 @@ export interface BrokerTroubles extends Pick<BrokerHealth, 'room' | 'rebuild' | 
 export function reportBroker(
   registry: ReplicaRegistry,
   replicaProblems: readonly PartitionProblem[],
-  facts: ProcessInfo,
-  troubles: BrokerTroubles,
+  processInfo: ProcessInfo,
+  troubles: HostProblems,
   lost: BrokerHealth['lost'],
 ): BrokerReport {
   const { disk, room, rebuild, others } = troubles
@@ -41,7 +41,7 @@ export function reportBroker(
   const add = (problem: string): void => {
     if (++problemCount <= PROBLEMS_MAX) problems.push(problem)
   }
-  const damaged: DamagedReplica[] = []
+  const damaged: UnservedReplica[] = []
   for (const { topic, partition, error } of replicaProblems) {
     const reason = `${error.code}: ${error.message}`
     add(`partition ${topic}-${partition} is not served: ${reason}`)
@@ -61,11 +61,11 @@ export function reportBroker(
   }
   if (problemCount > PROBLEMS_MAX) problems.push(`${problemCount - PROBLEMS_MAX} more problems`)
   const health = { lost, room, damaged: damaged.slice(0, PROBLEMS_MAX), damagedCount: damaged.length, rebuild, others }
-  return { ...facts, leaderCount, replicaCount, logBytes, problems, health }
+  return { ...processInfo, leaderCount, replicaCount, logBytes, problems, health }
 }
 
 /** Whether a replica in a broker's report has lost data, rather than being unavailable for another reason. */
-export function isCorrupt({ reason }: DamagedReplica): boolean {
+export function isCorrupt({ reason }: UnservedReplica): boolean {
   return reason.startsWith('PARTITION_DAMAGED')
 }
 
@@ -87,12 +87,16 @@ export function withCorruption(
   )
 }
 
-export function reportLed(registry: ReplicaRegistry, image: MetadataImage, filter: PartitionFilter): PartitionStatus[] {
+export function reportLedPartitions(
+  registry: ReplicaRegistry,
+  image: MetadataImage,
+  filter: PartitionFilter,
+): PartitionStatus[] {
   const statuses: PartitionStatus[] = []
   for (const partition of registry.all()) {
     if (filter.topics !== undefined && !filter.topics.has(partition.topic)) continue
     if (!partition.isServing) continue
-    const wanted = wantedReplicas(image, partition)
+    const wanted = partitionImageOf(image, partition)
     if (wanted !== null) statuses.push(statusAtLeader(partition, wanted))
   }
   return statuses
@@ -138,14 +142,14 @@ export function replicaStatuses(
 function statusAtLeader(partition: Partition, wanted: PartitionImage): PartitionStatus {
   const { topic, topicId, partition: id } = partition
   const { logStartOffset, highWatermark, visibleEnd, logEndOffset } = partition.bounds()
-  const { leaderId, leaderEpoch, diskFull, hasRoom, ...log } = partition.describe()
+  const { leaderId, leaderEpoch, diskFull, hasDiskSpace, ...log } = partition.describe()
   const { logBytes, segmentCount, writtenBytesPerSecond } = log
   const brokerId = leaderId ?? -1
   const replicas = replicaStatuses(partition.replicaStates(), replicasOf(wanted), { brokerId, logEndOffset })
   const problems: PartitionProblemKind[] = []
   const inSync = replicas.filter(({ role, isLive, isCaughtUp }) => isVoter(role) && isLive && isCaughtUp).length
   if (inSync < wanted.replicas.length) problems.push('under-replicated')
-  if (diskFull || !hasRoom) problems.push('disk-full')
+  if (diskFull || !hasDiskSpace) problems.push('disk-full')
   return {
     topic,
     topicId: topicId.toString('hex'),

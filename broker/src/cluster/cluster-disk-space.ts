@@ -7,14 +7,14 @@
  * Owner: the broker's core.
  */
 import { isStratalogError } from '@stratalog/proto'
-import type { Peers } from '../peer/peer-port.ts'
+import type { Peers } from '../peer/peer-network.ts'
 import type { PeerRequests } from '../peer/peer-requests.ts'
 import type { ReplicaDiskSpace } from '../replication/disk-space-gate.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import { DISK_SPACE_LEVELS, type DiskSpaceLevel, DiskSpaceMonitor } from '../storage/disk-space.ts'
 import type { DiskSpace, FileSystem } from '../storage/file-system.ts'
-import { ROOM } from './peer-requests.ts'
+import { DISK_SPACE_REPORT } from './peer-requests.ts'
 
 export interface ClusterDiskSpaceOptions {
   readonly brokerId: number
@@ -34,7 +34,7 @@ export interface ClusterDiskSpaceOptions {
 const REPORT_INTERVAL_MS = 2000
 const REPORT_VALID_MS = 7000
 
-interface RoomReport {
+interface DiskSpaceReport {
   readonly level: DiskSpaceLevel
   readonly validUntilMs: number
 }
@@ -42,10 +42,10 @@ interface RoomReport {
 export class ClusterDiskSpace implements ReplicaDiskSpace {
   readonly #options: ClusterDiskSpaceOptions
   readonly #own: DiskSpaceMonitor
-  readonly #others = new Map<number, RoomReport>()
+  readonly #others = new Map<number, DiskSpaceReport>()
   readonly #cancel: () => void
   #isAmple = true
-  #shortSinceMs: number | null = null
+  #lowSinceMs: number | null = null
 
   constructor(options: ClusterDiskSpaceOptions) {
     const { fileSystem, directory, reserveBytes, clock, logger, requests } = options
@@ -57,13 +57,13 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
       onLevel: (level, before) => this.#onLevel(level, before),
       onQueryFailed: (err) => logger.warn({ directory, err }, 'the free space of the disk cannot be measured'),
     })
-    requests.serve(ROOM, ({ level }, { brokerId }) => {
+    requests.serve(DISK_SPACE_REPORT, ({ level }, { brokerId }) => {
       this.#receive(brokerId, level)
       return null
     })
     this.#cancel = clock.every(REPORT_INTERVAL_MS, () => {
       this.#dropExpired()
-      if (isShort(this.#own.level)) this.#report()
+      if (rejectsWrites(this.#own.level)) this.#report()
     })
   }
 
@@ -78,7 +78,7 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
 
   /** The space level of this broker's disk, and the time at which it fell below `ample`, in ms since 1970. */
   get level(): { readonly level: DiskSpaceLevel; readonly sinceMs: number | null } {
-    return { level: this.#own.level, sinceMs: this.#shortSinceMs }
+    return { level: this.#own.level, sinceMs: this.#lowSinceMs }
   }
 
   /** Free space that records cannot use; 0 until the disk was measured. */
@@ -104,18 +104,18 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
     this.#own.written(bytes)
   }
 
-  takesRecords(brokerId: number): boolean {
-    return !isShort(this.#levelOf(brokerId))
+  acceptsRecords(brokerId: number): boolean {
+    return !rejectsWrites(this.#levelOf(brokerId))
   }
 
-  takesReplicatedRecords(brokerId: number): boolean {
+  acceptsReplicatedRecords(brokerId: number): boolean {
     return this.#levelOf(brokerId) !== 'exhausted'
   }
 
   /** Returns this broker's disk problems, one sentence each. */
   problems(): readonly string[] {
     const { level } = this.#own
-    return level === 'ample' ? [] : [`${this.#figures()}: ${MEANINGS[level]}`]
+    return level === 'ample' ? [] : [`${this.#describeSpace()}: ${LEVEL_DESCRIPTIONS[level]}`]
   }
 
   #levelOf(brokerId: number): DiskSpaceLevel {
@@ -126,13 +126,14 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
     const { logger, onChange } = this.#options
     const { space, unclaimedBytes, limits } = this.#own
     const fields = { freeBytes: unclaimedBytes, totalBytes: space?.totalBytes, reserveBytes: limits?.reserveBytes }
-    this.#shortSinceMs = level === 'ample' ? null : (this.#shortSinceMs ?? this.#options.clock.nowMs())
+    this.#lowSinceMs = level === 'ample' ? null : (this.#lowSinceMs ?? this.#options.clock.nowMs())
     const isWorse = DISK_SPACE_LEVELS.indexOf(level) > DISK_SPACE_LEVELS.indexOf(before)
-    if (!isWorse) logger.info(fields, isShort(level) ? 'the disk has a little more space' : 'the disk has space again')
+    if (!isWorse)
+      logger.info(fields, rejectsWrites(level) ? 'the disk has a little more space' : 'the disk has space again')
     else if (level === 'low') logger.warn({ ...fields, hint: HINT }, 'the disk is nearly full')
-    else logger.error({ ...fields, hint: HINT }, `the disk is full: ${MEANINGS[level]}`)
+    else logger.error({ ...fields, hint: HINT }, `the disk is full: ${LEVEL_DESCRIPTIONS[level]}`)
     this.#updateIsAmple()
-    if (isShort(level) || isShort(before)) this.#report()
+    if (rejectsWrites(level) || rejectsWrites(before)) this.#report()
     onChange()
   }
 
@@ -140,7 +141,7 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
     const { brokerId, peers, requests, brokerIds } = this.#options
     for (const id of brokerIds()) {
       if (id === brokerId || !peers.isUp(id)) continue
-      requests.ask(id, ROOM, { level: this.#own.level }).catch((error: unknown) => {
+      requests.send(id, DISK_SPACE_REPORT, { level: this.#own.level }).catch((error: unknown) => {
         // The peer is down, or its release does not support this request.
         if (!isStratalogError(error)) throw error
       })
@@ -148,7 +149,7 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
   }
 
   #receive(brokerId: number, level: DiskSpaceLevel): void {
-    if (isShort(level)) this.#others.set(brokerId, { level, validUntilMs: this.#nowMs + REPORT_VALID_MS })
+    if (rejectsWrites(level)) this.#others.set(brokerId, { level, validUntilMs: this.#nowMs + REPORT_VALID_MS })
     else this.#others.delete(brokerId)
     this.#updateIsAmple()
   }
@@ -161,14 +162,14 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
   }
 
   #updateIsAmple(): void {
-    this.#isAmple = this.#others.size === 0 && !isShort(this.#own.level)
+    this.#isAmple = this.#others.size === 0 && !rejectsWrites(this.#own.level)
   }
 
   get #nowMs(): number {
     return this.#options.clock.monotonicMs()
   }
 
-  #figures(): string {
+  #describeSpace(): string {
     const { space, limits } = this.#own
     if (space === null || limits === null) return 'its disk'
     const [free, total, reserve] = [space.freeBytes, space.totalBytes, limits.reserveBytes].map(mebibytes)
@@ -178,14 +179,14 @@ export class ClusterDiskSpace implements ReplicaDiskSpace {
 
 const HINT = 'Delete records or topics, lower retention, or add space; see docs/operations.md, "A full disk".'
 
-const MEANINGS: Readonly<Record<DiskSpaceLevel, string>> = {
+const LEVEL_DESCRIPTIONS: Readonly<Record<DiskSpaceLevel, string>> = {
   ample: 'it accepts writes',
   low: 'it will reject writes once only the reserve is left',
   reserve: 'it rejects writes until space is freed',
   exhausted: 'it rejects writes and replication until space is freed',
 }
 
-function isShort(level: DiskSpaceLevel): boolean {
+function rejectsWrites(level: DiskSpaceLevel): boolean {
   return level === 'reserve' || level === 'exhausted'
 }
 

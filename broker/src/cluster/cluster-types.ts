@@ -9,7 +9,7 @@ export interface TopicIdPartition {
   readonly partition: number
 }
 
-export interface DeletionOrder extends TopicIdPartition {
+export interface DeleteRecordsRequest extends TopicIdPartition {
   /** First offset to keep; null for the visible end. */
   readonly beforeOffset: number | null
   /** Validates the request without deleting anything. */
@@ -72,9 +72,9 @@ export interface BrokerReport {
 export interface BrokerHealth {
   readonly lost: readonly LostBroker[]
   /** Null until the disk was measured. */
-  readonly room: DiskOutlook | null
+  readonly room: DiskSpaceForecast | null
   /** Replicas that the broker should serve but cannot; truncated if there are many. */
-  readonly damaged: readonly DamagedReplica[]
+  readonly damaged: readonly UnservedReplica[]
   readonly damagedCount: number
   /** A sentence on why all of its replicas are being rebuilt; null if they are not. */
   readonly rebuild: string | null
@@ -88,7 +88,7 @@ export interface LostBroker {
   readonly sinceMs: number
 }
 
-export interface DiskOutlook {
+export interface DiskSpaceForecast {
   readonly level: DiskSpaceLevel
   /** Time at which the space level fell below `ample`, in ms since 1970; null while it is `ample`. */
   readonly sinceMs: number | null
@@ -96,7 +96,7 @@ export interface DiskOutlook {
   readonly fullAtMs: number | null
 }
 
-export interface DamagedReplica {
+export interface UnservedReplica {
   readonly topic: string
   readonly partition: number
   /** Code and text of the error. */

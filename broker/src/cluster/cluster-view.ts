@@ -8,7 +8,7 @@ import { StratalogError } from '@stratalog/proto'
 import type { PartitionImage } from '../metadata/metadata-image.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { DeletionOutcome } from '../partition/record-deletion.ts'
-import type { Peers } from '../peer/peer-port.ts'
+import type { Peers } from '../peer/peer-network.ts'
 import type { PeerRequestType } from '../peer/peer-requests.ts'
 import type { PartitionProblem } from '../replicas/replica-registry.ts'
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
@@ -17,17 +17,17 @@ import { Listeners } from '../runtime/listeners.ts'
 import type { DiskSpace } from '../storage/file-system.ts'
 import type { BrokerContext } from './broker-context.ts'
 import {
-  type BrokerTroubles,
+  type HostProblems,
   type ProcessInfo,
   replicaStatuses,
   reportBroker,
-  reportLed,
+  reportLedPartitions,
   statusWithoutLeader,
 } from './broker-report.ts'
 import type {
   BrokerLiveness,
   BrokerStatus,
-  DeletionOrder,
+  DeleteRecordsRequest,
   PartitionFilter,
   PartitionLeader,
   PartitionLeaders,
@@ -35,11 +35,11 @@ import type {
   QuorumStatus,
 } from './cluster-types.ts'
 import { waitForCluster } from './cluster-wait.ts'
-import { LeaderRequests, unlessRefused } from './leader-requests.ts'
+import { contactReplicaOf } from './contact-replica.ts'
+import { LeaderRequests, nullOnError } from './leader-requests.ts'
 import type { LeaderTable } from './leader-table.ts'
 import { LostBrokers } from './lost-brokers.ts'
 import { BROKER_REPORT, LED_PARTITIONS, METADATA_END, QUORUM } from './peer-requests.ts'
-import { standInOf } from './stand-in.ts'
 
 export interface ClusterViewOptions {
   readonly onImageChange: (listener: () => void) => () => void
@@ -54,7 +54,7 @@ export interface ClusterViewOptions {
   readonly foundingId: () => string | null
   readonly process: () => ProcessInfo
   /** Returns this broker's problems that do not concern a partition. */
-  readonly troubles: () => BrokerTroubles
+  readonly hostProblems: () => HostProblems
 }
 
 /** Longer than the default for METADATA_END, because no client waits for this query and links may be slow. */
@@ -76,10 +76,10 @@ export class ClusterView implements PartitionLeaders {
     this.leaderRequests = new LeaderRequests(context, this)
     const { requests, registry, image } = context
     requests.serve(BROKER_REPORT, () => {
-      return reportBroker(registry, this.replicaProblems(), options.process(), options.troubles(), this.#lost.all())
+      return reportBroker(registry, this.replicaProblems(), options.process(), options.hostProblems(), this.#lost.all())
     })
     requests.serve(LED_PARTITIONS, ({ topics }) => {
-      return reportLed(registry, image(), topics === null ? {} : { topics: new Set(topics) })
+      return reportLedPartitions(registry, image(), topics === null ? {} : { topics: new Set(topics) })
     })
     requests.serve(QUORUM, () => this.#ownQuorum())
     requests.serve(METADATA_END, () => ({ metadataOffset: image().metadataOffset }))
@@ -112,17 +112,20 @@ export class ClusterView implements PartitionLeaders {
    * Returns the broker that clients should contact: the leader or, for a dormant partition without one, the replica
    * that will start an election on the first request.
    */
-  contactOf(topicId: string, placed: PartitionImage): PartitionLeader {
-    const { partition } = placed
+  contactOf(topicId: string, partitionImage: PartitionImage): PartitionLeader {
+    const { partition } = partitionImage
     const leader = this.leaderOf(topicId, partition)
     if (leader.leaderId !== null) return leader
     const { groups } = this.#options
     const group = groups.get(raftGroupKey(topicId, partition))
-    if (group !== undefined) groups.inform(group)
+    if (group !== undefined) groups.deliverPeerEvents(group)
     // Without a local replica, this broker cannot know whether the partition is dormant. Either way, a broker that has
     // a replica is the better contact.
     if (group?.isDormant === false) return leader
-    return { leaderId: standInOf(topicId, placed, (id) => this.#isUp(id)), leaderEpoch: leader.leaderEpoch }
+    return {
+      leaderId: contactReplicaOf(topicId, partitionImage, (id) => this.#isUp(id)),
+      leaderEpoch: leader.leaderEpoch,
+    }
   }
 
   /** Number of leader changes that this broker has observed. */
@@ -188,14 +191,14 @@ export class ClusterView implements PartitionLeaders {
     const { image, clock, brokerId } = this.#context
     const controllerId = this.controllerId()
     if (controllerId === null || controllerId === brokerId) return
-    const end = (await this.#ask(controllerId, METADATA_END, null))?.metadataOffset ?? 0
+    const end = (await this.#query(controllerId, METADATA_END, null))?.metadataOffset ?? 0
     const cluster = { onChange: this.#options.onImageChange }
     await waitForCluster(cluster, clock, () => image().metadataOffset >= end, METADATA_END.timeoutMs)
   }
 
   /** The metadata offset that a broker has applied; null if it does not respond. Never rejects. */
   async appliedOffsetOf(brokerId: number): Promise<number | null> {
-    return (await this.#ask(brokerId, METADATA_END, null, APPLIED_OFFSET_TIMEOUT_MS))?.metadataOffset ?? null
+    return (await this.#query(brokerId, METADATA_END, null, APPLIED_OFFSET_TIMEOUT_MS))?.metadataOffset ?? null
   }
 
   /** Queries every broker for its report. Sorted by id. Never rejects. */
@@ -203,7 +206,7 @@ export class ClusterView implements PartitionLeaders {
     const brokers = [...this.liveness()].sort(([a], [b]) => a - b)
     return await Promise.all(
       brokers.map(async ([brokerId, liveness]) => {
-        const report = await this.#ask(brokerId, BROKER_REPORT, null)
+        const report = await this.#query(brokerId, BROKER_REPORT, null)
         return { brokerId, ...liveness, featureLevelMax: this.#options.featureLevelMaxOf(brokerId), report }
       }),
     )
@@ -216,12 +219,12 @@ export class ClusterView implements PartitionLeaders {
   async partitionStatuses(filter: PartitionFilter = {}, timeoutMs?: number): Promise<readonly PartitionStatus[]> {
     const { image } = this.#context
     const request = { topics: filter.topics === undefined ? null : [...filter.topics] }
-    const answers = await Promise.all(
-      [...this.liveness().keys()].map((id) => this.#ask(id, LED_PARTITIONS, request, timeoutMs)),
+    const responses = await Promise.all(
+      [...this.liveness().keys()].map((id) => this.#query(id, LED_PARTITIONS, request, timeoutMs)),
     )
     // If two brokers report the same partition, the one with the higher epoch is the leader.
     const led = new Map<string, PartitionStatus>()
-    for (const status of answers.flatMap((each) => each ?? [])) {
+    for (const status of responses.flatMap((each) => each ?? [])) {
       const key = raftGroupKey(status.topicId, status.partition)
       if ((led.get(key)?.leaderEpoch ?? -1) < status.leaderEpoch) led.set(key, status)
     }
@@ -253,16 +256,16 @@ export class ClusterView implements PartitionLeaders {
    * Deletes records at the partition's leader.
    * Errors: those of RecordDeletion.delete; LEADER_NOT_AVAILABLE, UNKNOWN_TOPIC_ID.
    */
-  deleteRecords(order: DeletionOrder): Promise<DeletionOutcome> {
+  deleteRecords(order: DeleteRecordsRequest): Promise<DeletionOutcome> {
     return this.leaderRequests.deleteRecords(order)
   }
 
   /** Errors: LEADER_NOT_AVAILABLE if no active controller responds. */
   async quorum(): Promise<QuorumStatus> {
     const controllerId = this.controllerId()
-    const answer = controllerId === null ? null : await this.#ask(controllerId, QUORUM, null)
-    if (answer === null) throw new StratalogError('LEADER_NOT_AVAILABLE', 'no active controller responds')
-    return answer
+    const response = controllerId === null ? null : await this.#query(controllerId, QUORUM, null)
+    if (response === null) throw new StratalogError('LEADER_NOT_AVAILABLE', 'no active controller responds')
+    return response
   }
 
   #ownQuorum(): QuorumStatus {
@@ -285,13 +288,13 @@ export class ClusterView implements PartitionLeaders {
   }
 
   /** Queries a broker, which may be this one. Returns null if it is down or does not respond in time. */
-  async #ask<Request, Answer>(
+  async #query<Request, Response>(
     brokerId: number,
-    type: PeerRequestType<Request, Answer>,
+    type: PeerRequestType<Request, Response>,
     request: Request,
     timeoutMs?: number,
-  ): Promise<Answer | null> {
+  ): Promise<Response | null> {
     if (!this.#isUp(brokerId)) return null
-    return await unlessRefused(this.#context.requests.ask(brokerId, type, request, timeoutMs))
+    return await nullOnError(this.#context.requests.send(brokerId, type, request, timeoutMs))
   }
 }

@@ -2,23 +2,23 @@
 import type { Clock } from '../runtime/clock.ts'
 import type { PartitionLeaders } from './cluster-types.ts'
 
-/** Resolves with true once `isSo` returns true, or with false on timeout. Checks immediately and after each change. */
+/** Resolves with true once `condition` returns true, or with false on timeout. Checks immediately and after each change. */
 export function waitForCluster(
   cluster: Pick<PartitionLeaders, 'onChange'>,
   clock: Pick<Clock, 'schedule'>,
-  isSo: () => boolean,
+  condition: () => boolean,
   timeoutMs: number,
 ): Promise<boolean> {
-  if (isSo()) return Promise.resolve(true)
+  if (condition()) return Promise.resolve(true)
   return new Promise((resolve) => {
     const finish = (outcome: boolean): void => {
       cancel()
       stopListening()
       resolve(outcome)
     }
-    const cancel = clock.schedule(timeoutMs, () => finish(isSo()))
+    const cancel = clock.schedule(timeoutMs, () => finish(condition()))
     const stopListening = cluster.onChange(() => {
-      if (isSo()) finish(true)
+      if (condition()) finish(true)
     })
   })
 }

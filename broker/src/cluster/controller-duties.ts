@@ -11,7 +11,7 @@ import type { ControllerClient } from '../controller/controller-client.ts'
 import { FOUNDING_WAIT_MS, foundingLevel } from '../controller/feature-decisions.ts'
 import { metadataMembers } from '../metadata/metadata-image.ts'
 import type { Partition } from '../partition/partition.ts'
-import type { PeerAddress, PeerIdentity } from '../peer/peer-port.ts'
+import type { PeerAddress, PeerIdentity } from '../peer/peer-network.ts'
 import type { BrokerContext } from './broker-context.ts'
 
 export interface ControllerDutiesOptions {
@@ -44,7 +44,7 @@ export class ControllerDuties {
   #foundingSinceMs: number | null = null
   /** Reused across attempts, because an earlier one may have succeeded without a response. */
   #newClusterId: string | null = null
-  #hasReportedEarlierFounding = false
+  #hasReportedExistingCluster = false
   #isBusy = false
   #roundCount = 0
 
@@ -72,7 +72,7 @@ export class ControllerDuties {
     if (founded.length > 0) {
       // A newly elected leader of an existing cluster also reaches this point until it has applied its log, so the
       // error is logged only after a delay.
-      if (waitedMs >= FOUNDING_WAIT_MS) this.#reportEarlierFounding(founded)
+      if (waitedMs >= FOUNDING_WAIT_MS) this.#reportExistingCluster(founded)
       return
     }
     const featureLevel = foundingLevel(ids.map(featureLevelMaxOf), waitedMs, neededLevel)
@@ -83,9 +83,9 @@ export class ControllerDuties {
     await controller.foundCluster({ clusterId, controllers: first, featureLevel })
   }
 
-  #reportEarlierFounding(controllerIds: readonly number[]): void {
-    if (this.#hasReportedEarlierFounding) return
-    this.#hasReportedEarlierFounding = true
+  #reportExistingCluster(controllerIds: readonly number[]): void {
+    if (this.#hasReportedExistingCluster) return
+    this.#hasReportedExistingCluster = true
     const hint = 'Mount the data directories of the other controllers and restart them. See docs/runbook.md.'
     const text =
       'not founding a new cluster: a majority of the controllers have no data, but others still have metadata'

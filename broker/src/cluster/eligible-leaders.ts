@@ -15,10 +15,10 @@ export function bestSuccessor(
   brokerId: number,
   mayLead: (brokerId: number) => boolean,
 ): NodeId | null {
-  const able = partition
+  const eligible = partition
     .replicaStates()
     .filter(isEligibleLeader)
     .filter(({ nodeId }) => brokerOfNode(nodeId) !== brokerId && mayLead(brokerOfNode(nodeId)))
     .sort((a, b) => b.matchOffset - a.matchOffset)
-  return able[0]?.nodeId ?? null
+  return eligible[0]?.nodeId ?? null
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { ForeignPeer } from '../peer/peer-port.ts'
+import type { ForeignPeer } from '../peer/peer-network.ts'
 import { FOREIGN_BROKER_REPORT_MS, ForeignBrokers, REPLACED_AFTER_MS } from './foreign-brokers.ts'
 
 function setUp() {

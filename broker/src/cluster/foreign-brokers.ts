@@ -4,7 +4,7 @@
  */
 import { StratalogError } from '@stratalog/proto'
 import { quorumOf } from '../controller/commands.ts'
-import type { ForeignPeer } from '../peer/peer-port.ts'
+import type { ForeignPeer } from '../peer/peer-network.ts'
 import type { Clock } from '../runtime/clock.ts'
 
 /** How long a foreign broker is reported after the last contact. A rejected broker usually exits soon afterwards. */

@@ -4,9 +4,9 @@
  */
 import type { FileSystem, Shortage } from '../storage/file-system.ts'
 import { RetryingFileSystem } from '../storage/retrying-file-system.ts'
-import type { BrokerTroubles } from './broker-report.ts'
+import type { HostProblems } from './broker-report.ts'
 import { ClusterDiskSpace, type ClusterDiskSpaceOptions } from './cluster-disk-space.ts'
-import type { BrokerReport, DiskOutlook } from './cluster-types.ts'
+import type { BrokerReport, DiskSpaceForecast } from './cluster-types.ts'
 import { DiskForecast, SAMPLE_INTERVAL_MS } from './disk-forecast.ts'
 import { SpaceReclaimer, type SpaceReclaimerOptions } from './space-reclaimer.ts'
 
@@ -27,7 +27,7 @@ export class HostResources {
   readonly #retryingFiles: RetryingFileSystem
   readonly #forecast = new DiskForecast()
   readonly #stopSampling: () => void
-  #maker: SpaceReclaimer | null = null
+  #reclaimer: SpaceReclaimer | null = null
   #shortage: string | null = null
 
   constructor(options: HostResourcesOptions) {
@@ -51,20 +51,25 @@ export class HostResources {
     })
   }
 
-  startMakingRoom(options: Omit<SpaceReclaimerOptions, 'hasRoom' | 'clock' | 'logger'>): void {
+  startReclaimingSpace(options: Omit<SpaceReclaimerOptions, 'hasRoom' | 'clock' | 'logger'>): void {
     const { brokerId, clock, logger } = this.#options
-    this.#maker = new SpaceReclaimer({ ...options, clock, logger, hasRoom: () => this.room.takesRecords(brokerId) })
+    this.#reclaimer = new SpaceReclaimer({
+      ...options,
+      clock,
+      logger,
+      hasRoom: () => this.room.acceptsRecords(brokerId),
+    })
   }
 
   get disk(): Pick<BrokerReport, 'disk'> {
     return this.room.space === null ? {} : { disk: this.room.space }
   }
 
-  get diskTroubles(): Pick<BrokerTroubles, 'disk' | 'room'> {
-    return { disk: this.room.problems(), room: this.#outlook() }
+  get diskProblems(): Pick<HostProblems, 'disk' | 'room'> {
+    return { disk: this.room.problems(), room: this.#diskForecast() }
   }
 
-  #outlook(): DiskOutlook | null {
+  #diskForecast(): DiskSpaceForecast | null {
     if (this.room.space === null) return null
     const fullInMs = this.#forecast.fullInMs(this.room.reserveBytes)
     return { ...this.room.level, fullAtMs: fullInMs === null ? null : this.#options.clock.nowMs() + fullInMs }
@@ -82,7 +87,7 @@ export class HostResources {
 
   async stop(): Promise<void> {
     this.#stopSampling()
-    await this.#maker?.stop()
+    await this.#reclaimer?.stop()
     await this.room.stop()
   }
 }

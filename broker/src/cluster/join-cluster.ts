@@ -8,7 +8,7 @@ import {
   type PeerAddress,
   type PeerIdentity,
   type PeerRoute,
-} from '../peer/peer-port.ts'
+} from '../peer/peer-network.ts'
 import type { BrokerContext } from './broker-context.ts'
 import { type JoinPlan, planJoin } from './join-plan.ts'
 import { type KnownBroker, REGISTER, RENEW_METADATA_REPLICA, type Registration, WHO_AM_I } from './peer-requests.ts'
@@ -33,13 +33,13 @@ export interface JoinClusterOptions {
   readonly onForeign: (peer: ForeignPeer) => void
 }
 
-const NOBODY: ReadonlyMap<number, PeerRoute> = new Map()
+const NO_ROUTES: ReadonlyMap<number, PeerRoute> = new Map()
 
 export class JoinCluster {
   readonly #context: Context
   readonly #options: JoinClusterOptions
   readonly #client: RegistrationClient
-  #introduction = { metadataOffset: 0, peers: NOBODY }
+  #lastRegistration = { metadataOffset: 0, peers: NO_ROUTES }
 
   /** @param controller throws LEADER_NOT_AVAILABLE while this broker starts. */
   constructor(context: Context, options: JoinClusterOptions, controller: () => ControllerClient) {
@@ -58,7 +58,7 @@ export class JoinCluster {
     // extra request field to the metadata log and then fail to read it.
     requests.serve(REGISTER, async (registration, from) => {
       this.#checkFoundingKnown(from)
-      const answer = await controller()
+      const response = await controller()
         .registerBroker(registration, from.featureLevelMax)
         .catch((error: unknown) => {
           // The handshake accepts another cluster's broker until this one has stored its own cluster id.
@@ -73,7 +73,7 @@ export class JoinCluster {
           throw error
         })
       const { foundingId, brokerId } = identity()
-      return { ...answer, foundingId, peers: [...new Map(addresses()).set(brokerId, peerAddress)] }
+      return { ...response, foundingId, peers: [...new Map(addresses()).set(brokerId, peerAddress)] }
     })
     requests.serve(RENEW_METADATA_REPLICA, async (lost, from) => {
       this.#checkFoundingKnown(from)
@@ -82,9 +82,9 @@ export class JoinCluster {
   }
 
   /** Addresses from the registration response; empty once the image includes that registration. */
-  get introduced(): ReadonlyMap<number, PeerRoute> {
-    const { metadataOffset, peers } = this.#introduction
-    return this.#context.image().metadataOffset < metadataOffset ? peers : NOBODY
+  get registrationRoutes(): ReadonlyMap<number, PeerRoute> {
+    const { metadataOffset, peers } = this.#lastRegistration
+    return this.#context.image().metadataOffset < metadataOffset ? peers : NO_ROUTES
   }
 
   get hasOthers(): boolean {
@@ -97,7 +97,12 @@ export class JoinCluster {
    */
   plan(storedGeneration: number | null): Promise<JoinPlan> {
     const { identity, controllers } = this.#options
-    return planJoin({ identity: identity(), storedGeneration, controllers, ask: (address) => this.#whoAmI(address) })
+    return planJoin({
+      identity: identity(),
+      storedGeneration,
+      controllers,
+      queryController: (address) => this.#whoAmI(address),
+    })
   }
 
   /** Registers this broker. @param isLeader whether it leads the metadata log itself. Errors: see RegistrationClient. */
@@ -110,10 +115,10 @@ export class JoinCluster {
     // A non-leader registers through another broker even if it knows the leader. A local response would wait until its
     // replica has caught up, which a replica from an old backup never does.
     const registration = await this.#client.register(request, () =>
-      isLeader() ? () => this.#context.requests.ask(brokerId, REGISTER, request) : null,
+      isLeader() ? () => this.#context.requests.send(brokerId, REGISTER, request) : null,
     )
     const { metadataOffset, peers } = registration
-    this.#introduction = { metadataOffset, peers: new Map(peers) }
+    this.#lastRegistration = { metadataOffset, peers: new Map(peers) }
     return registration
   }
 
@@ -140,7 +145,7 @@ export class JoinCluster {
   /** Returns null if the other controller does not respond. */
   async #whoAmI(address: PeerAddress): Promise<KnownBroker | null> {
     try {
-      return await this.#context.requests.askAt(address, WHO_AM_I, null)
+      return await this.#context.requests.sendToAddress(address, WHO_AM_I, null)
     } catch (error) {
       if (isStratalogError(error)) return null
       throw error

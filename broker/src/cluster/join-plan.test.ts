@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError } from '@stratalog/proto'
-import type { PeerAddress } from '../peer/peer-port.ts'
+import type { PeerAddress } from '../peer/peer-network.ts'
 import { type JoinPlanInputs, planJoin } from './join-plan.ts'
 import type { KnownBroker } from './peer-requests.ts'
 
@@ -20,8 +20,8 @@ const address = (port: number): PeerAddress => ({ host: '127.0.0.1', port })
 const controllers = new Map([3, 1, 2].map((id) => [id, address(id)]))
 
 function plan(facts: Partial<JoinPlanInputs>, answers: Readonly<Record<number, KnownBroker>> = {}) {
-  const ask = async ({ port }: PeerAddress) => answers[port] ?? null
-  return planJoin({ identity, storedGeneration: null, controllers, ask, ...facts })
+  const queryController = async ({ port }: PeerAddress) => answers[port] ?? null
+  return planJoin({ identity, storedGeneration: null, controllers, queryController: queryController, ...facts })
 }
 
 test('a broker that has a metadata replica keeps it, whichever brokers are the controllers', async () => {

@@ -17,7 +17,7 @@
  */
 import { StratalogError } from '@stratalog/proto'
 import { quorumOf } from '../controller/commands.ts'
-import type { PeerAddress, PeerIdentity } from '../peer/peer-port.ts'
+import type { PeerAddress, PeerIdentity } from '../peer/peer-network.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import type { KnownBroker } from './peer-requests.ts'
 
@@ -34,7 +34,7 @@ export interface JoinPlanInputs {
   /** From the settings. */
   readonly controllers: ReadonlyMap<number, PeerAddress>
   /** Queries another controller for its record of this broker; null if it does not respond. */
-  readonly ask: (address: PeerAddress) => Promise<KnownBroker | null>
+  readonly queryController: (address: PeerAddress) => Promise<KnownBroker | null>
 }
 
 /**
@@ -42,16 +42,18 @@ export interface JoinPlanInputs {
  * disks.
  */
 export async function planJoin(inputs: JoinPlanInputs): Promise<JoinPlan> {
-  const { identity, storedGeneration, controllers, ask } = inputs
+  const { identity, storedGeneration, controllers, queryController } = inputs
   if (storedGeneration !== null) return { kind: 'resume', generation: storedGeneration }
   if (!controllers.has(identity.brokerId)) return { kind: 'join' }
   const others = [...controllers].filter(([id]) => id !== identity.brokerId)
-  const answers = new Map(await Promise.all(others.map(async ([id, address]) => [id, await ask(address)] as const)))
-  const knowing = [...answers.values()].find(
-    (answer) => answer !== null && answer.directoryId !== null && answer.directoryId !== identity.directoryId,
+  const responses = new Map(
+    await Promise.all(others.map(async ([id, address]) => [id, await queryController(address)] as const)),
   )
-  if (knowing != null) {
-    checkControllersLeft(identity, knowing, answers)
+  const previousRecord = [...responses.values()].find(
+    (response) => response !== null && response.directoryId !== null && response.directoryId !== identity.directoryId,
+  )
+  if (previousRecord != null) {
+    checkControllersLeft(identity, previousRecord, responses)
     return { kind: 'join' }
   }
   const brokerIds = [...controllers.keys()].sort((a, b) => a - b)
@@ -72,14 +74,14 @@ function isEmpty(controller: KnownBroker | null | undefined): boolean {
  */
 function checkControllersLeft(
   { brokerId, directoryId }: PeerIdentity,
-  knowing: KnownBroker,
-  answers: ReadonlyMap<number, KnownBroker | null>,
+  previousRecord: KnownBroker,
+  responses: ReadonlyMap<number, KnownBroker | null>,
 ): void {
-  const { controllerIds } = knowing
-  const emptied = controllerIds.filter((id) => id === brokerId || isEmpty(answers.get(id)))
+  const { controllerIds } = previousRecord
+  const emptied = controllerIds.filter((id) => id === brokerId || isEmpty(responses.get(id)))
   if (!emptied.includes(brokerId) || controllerIds.length - emptied.length >= quorumOf(controllerIds.length)) return
   const text =
-    `broker ${brokerId} has a new data folder, ${directoryId}, in place of ${knowing.directoryId}, and too few ` +
+    `broker ${brokerId} has a new data folder, ${directoryId}, in place of ${previousRecord.directoryId}, and too few ` +
     `controllers still have their data: ${emptied.join(', ')} of ${controllerIds.join(', ')} have lost it. Mount their disks ` +
     'and start them again'
   throw new StratalogError('QUORUM_WOULD_BE_LOST', text)

@@ -4,7 +4,7 @@
  * Changes within one event loop turn form one announcement, and a broker that connects receives the full list. An
  * announcement can be lost only with its connection, so reconnecting repairs the loss.
  */
-import type { Peers } from '../peer/peer-port.ts'
+import type { Peers } from '../peer/peer-network.ts'
 import type { LeaderEntry, LeaderTable } from './leader-table.ts'
 import { LEADERS, type LeaderRow } from './peer-requests.ts'
 

@@ -11,7 +11,7 @@ import type { ReplicaState } from '../replication/group-members.ts'
 import { brokerOfNode } from '../replication/raft-ids.ts'
 import type { BrokerContext } from './broker-context.ts'
 import { isEligibleLeader } from './eligible-leaders.ts'
-import { wantedReplicas } from './replica-reconciler.ts'
+import { partitionImageOf } from './replica-reconciler.ts'
 
 export interface BalancedPartition {
   /** 16 bytes. */
@@ -75,7 +75,7 @@ export class LeaderBalancer {
     if (![...now.brokers.keys()].some((id) => id !== brokerId && mayLead(id))) return
     let begun = 0
     for (const partition of this.#led()) {
-      const wanted = wantedReplicas(now, partition)
+      const wanted = partitionImageOf(now, partition)
       const preferred = wanted?.replicas[0]?.brokerId
       if (wanted === null || preferred === undefined) continue
       if (preferred === brokerId && mayLead(brokerId)) continue

@@ -8,7 +8,7 @@ import type { PeerRequestType } from '../peer/peer-requests.ts'
 import type { ReplicaState } from '../replication/group-members.ts'
 import { brokerOfNode } from '../replication/raft-ids.ts'
 import type { BrokerContext } from './broker-context.ts'
-import type { DeletionOrder, PartitionLeaders, TopicIdPartition } from './cluster-types.ts'
+import type { DeleteRecordsRequest, PartitionLeaders, TopicIdPartition } from './cluster-types.ts'
 import { waitForCluster } from './cluster-wait.ts'
 import { isEligibleLeader } from './eligible-leaders.ts'
 import { DELETE_RECORDS, LOG_POSITIONS, REPLICATED_END, TRANSFER_LEADER } from './peer-requests.ts'
@@ -26,8 +26,8 @@ export class LeaderRequests {
     this.#context = context
     this.#leaders = leaders
     const { requests } = context
-    requests.serve(TRANSFER_LEADER, (order) => ({ chosen: this.#beginTransfer(order, order.toBrokerId) }))
-    requests.serve(DELETE_RECORDS, (order) => this.#deleteHere(order))
+    requests.serve(TRANSFER_LEADER, (request) => ({ chosen: this.#beginTransfer(request, request.toBrokerId) }))
+    requests.serve(DELETE_RECORDS, (request) => this.#deleteLocally(request))
     requests.serve(REPLICATED_END, (partition) => {
       const replica = this.#replicaOf(partition)
       return replica === null || replica instanceof StratalogError ? 0 : replica.compaction.replicatedEnd
@@ -38,47 +38,47 @@ export class LeaderRequests {
    * Sends a request to a partition's leader, which may be this broker. Errors: LEADER_NOT_AVAILABLE; those of
    * PeerRequests.ask.
    */
-  async atLeader<Request, Answer>(
+  async sendToLeader<Request, Response>(
     partition: TopicIdPartition,
-    type: PeerRequestType<Request, Answer>,
+    type: PeerRequestType<Request, Response>,
     request: Request,
-  ): Promise<Answer> {
+  ): Promise<Response> {
     const { leaderId } = this.#leaders.leaderOf(partition.topicId, partition.partition)
     if (leaderId === null) throw this.#error('LEADER_NOT_AVAILABLE', partition, 'the partition has no leader')
-    return await this.#context.requests.ask(leaderId, type, request)
+    return await this.#context.requests.send(leaderId, type, request)
   }
 
-  deleteRecords(order: DeletionOrder): Promise<DeletionOutcome> {
-    return this.atLeader(order, DELETE_RECORDS, order)
+  deleteRecords(request: DeleteRecordsRequest): Promise<DeletionOutcome> {
+    return this.sendToLeader(request, DELETE_RECORDS, request)
   }
 
   /** Returns an offset (exclusive) below which every replica has the log on disk; 0 if no leader responds. */
   async replicatedEnd(partition: TopicIdPartition): Promise<number> {
-    return (await unlessRefused(this.atLeader(partition, REPLICATED_END, partition))) ?? 0
+    return (await nullOnError(this.sendToLeader(partition, REPLICATED_END, partition))) ?? 0
   }
 
   /** Returns the leader's first readable offset; 0 if this broker is the leader or no leader responds. */
   async leaderLogStart({ topicId, partition }: TopicIdPartition): Promise<number> {
     if (this.#leaders.leaderOf(topicId, partition).leaderId === this.#context.brokerId) return 0
     const query = { topicId, partition, offset: null, timestampMs: null }
-    const positions = await unlessRefused(this.atLeader(query, LOG_POSITIONS, [query]))
+    const positions = await nullOnError(this.sendToLeader(query, LOG_POSITIONS, [query]))
     return positions?.[0]?.logStartOffset ?? 0
   }
 
   async transferLeadership(topicId: string, partition: number, toBrokerId: number | null): Promise<void> {
-    const order = { topicId, partition, toBrokerId }
-    const { chosen } = await this.atLeader(order, TRANSFER_LEADER, order)
+    const request = { topicId, partition, toBrokerId }
+    const { chosen } = await this.sendToLeader(request, TRANSFER_LEADER, request)
     const hasMoved = (): boolean => this.#leaders.leaderOf(topicId, partition).leaderId === chosen
     if (await waitForCluster(this.#leaders, this.#context.clock, hasMoved, TRANSFER_TIMEOUT_MS)) return
     const text = `broker ${chosen} did not take over within ${TRANSFER_TIMEOUT_MS} ms`
-    throw this.#error('REQUEST_TIMED_OUT', order, text)
+    throw this.#error('REQUEST_TIMED_OUT', request, text)
   }
 
-  async #deleteHere(order: DeletionOrder): Promise<DeletionOutcome> {
-    const replica = this.#replicaOf(order)
-    if (replica === null) throw this.#error('UNKNOWN_TOPIC_ID', order, 'the topic was deleted')
+  async #deleteLocally(request: DeleteRecordsRequest): Promise<DeletionOutcome> {
+    const replica = this.#replicaOf(request)
+    if (replica === null) throw this.#error('UNKNOWN_TOPIC_ID', request, 'the topic was deleted')
     if (replica instanceof StratalogError) throw replica
-    return await replica.deleteRecords(order.beforeOffset, order.validateOnly)
+    return await replica.deleteRecords(request.beforeOffset, request.validateOnly)
   }
 
   /** @returns the broker that takes over. */
@@ -105,7 +105,7 @@ export class LeaderRequests {
         : this.#error(
             'INELIGIBLE_REPLICA',
             partition,
-            `broker ${toBrokerId} cannot lead: ${obstacle(on(toBrokerId, others))}`,
+            `broker ${toBrokerId} cannot lead: ${ineligibilityReason(on(toBrokerId, others))}`,
           )
     }
     if (replica.transferLeadership(chosen.nodeId).kind !== 'started') {
@@ -127,16 +127,16 @@ export class LeaderRequests {
 }
 
 /** Resolves with null if the queried broker is unreachable or its release does not support the request. */
-export async function unlessRefused<Answer>(answer: Promise<Answer>): Promise<Answer | null> {
+export async function nullOnError<Response>(response: Promise<Response>): Promise<Response | null> {
   try {
-    return await answer
+    return await response
   } catch (error) {
     if (isStratalogError(error)) return null
     throw error
   }
 }
 
-function obstacle(state: ReplicaState | undefined): string {
+function ineligibilityReason(state: ReplicaState | undefined): string {
   if (state === undefined) return 'it holds no replica'
   if (state.role !== 'voter') return 'its replica is still catching up'
   return state.isLive ? 'its replica is behind' : 'it does not respond'

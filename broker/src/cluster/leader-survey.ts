@@ -13,38 +13,38 @@ const VALID_MS = 1000
 
 export class LeaderSurvey {
   readonly #clock: Clock
-  readonly #ask: () => Promise<readonly PartitionStatus[]>
-  #answers: ReadonlyMap<string, PartitionStatus> = new Map()
-  #answeredAtMs = Number.NEGATIVE_INFINITY
+  readonly #query: () => Promise<readonly PartitionStatus[]>
+  #statuses: ReadonlyMap<string, PartitionStatus> = new Map()
+  #updatedAtMs = Number.NEGATIVE_INFINITY
   /** The survey in flight. Callers share it, because on a slow link it can outlast their individual timeouts. */
-  #asking: Promise<void> | null = null
+  #inFlight: Promise<void> | null = null
 
-  /** @param ask queries all brokers for the partitions that they lead, omitting brokers that do not respond. */
-  constructor(clock: Clock, ask: () => Promise<readonly PartitionStatus[]>) {
+  /** @param query queries all brokers for the partitions that they lead, omitting brokers that do not respond. */
+  constructor(clock: Clock, query: () => Promise<readonly PartitionStatus[]>) {
     this.#clock = clock
-    this.#ask = ask
+    this.#query = query
   }
 
   async refresh(): Promise<void> {
-    if (this.#clock.monotonicMs() - this.#answeredAtMs < VALID_MS) return
-    this.#asking ??= this.#askLeaders().finally(() => {
-      this.#asking = null
+    if (this.#clock.monotonicMs() - this.#updatedAtMs < VALID_MS) return
+    this.#inFlight ??= this.#queryLeaders().finally(() => {
+      this.#inFlight = null
     })
-    await this.#asking
+    await this.#inFlight
   }
 
   /** Whether the partition has a leader and a live majority of voters, not counting `withoutBrokerId`. */
   hasLeader(topicId: string, partition: number, withoutBrokerId: number): boolean {
-    const status = this.#answers.get(raftGroupKey(topicId, partition))
+    const status = this.#statuses.get(raftGroupKey(topicId, partition))
     if (status === undefined || status.leaderId === null || status.leaderId === withoutBrokerId) return false
     const voters = status.replicas.filter(({ role }) => role === 'leader' || role === 'voter')
     const live = voters.filter((voter) => voter.isLive && voter.brokerId !== withoutBrokerId)
     return 2 * live.length > voters.length
   }
 
-  async #askLeaders(): Promise<void> {
-    const statuses = await this.#ask()
-    this.#answers = new Map(statuses.map((status) => [raftGroupKey(status.topicId, status.partition), status]))
-    this.#answeredAtMs = this.#clock.monotonicMs()
+  async #queryLeaders(): Promise<void> {
+    const statuses = await this.#query()
+    this.#statuses = new Map(statuses.map((status) => [raftGroupKey(status.topicId, status.partition), status]))
+    this.#updatedAtMs = this.#clock.monotonicMs()
   }
 }

@@ -9,7 +9,7 @@ import { withDecompressionLimit } from '../runtime/decompression-limit.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import type { BrokerContext } from './broker-context.ts'
 import type { PartitionLeaders } from './cluster-types.ts'
-import { unlessRefused } from './leader-requests.ts'
+import { nullOnError } from './leader-requests.ts'
 import { LOG_POSITIONS, type LogPosition, type PositionQuery } from './peer-requests.ts'
 
 export type { LogPosition, PositionQuery } from './peer-requests.ts'
@@ -42,21 +42,21 @@ export class LogPositions {
       const { leaderId } = this.#leaders.leaderOf(topicId, partition)
       if (leaderId !== null) indexesByLeader.set(leaderId, [...(indexesByLeader.get(leaderId) ?? []), index])
     }
-    const answers = new Array<LogPosition | null>(queries.length).fill(null)
+    const results = new Array<LogPosition | null>(queries.length).fill(null)
     await Promise.all(
       [...indexesByLeader].map(async ([leaderId, indexes]) => {
-        const positions = await this.#askLeader(
+        const positions = await this.#queryLeader(
           leaderId,
           indexes.map((index) => queries[index]!),
         )
-        for (const [i, index] of indexes.entries()) answers[index] = positions[i] ?? null
+        for (const [i, index] of indexes.entries()) results[index] = positions[i] ?? null
       }),
     )
-    return answers
+    return results
   }
 
-  async #askLeader(leaderId: number, queries: readonly PositionQuery[]): Promise<readonly (LogPosition | null)[]> {
-    return (await unlessRefused(this.#context.requests.ask(leaderId, LOG_POSITIONS, queries))) ?? []
+  async #queryLeader(leaderId: number, queries: readonly PositionQuery[]): Promise<readonly (LogPosition | null)[]> {
+    return (await nullOnError(this.#context.requests.send(leaderId, LOG_POSITIONS, queries))) ?? []
   }
 
   async #find(queries: readonly PositionQuery[]): Promise<(LogPosition | null)[]> {
@@ -100,16 +100,17 @@ async function recordTimestamp(partition: Partition, offset: number): Promise<nu
   if (bytes === null) return null
   for (const { position, header } of iterateBatches(bytes)) {
     if (header.lastOffset < offset) continue
-    if (header.baseOffset >= offset || header.sizeBytes > DECODED_BYTES_MAX) return known(header.baseTimestamp)
+    if (header.baseOffset >= offset || header.sizeBytes > DECODED_BYTES_MAX)
+      return timestampOrNull(header.baseTimestamp)
     const timestampMs = await withDecompressionLimit(header, async () => {
       for (const record of await decodeBatch(bytes, position)) if (record.offset >= offset) return record.timestamp
       return null
     })
-    if (timestampMs !== null) return known(timestampMs)
+    if (timestampMs !== null) return timestampOrNull(timestampMs)
   }
   return null
 }
 
-function known(timestampMs: number): number | null {
+function timestampOrNull(timestampMs: number): number | null {
   return timestampMs < 0 ? null : timestampMs
 }

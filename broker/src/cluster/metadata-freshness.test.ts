@@ -81,7 +81,7 @@ test('a lowered limit leaves time for a poll, but no more than the previous limi
 
 test('a pause makes the metadata stale before any timer runs, except on the only controller', () => {
   const scenes = [new Scene([1, 2, 3]), new Scene([1])]
-  for (const { clock } of scenes) clock.standStill(LIMIT_MS + 1)
+  for (const { clock } of scenes) clock.suspend(LIMIT_MS + 1)
   assert.deepEqual(
     scenes.map(({ freshness }) => freshness.isStale),
     [true, false],
@@ -96,8 +96,8 @@ test('without a limit there is only a warning, and without access control not ev
   assert.equal(scene.freshness.isStale, false)
   assert.match(scene.freshness.problems().join(), /may be outdated: .* 61 s ago$/)
   const open = new Scene([2, 3, 4], false)
-  open.clock.standStill(100 * LIMIT_MS)
-  assert.deepEqual([open.freshness.isStale, open.freshness.ageMs, open.clock.alarmCount], [false, null, 0])
+  open.clock.suspend(100 * LIMIT_MS)
+  assert.deepEqual([open.freshness.isStale, open.freshness.ageMs, open.clock.timerCount], [false, null, 0])
 })
 
 test('a broker that serves has applied every change that is older than the limit', async () => {
@@ -116,7 +116,7 @@ test('a broker that serves has applied every change that is older than the limit
         scene.reachable = reachable
         scene.appliedOffset = Math.min(scene.committedOffset, scene.appliedOffset + appliesCount)
         if (commits) scene.committedOffset = committedAtMs.push(scene.clock.monotonicMs())
-        if (isPaused) scene.clock.standStill(ms)
+        if (isPaused) scene.clock.suspend(ms)
         else await scene.clock.advance(ms)
         const missedForMs = scene.clock.monotonicMs() - (committedAtMs[scene.appliedOffset] ?? Number.POSITIVE_INFINITY)
         assert.ok(scene.freshness.isStale || missedForMs <= LIMIT_MS)

@@ -102,8 +102,8 @@ export class MetadataFreshness {
     const ageMs = this.ageMs ?? 0
     if (this.isStale) return [`metadata is stale, so clients are refused: ${this.#cause()}`]
     if (ageMs < WARNING_AGE_MS) return []
-    const outlook = this.#limitMs === 0 ? '' : `; clients will be refused in ${seconds(this.#remainingMs())}`
-    return [`metadata may be outdated: ${this.#cause()}${outlook}`]
+    const consequence = this.#limitMs === 0 ? '' : `; clients will be refused in ${seconds(this.#remainingMs())}`
+    return [`metadata may be outdated: ${this.#cause()}${consequence}`]
   }
 
   get #limitMs(): number {

@@ -12,7 +12,7 @@ import {
 import type { FailedReplica } from '../partition/open-replica.ts'
 import { Partition } from '../partition/partition.ts'
 import { forInternalTopic, type PartitionContext } from '../partition/partition-types.ts'
-import { partitionDirectory } from '../partition/replica-folder.ts'
+import { partitionDirectory } from '../partition/replica-directory.ts'
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 
@@ -97,7 +97,7 @@ async function openPartition(
     initialVoters,
     config: METADATA_PARTITION_CONFIG,
     directory: partitionDirectory(directory, METADATA_TOPIC, METADATA_PARTITION),
-    announcesCommitsAtOnce: true,
+    announcesCommitsImmediately: true,
   }
   return await Partition.open(spec, forInternalTopic(environment), failed)
 }

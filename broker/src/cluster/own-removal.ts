@@ -6,7 +6,7 @@
  */
 import { StratalogError } from '@stratalog/proto'
 import { isRemovedDirectory, type MetadataImage } from '../metadata/metadata-image.ts'
-import type { PeerIdentity } from '../peer/peer-port.ts'
+import type { PeerIdentity } from '../peer/peer-network.ts'
 
 export class OwnRemoval {
   readonly #identity: () => Pick<PeerIdentity, 'brokerId' | 'directoryId'>

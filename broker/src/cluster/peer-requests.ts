@@ -5,18 +5,18 @@
  */
 import * as v from '@badrap/valita'
 import type { BrokerRegistration } from '../controller/commands.ts'
-import type { RegistrationAnswer } from '../controller/controller-client.ts'
+import type { RegistrationResponse } from '../controller/controller-client.ts'
 import { registrationSchema } from '../controller/peer-requests.ts'
 import { list, replicaSchema, wholeNumber } from '../metadata/metadata-codec.ts'
 import type { DeletionOutcome } from '../partition/record-deletion.ts'
-import type { PeerRoute } from '../peer/peer-port.ts'
+import type { PeerRoute } from '../peer/peer-network.ts'
 import { type BodyCodec, EMPTY_BODY, jsonBody, type PeerRequestType } from '../peer/peer-requests.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import { DISK_SPACE_LEVELS, type DiskSpaceLevel } from '../storage/disk-space.ts'
 import type {
   BrokerHealth,
   BrokerReport,
-  DeletionOrder,
+  DeleteRecordsRequest,
   PartitionProblemKind,
   PartitionStatus,
   QuorumStatus,
@@ -24,7 +24,7 @@ import type {
   TopicIdPartition,
 } from './cluster-types.ts'
 
-export interface Registration extends RegistrationAnswer {
+export interface Registration extends RegistrationResponse {
   /** Null if the responding broker does not know the founding id, or runs a release before 0.3.0. */
   readonly foundingId: string | null
   /** The brokers of the cluster. */
@@ -79,7 +79,7 @@ export const REGISTER: PeerRequestType<BrokerRegistration, Registration> = {
   kind: 'register',
   timeoutMs: 5000,
   request: jsonBody(registrationSchema),
-  answer: jsonBody(
+  response: jsonBody(
     v.object({
       clusterId: text,
       foundingId: text.nullable().optional(() => null),
@@ -98,7 +98,7 @@ export const RENEW_METADATA_REPLICA: PeerRequestType<ReplicaId, Pick<ReplicaId, 
   kind: 'renew-metadata-copy',
   timeoutMs: 5000,
   request: jsonBody(replicaSchema),
-  answer: jsonBody(v.object({ generation: count })),
+  response: jsonBody(v.object({ generation: count })),
 }
 
 /** Sent by a controller with an empty data directory, to learn whether the others already know it. */
@@ -106,7 +106,7 @@ export const WHO_AM_I: PeerRequestType<null, KnownBroker> = {
   kind: 'who-am-i',
   timeoutMs: 1000,
   request: EMPTY_BODY,
-  answer: jsonBody(
+  response: jsonBody(
     v.object({
       clusterId: text.nullable().optional(() => null),
       foundingId: text.nullable().optional(),
@@ -124,15 +124,15 @@ export const TRANSFER_LEADER: PeerRequestType<
   kind: 'transfer-leader',
   timeoutMs: 5000,
   request: jsonBody(v.object({ ...partitionFields, toBrokerId: count.nullable() })),
-  answer: jsonBody(v.object({ chosen: count })),
+  response: jsonBody(v.object({ chosen: count })),
 }
 
 /** Requests a record deletion from a partition's leader, which waits up to 10 s for the commit. */
-export const DELETE_RECORDS: PeerRequestType<DeletionOrder, DeletionOutcome> = {
+export const DELETE_RECORDS: PeerRequestType<DeleteRecordsRequest, DeletionOutcome> = {
   kind: 'delete-records',
   timeoutMs: 12_000,
   request: jsonBody(v.object({ ...partitionFields, beforeOffset: number.nullable(), validateOnly: flag })),
-  answer: jsonBody(v.object({ logStartOffset: count, previousLogStartOffset: count, visibleEnd: count })),
+  response: jsonBody(v.object({ logStartOffset: count, previousLogStartOffset: count, visibleEnd: count })),
 }
 
 /** Queries a partition's leader for the offset (exclusive) below which every replica has the log on disk. */
@@ -140,7 +140,7 @@ export const REPLICATED_END: PeerRequestType<TopicIdPartition, number> = {
   kind: 'held-end',
   timeoutMs: 2000,
   request: jsonBody(v.object(partitionFields)),
-  answer: jsonBody(count),
+  response: jsonBody(count),
 }
 
 /** Queries a leader for positions in its partitions. The result is null for a partition that it does not lead. */
@@ -148,7 +148,7 @@ export const LOG_POSITIONS: PeerRequestType<readonly PositionQuery[], readonly (
   kind: 'log-positions',
   timeoutMs: 2000,
   request: jsonBody(list(v.object({ ...partitionFields, offset: number.nullable(), timestampMs: number.nullable() }))),
-  answer: jsonBody(
+  response: jsonBody(
     list(
       v
         .object({
@@ -183,7 +183,7 @@ export const BROKER_REPORT: PeerRequestType<null, BrokerReport> = {
   kind: 'broker-report',
   timeoutMs: 1000,
   request: jsonBody(nothing),
-  answer: jsonBody(
+  response: jsonBody(
     v.object({
       isStopping: flag,
       pid: number,
@@ -226,7 +226,7 @@ export const LED_PARTITIONS: PeerRequestType<
   kind: 'led-partitions',
   timeoutMs: 1000,
   request: jsonBody(v.object({ topics: list(text).nullable() })),
-  answer: jsonBody(
+  response: jsonBody(
     list(
       v.object({
         ...partitionFields,
@@ -256,7 +256,7 @@ export const QUORUM: PeerRequestType<null, QuorumStatus> = {
   kind: 'quorum',
   timeoutMs: 1000,
   request: jsonBody(nothing),
-  answer: jsonBody(
+  response: jsonBody(
     v.object({ ...leaderFields, highWatermark: number, voters: list(replicaStatus), learners: list(replicaStatus) }),
   ),
 }
@@ -266,15 +266,15 @@ export const METADATA_END: PeerRequestType<null, { readonly metadataOffset: numb
   kind: 'metadata-end',
   timeoutMs: 1000,
   request: jsonBody(nothing),
-  answer: jsonBody(v.object({ metadataOffset: count })),
+  response: jsonBody(v.object({ metadataOffset: count })),
 }
 
 /** Reports the sender's disk space level. Release 0.1.0 does not support this request. */
-export const ROOM: PeerRequestType<{ readonly level: DiskSpaceLevel }, null> = {
+export const DISK_SPACE_REPORT: PeerRequestType<{ readonly level: DiskSpaceLevel }, null> = {
   kind: 'room',
   timeoutMs: 2000,
   request: jsonBody(v.object({ level: v.union(...DISK_SPACE_LEVELS.map((level) => v.literal(level))) })),
-  answer: jsonBody(nothing),
+  response: jsonBody(nothing),
 }
 
 export type LeaderRow = readonly [topicId: string, partition: number, leaderEpoch: number]

@@ -18,7 +18,7 @@ import type { Partition } from '../partition/partition.ts'
 import { openingError, publicError } from '../partition/partition-errors.ts'
 import { PartitionReplicatedLog } from '../partition/partition-replicated-log.ts'
 import type { LostReplica, PartitionContext } from '../partition/partition-types.ts'
-import type { PeerNetwork } from '../peer/peer-port.ts'
+import type { PeerNetwork } from '../peer/peer-network.ts'
 import { ReopenSchedule } from '../replicas/reopen-schedule.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
@@ -82,8 +82,8 @@ export class QuorumMember {
     return this.#metadataLog?.image ?? EMPTY_IMAGE
   }
 
-  get introduced(): JoinCluster['introduced'] {
-    return this.#join.introduced
+  get registrationRoutes(): JoinCluster['registrationRoutes'] {
+    return this.#join.registrationRoutes
   }
 
   /** This getter and the next two throw LEADER_NOT_AVAILABLE while the broker starts. */
@@ -106,7 +106,7 @@ export class QuorumMember {
   }
 
   /** Opens the replica of the metadata log and registers, in the order of {@link planJoin}. Errors: as BrokerCore.start. */
-  async enter(): Promise<Registration> {
+  async join(): Promise<Registration> {
     const { network, onRegistered, addresses, environment } = this.#options
     const plan = await this.#join.plan(MetadataReplica.storedGeneration(environment))
     let registration = plan.kind === 'join' ? await this.#register() : null
@@ -124,8 +124,8 @@ export class QuorumMember {
     return registration
   }
 
-  /** Aborts an {@link enter} that waits for other brokers. It rejects with `reason` (default: SHUTTING_DOWN). */
-  cancelEntry(reason?: StratalogError): void {
+  /** Aborts an {@link join} that waits for other brokers. It rejects with `reason` (default: SHUTTING_DOWN). */
+  cancelJoin(reason?: StratalogError): void {
     this.#join.close(reason)
   }
 

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { type ErrorName, isStratalogError, StratalogError } from '@stratalog/proto'
 import pino from 'pino'
 import { noPeers } from '../peer/no-peers.ts'
-import type { PeerAddress, Peers } from '../peer/peer-port.ts'
+import type { PeerAddress, Peers } from '../peer/peer-network.ts'
 import { PeerRequests } from '../peer/peer-requests.ts'
 import { ManualClock, settled } from '../testing/manual-clock.ts'
 import { rawIdentity } from '../testing/network/raw-peer.ts'
@@ -19,8 +19,15 @@ const REGISTRATION: Registration = {
   peers: [],
 }
 const REQUEST = {
-  ...{ brokerId: 2, clusterId: 'c', host: 'h', port: 1, rack: '', peerHost: 'h', peerPort: 2 },
-  ...{ directoryId: 'd', runs: ['first'] },
+  brokerId: 2,
+  clusterId: 'c',
+  host: 'h',
+  port: 1,
+  rack: '',
+  peerHost: 'h',
+  peerPort: 2,
+  directoryId: 'd',
+  runs: ['first'],
 }
 
 type Answer = ErrorName | 'taken in'

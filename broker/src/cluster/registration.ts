@@ -8,7 +8,7 @@
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { BrokerRegistration } from '../controller/commands.ts'
-import type { PeerAddress } from '../peer/peer-port.ts'
+import type { PeerAddress } from '../peer/peer-network.ts'
 import type { PeerRequestType } from '../peer/peer-requests.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import type { BrokerContext } from './broker-context.ts'
@@ -40,14 +40,14 @@ export class RegistrationClient {
   /**
    * Resolves when the broker is registered.
    *
-   * @param here returns a function that registers locally if this broker leads the metadata log, and otherwise null.
+   * @param localSender returns a function that registers locally if this broker leads the metadata log, and otherwise null.
    * Errors: INCONSISTENT_CLUSTER_ID, DUPLICATE_BROKER_REGISTRATION and other non-retriable errors; SHUTTING_DOWN.
    */
   register(
     request: BrokerRegistration,
-    here: () => (() => Promise<Registration>) | null = () => null,
+    localSender: () => (() => Promise<Registration>) | null = () => null,
   ): Promise<Registration> {
-    return this.#untilAnswered(REGISTER, request, here)
+    return this.#sendWithRetries(REGISTER, request, localSender)
   }
 
   /**
@@ -55,7 +55,7 @@ export class RegistrationClient {
    * Errors: PARTITION_DAMAGED if there is no other replica; other non-retriable errors; SHUTTING_DOWN.
    */
   async renewMetadataReplica(lost: ReplicaId): Promise<number> {
-    return (await this.#untilAnswered(RENEW_METADATA_REPLICA, lost, () => null)).generation
+    return (await this.#sendWithRetries(RENEW_METADATA_REPLICA, lost, () => null)).generation
   }
 
   /** Requests in progress reject with `reason`. */
@@ -63,18 +63,20 @@ export class RegistrationClient {
     this.#closedBy ??= reason
   }
 
-  async #untilAnswered<Request, Answer>(
-    type: PeerRequestType<Request, Answer>,
+  async #sendWithRetries<Request, Response>(
+    type: PeerRequestType<Request, Response>,
     request: Request,
-    here: () => (() => Promise<Answer>) | null,
-  ): Promise<Answer> {
+    localSender: () => (() => Promise<Response>) | null,
+  ): Promise<Response> {
     const { clock, requests } = this.#context
     let duplicateSinceMs: number | null = null
     for (let round = 1; ; round++) {
       const errors: StratalogError[] = []
-      const own = here()
+      const sendLocally = localSender()
       const attempts =
-        own === null ? this.#addresses().map((address) => () => requests.askAt(address, type, request)) : [own]
+        sendLocally === null
+          ? this.#addresses().map((address) => () => requests.sendToAddress(address, type, request))
+          : [sendLocally]
       for (const attempt of attempts) {
         if (this.#closedBy !== null) throw this.#closedBy
         try {

@@ -15,7 +15,7 @@ import type { PartitionProblem } from '../replicas/replica-registry.ts'
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import { nodeOfReplica } from '../replication/raft-ids.ts'
 import type { BrokerContext } from './broker-context.ts'
-import { wantedReplicas } from './replica-reconciler.ts'
+import { partitionImageOf } from './replica-reconciler.ts'
 
 type Context = Pick<BrokerContext, 'brokerId' | 'image' | 'registry'>
 
@@ -60,10 +60,10 @@ export class ReplicaProblems {
   *#corrupt(): Generator<PartitionProblem> {
     const { brokerId, image, registry } = this.#context
     const isDirectoryLost = this.#options.isDirectoryLost()
-    yield* this.#ofMetadata(isDirectoryLost)
+    yield* this.#metadataProblems(isDirectoryLost)
     for (const problem of registry.problems()) if (problem.error.code === 'PARTITION_DAMAGED') yield problem
     for (const replica of registry.all()) {
-      const wanted = wantedReplicas(image(), replica)
+      const wanted = partitionImageOf(image(), replica)
       const own = wanted === null ? undefined : replicaOfPartition(wanted, brokerId)
       if (wanted === null || own === undefined || own.generation === 0) continue
       const isLeaving = wanted.target !== null && replicaOn(wanted.target, brokerId) === undefined
@@ -75,7 +75,7 @@ export class ReplicaProblems {
     }
   }
 
-  *#ofMetadata(isDirectoryLost: boolean): Generator<PartitionProblem> {
+  *#metadataProblems(isDirectoryLost: boolean): Generator<PartitionProblem> {
     const { brokerId, image } = this.#context
     const replica = this.#options.metadata()
     if (replica === null) return

@@ -64,7 +64,7 @@ export class ReplicaReconciler {
   }
 
   #isSettled(partition: ReconciledPartition): boolean {
-    const wanted = wantedReplicas(this.#context.image(), partition)
+    const wanted = partitionImageOf(this.#context.image(), partition)
     if (wanted === null) return true
     const { replicas, target } = wanted
     const outcome = partition.reconcile(target ?? replicas)
@@ -90,7 +90,7 @@ export class ReplicaReconciler {
 }
 
 /** The partition in the metadata; null after its topic was deleted. */
-export function wantedReplicas(
+export function partitionImageOf(
   image: MetadataImage,
   { topicId, partition }: { readonly topicId: Buffer; readonly partition: number },
 ): PartitionImage | null {

@@ -27,7 +27,7 @@ export class ReplicaReplacer {
     const { topic, partition, generation, error: err } = lost
     const fields = { topic, partition, generation, err }
     this.#context.logger.error(fields, 'this replica is lost and will be rebuilt from the other replicas')
-    this.#ask(lost)
+    this.#requestRenewal(lost)
   }
 
   close(): void {
@@ -35,7 +35,7 @@ export class ReplicaReplacer {
     for (const cancel of this.#cancels) cancel()
   }
 
-  #ask(lost: LostReplica): void {
+  #requestRenewal(lost: LostReplica): void {
     if (this.#closed) return
     const { clock, logger } = this.#context
     this.#renew(lost).catch((err: unknown) => {
@@ -45,7 +45,7 @@ export class ReplicaReplacer {
       }
       const cancel = clock.schedule(RETRY_MS, () => {
         this.#cancels.delete(cancel)
-        this.#ask(lost)
+        this.#requestRenewal(lost)
       })
       this.#cancels.add(cancel)
     })

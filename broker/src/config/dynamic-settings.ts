@@ -33,7 +33,7 @@ export class DynamicSettings implements SettingsFollower {
   #seen = NOTHING_STORED
   #changed: ReadonlyMap<string, unknown> = new Map()
   /** The values that listeners were last notified of. */
-  #told = this.#changed
+  #notified = this.#changed
   #described: readonly DescribedSetting[] | null = null
 
   constructor(config: BrokerConfig) {
@@ -68,8 +68,8 @@ export class DynamicSettings implements SettingsFollower {
 
   refresh(): void {
     const changed = this.#current()
-    if (changed === this.#told) return
-    this.#told = changed
+    if (changed === this.#notified) return
+    this.#notified = changed
     for (const listener of this.#listeners) listener(this.settings)
   }
 
@@ -84,13 +84,13 @@ export class DynamicSettings implements SettingsFollower {
     if (stored === this.#seen) return this.#changed
     this.#seen = stored
     this.#described = null
-    this.#changed = valuesInForce(stored, this.#config.settings['broker.id'])
+    this.#changed = effectiveValues(stored, this.#config.settings['broker.id'])
     return this.#changed
   }
 }
 
 /** Ignores names and values that this release does not accept, which another release may have stored. */
-function valuesInForce(stored: StoredSettings, brokerId: number): Map<string, unknown> {
+function effectiveValues(stored: StoredSettings, brokerId: number): Map<string, unknown> {
   const table = allSettings()
   const values = new Map<string, unknown>()
   for (const source of ['all', brokerId] as const) {

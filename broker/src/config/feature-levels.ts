@@ -79,7 +79,7 @@ export const FEATURES: Readonly<Record<Feature, { readonly level: number; readon
 export const FEATURE_LEVEL_MAX: number = RELEASES.length
 
 /** The level assumed for brokers that report none (only release 0.1.0). */
-export const FEATURE_LEVEL_UNSAID = 1
+export const FEATURE_LEVEL_UNREPORTED = 1
 
 export interface FeatureGate {
   allows(feature: Feature): boolean
@@ -91,19 +91,19 @@ export function featureGate(featureLevel: () => number): FeatureGate {
 }
 
 /**
- * The error for a request that needs a feature which is not enabled yet. @param place the partition of the request, if
+ * The error for a request that needs a feature which is not enabled yet. @param partition the partition of the request, if
  * any.
  */
-export function featureRefusal(
+export function featureNotEnabledError(
   feature: 'queues' | 'transactions' | 'queue-controls',
-  place?: TopicPartition,
+  partition?: TopicPartition,
 ): StratalogError {
   const text = `${feature.replace('-', ' ')} need feature level ${FEATURES[feature].level}: run \`stratalog cluster upgrade\``
-  return new StratalogError('INVALID_REQUEST', text, place)
+  return new StratalogError('INVALID_REQUEST', text, partition)
 }
 
 /** The error for a value that needs `feature`. @param subject names the value. */
-export function valueRefusal(code: ErrorName, feature: Feature, subject: string): StratalogError {
+export function valueNotEnabledError(code: ErrorName, feature: Feature, subject: string): StratalogError {
   const text = `${subject} needs feature level ${FEATURES[feature].level}: run \`stratalog cluster upgrade\``
   return new StratalogError(code, text)
 }

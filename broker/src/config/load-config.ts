@@ -11,7 +11,7 @@ import { decodeText, messageOf, nearestName } from '@stratalog/proto'
 import { parse as parseToml, TomlError } from 'smol-toml'
 import { StartupError } from '../runtime/startup-error.ts'
 import { kafkaSettingName } from './kafka-setting-names.ts'
-import { forgottenPortProblems } from './open-ports.ts'
+import { unsecuredPortProblems } from './open-ports.ts'
 import { peerTlsProblems } from './peer-tls-settings.ts'
 import type { Setting } from './setting.ts'
 import { SETTINGS, type Settings } from './settings.ts'
@@ -153,12 +153,12 @@ export function loadConfig(inputs: ConfigInputs = {}): BrokerConfig {
   if (problems.length > 0) throw new ConfigError(problems)
   const config = assemble(table, values)
   const { settings } = config
-  const forgotten = forgottenPortProblems(settings, (name) => values.has(name))
-  const unfit = [...tlsProblems(settings), ...peerTlsProblems(settings), ...forgotten].map((problem) => ({
+  const unsecured = unsecuredPortProblems(settings, (name) => values.has(name))
+  const conflicts = [...tlsProblems(settings), ...peerTlsProblems(settings), ...unsecured].map((problem) => ({
     ...problem,
     source: values.get(problem.name)?.source ?? 'default',
   }))
-  if (unfit.length > 0) throw new ConfigError(unfit)
+  if (conflicts.length > 0) throw new ConfigError(conflicts)
   return config
 }
 
@@ -212,13 +212,13 @@ function fromEnvironment(
 }
 
 /** TOML does not allow both `tls` and `tls.cert.file` as keys, so `tls` is rewritten to `"tls."`. */
-const NAME_THAT_BEGINS_OTHERS = /^([ \t]*(?:peer\.)?)tls([ \t]*=)/gm
+const BARE_TLS_KEY = /^([ \t]*(?:peer\.)?)tls([ \t]*=)/gm
 
 function fromFile(path: string): GivenValue[] {
   const source = `file ${path}`
   let document: Record<string, unknown>
   try {
-    document = parseToml(decodeText(readFileSync(path)).replaceAll(NAME_THAT_BEGINS_OTHERS, '$1"tls."$2'))
+    document = parseToml(decodeText(readFileSync(path)).replaceAll(BARE_TLS_KEY, '$1"tls."$2'))
   } catch (error) {
     const what = error instanceof TomlError ? 'is not valid TOML' : 'cannot be read'
     const message = `configuration ${source} ${what}: ${messageOf(error)}`

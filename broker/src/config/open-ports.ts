@@ -14,10 +14,10 @@ type PeerPort = Pick<Settings, 'peer.listen' | 'peer.tls'>
 export function openPortNotice(settings: ClientPorts): string | null {
   const { auth, tls } = settings
   const risks = [
-    ...(needsLogin(settings) ? [] : [`clients need no authentication (auth = ${auth})`]),
+    ...(requiresAuthentication(settings) ? [] : [`clients need no authentication (auth = ${auth})`]),
     ...(tls === 'off' ? ['nothing is encrypted (tls = off)'] : []),
   ]
-  if (risks.length === 0 || clientAddresses(settings).every(isOwnHost)) return null
+  if (risks.length === 0 || clientAddresses(settings).every(isLoopbackAddress)) return null
   return `the port for clients is open to other hosts: ${risks.join(', ')}; \`stratalog security init\` creates the files to secure it`
 }
 
@@ -27,24 +27,29 @@ export function openPortNotice(settings: ClientPorts): string | null {
  *
  * @param isGiven whether a setting was set explicitly, even to its default.
  */
-export function forgottenPortProblems(
+export function unsecuredPortProblems(
   settings: ClientPorts & PeerPort,
   isGiven: (name: string) => boolean,
 ): { name: string; message: string }[] {
   const { auth, 'peer.listen': peerListen, 'peer.tls': peerTls } = settings
-  const open = clientAddresses(settings).find((address) => !isOwnHost(address))
-  if (auth === 'required' && peerTls === 'off' && !isOwnHost(parseHostPort(peerListen)) && !isGiven('peer.tls')) {
+  const open = clientAddresses(settings).find((address) => !isLoopbackAddress(address))
+  if (
+    auth === 'required' &&
+    peerTls === 'off' &&
+    !isLoopbackAddress(parseHostPort(peerListen)) &&
+    !isGiven('peer.tls')
+  ) {
     const risk = `any host that can reach peer.listen = ${peerListen} can impersonate a broker`
     return [{ name: 'peer.tls', message: `auth = required, but ${risk}: set peer.tls (to off if this is intended)` }]
   }
-  if (peerTls === 'required' && open !== undefined && !needsLogin(settings) && !isGiven('auth')) {
+  if (peerTls === 'required' && open !== undefined && !requiresAuthentication(settings) && !isGiven('auth')) {
     const risk = `any client that can reach port ${open.port} on ${open.host} can use this broker without authentication`
     return [{ name: 'auth', message: `peer.tls = required, but ${risk}: set auth (to off if this is intended)` }]
   }
   return []
 }
 
-function isOwnHost({ host }: HostPort): boolean {
+function isLoopbackAddress({ host }: HostPort): boolean {
   return isLoopback(host)
 }
 
@@ -55,6 +60,6 @@ function clientAddresses({ listen, listeners }: ClientPorts): readonly HostPort[
 /**
  * Whether every client must authenticate by password, token or certificate. Plaintext clients present no certificate.
  */
-function needsLogin({ auth, tls, 'tls.client.certificates': certificates }: ClientPorts): boolean {
+function requiresAuthentication({ auth, tls, 'tls.client.certificates': certificates }: ClientPorts): boolean {
   return auth === 'required' || (tls === 'required' && certificates === 'required')
 }

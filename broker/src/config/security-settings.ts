@@ -1,10 +1,10 @@
 /** Settings for authentication, authorization and TLS. */
-import { LOGIN_SETTINGS, type LoginSettings } from './login-settings.ts'
+import { AUTHENTICATION_SETTINGS, type AuthenticationSettings } from './authentication-settings.ts'
 import { PEER_TLS_SETTINGS, type PeerTlsSettings } from './peer-tls-settings.ts'
 import { boolean, choice, integer, type Setting, text } from './setting.ts'
 import { TLS_SETTINGS, type TlsSettings } from './tls-settings.ts'
 
-export interface SecuritySettings extends LoginSettings, PeerTlsSettings, TlsSettings {
+export interface SecuritySettings extends AuthenticationSettings, PeerTlsSettings, TlsSettings {
   readonly rights: 'off' | 'log' | 'on'
   readonly 'super.users': string
   readonly 'allow.everyone.if.no.acl.found': boolean
@@ -15,7 +15,7 @@ export interface SecuritySettings extends LoginSettings, PeerTlsSettings, TlsSet
 export const STALENESS_MS_MIN = 5000
 
 export const SECURITY_SETTINGS: { readonly [Name in keyof SecuritySettings]: Setting<SecuritySettings[Name]> } = {
-  ...LOGIN_SETTINGS,
+  ...AUTHENTICATION_SETTINGS,
   ...PEER_TLS_SETTINGS,
   ...TLS_SETTINGS,
   rights: choice('off', ['off', 'log', 'on']).describe(

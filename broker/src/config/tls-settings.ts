@@ -59,14 +59,14 @@ function ruleProblems(rules: string): TlsProblem[] {
 }
 
 function missingFiles(settings: TlsSettings): TlsProblem[] {
-  const { tls, 'tls.client.certificates': asked } = settings
+  const { tls, 'tls.client.certificates': clientCertificates } = settings
   if (tls === 'off') return []
   const needed: Array<[keyof TlsSettings, string]> = [
     ['tls.cert.file', `tls = ${tls}`],
     ['tls.key.file', `tls = ${tls}`],
   ]
   // Without explicit CAs, TLS would trust every public CA.
-  if (asked !== 'none') needed.push(['tls.ca.file', `tls.client.certificates = ${asked}`])
+  if (clientCertificates !== 'none') needed.push(['tls.ca.file', `tls.client.certificates = ${clientCertificates}`])
   return needed
     .filter(([name]) => settings[name] === '')
     .map(([name, reason]) => ({ name, message: `${name} is not set, and ${reason} needs it` }))

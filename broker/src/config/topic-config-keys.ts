@@ -116,12 +116,12 @@ export const EFFECTIVE_TOPIC_KEYS: readonly TopicConfigKey[] = [
       'Maximum time that a record stays unsynced, in milliseconds. A value below 1000 makes flush.policy=replicated act as fsync.',
     ),
   ].map((entry): TopicConfigKey => ({ ...entry, feature: 'kafka-settings' })),
-  ofQueues(
+  queueConfig(
     config('queue.max.records', 'recordCountMax', int64(-1), '-1').describe(
       'Maximum number of records per partition before producers must wait, as in a bounded queue; -1 for no limit. With queue.done.jobs=delete, finished jobs free capacity.',
     ),
   ),
-  ofQueues(
+  queueConfig(
     config('queue.done.jobs', 'queueDoneJobs', oneOf('keep', 'delete'), 'keep').describe(
       'Whether jobs that every queue group has finished are kept or deleted, in whole segments.',
     ),
@@ -132,28 +132,28 @@ export const EFFECTIVE_TOPIC_KEYS: readonly TopicConfigKey[] = [
     ),
     feature: 'unfinished-jobs',
   },
-  ofQueues(
+  queueConfig(
     config('queue.attempts', 'queueAttemptsMax', int32(1, 1000), '5').describe(
       'Maximum delivery attempts before a job is dead-lettered.',
     ),
   ),
-  ofQueues(
+  queueConfig(
     config('queue.ttl.ms', 'queueTtlMs', int64(-1), '-1').describe(
       'Jobs still unfinished after this many milliseconds are dead-lettered when their turn comes; -1 for never.',
     ),
   ),
-  ofQueues(
+  queueConfig(
     config('queue.priorities', 'queuePriorities', oneOf('no', 'yes'), 'no').describe(
       'With `yes`, partitions 0, 1 and 2 hold normal, high and low priority jobs. Workers receive the highest priority first, but one job in ten is from the lowest.',
     ),
   ),
-  ofQueues(
+  queueConfig(
     config('queue.order', 'queueOrder', oneOf('put', 'key'), 'put').describe(
       'With `put`, jobs are delivered as they arrive. With `key`, a job waits until earlier jobs with the same key are finished.',
     ),
   ),
 ]
 
-function ofQueues(entry: TopicConfigKey): TopicConfigKey {
+function queueConfig(entry: TopicConfigKey): TopicConfigKey {
   return { ...entry, feature: 'queues' }
 }

@@ -14,13 +14,13 @@ import { invariant, StratalogError, withResolvers } from '@stratalog/proto'
 import { replay } from '../metadata/apply-records.ts'
 import { MetadataError } from '../metadata/metadata-error.ts'
 import type { MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
-import { encodeRecords, type MetadataLog, type SignedRecord } from '../metadata/metadata-log.ts'
+import { type AttributedRecord, encodeRecords, type MetadataLog } from '../metadata/metadata-log.ts'
 import { METADATA_BATCH_BYTES_MAX } from '../metadata/metadata-topic.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { Command, DecisionContext } from './commands.ts'
 import { decideOnce } from './decide.ts'
 import { lacksStorage, RefusedBrokers } from './lost-storage.ts'
-import type { ControllerAnswer } from './peer-requests.ts'
+import type { ControllerResponse } from './peer-requests.ts'
 
 export interface PendingCommand {
   readonly commandId: string
@@ -44,33 +44,33 @@ export interface ActiveControllerOptions {
 /** Maximum number of pending commands. Further ones fail with OVERLOADED. */
 const PENDING_COUNT_MAX = 1000
 /** Command types that can share a batch, because none depends on the result of another. */
-const SHARING: ReadonlySet<Command['type']> = new Set<Command['type']>([
+const BATCHABLE_COMMANDS: ReadonlySet<Command['type']> = new Set<Command['type']>([
   'create-topic',
   'allocate-producer-ids',
   'complete-reassignment',
   'renew-replica',
   'barrier',
 ])
-const SHARING_COUNT_MAX = 64
-const SHARED_BYTES_MAX = 1024 * 1024
+const BATCH_COMMANDS_MAX = 64
+const BATCH_BYTES_MAX = 1024 * 1024
 /** Allowances for the batch header and for each record's overhead. */
 const BATCH_OVERHEAD_BYTES = 1024
 const RECORD_OVERHEAD_BYTES = 32
 
-interface Waiting extends PendingCommand {
-  readonly resolve: (answer: ControllerAnswer) => void
+interface QueuedCommand extends PendingCommand {
+  readonly resolve: (response: ControllerResponse) => void
   readonly reject: (error: unknown) => void
 }
 
 type Outcome =
-  | { readonly kind: 'answer'; readonly waiting: Waiting; readonly result: Decided }
-  | { readonly kind: 'error'; readonly waiting: Waiting; readonly error: StratalogError }
+  | { readonly kind: 'answer'; readonly queued: QueuedCommand; readonly result: Decided }
+  | { readonly kind: 'error'; readonly queued: QueuedCommand; readonly error: StratalogError }
 
-type Decided = Pick<ControllerAnswer, 'result' | 'topic'>
+type Decided = Pick<ControllerResponse, 'result' | 'topic'>
 
 interface Decisions {
   readonly outcomes: readonly Outcome[]
-  readonly records: readonly SignedRecord[]
+  readonly records: readonly AttributedRecord[]
   readonly clusterId: string
 }
 
@@ -79,9 +79,9 @@ export class ActiveController {
   readonly #context: DecisionContext
   readonly #refusedBrokers = new RefusedBrokers()
   readonly #stopListening: () => void
-  #queue: Waiting[] = []
+  #queue: QueuedCommand[] = []
   /** Commands in the queue and those whose commit is awaited. */
-  readonly #pending = new Set<Waiting>()
+  readonly #pending = new Set<QueuedCommand>()
   #closed = false
   /** In this term, no decision is made until the image has reached `endOffset`. */
   #barrier = { leaderEpoch: -1, endOffset: 0 }
@@ -99,28 +99,29 @@ export class ActiveController {
    * command is retried with the same id; OVERLOADED, SHUTTING_DOWN; DISK_FULL or STORAGE_ERROR while this broker cannot
    * store metadata.
    */
-  async submit(command: PendingCommand): Promise<ControllerAnswer> {
-    const { command: asked } = command
+  async submit(command: PendingCommand): Promise<ControllerResponse> {
+    const { command: requested } = command
     const { metadataLog, clock, askLeaders } = this.#options
-    if (asked.type === 'register-broker' && lacksStorage(metadataLog.image, asked.registration)) await askLeaders()
+    if (requested.type === 'register-broker' && lacksStorage(metadataLog.image, requested.registration))
+      await askLeaders()
     if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
     if (this.#pending.size >= PENDING_COUNT_MAX) {
       throw new StratalogError('OVERLOADED', `${PENDING_COUNT_MAX} metadata changes are already pending`)
     }
-    const { promise, resolve, reject } = withResolvers<ControllerAnswer>()
-    const waiting: Waiting = { ...command, resolve, reject }
+    const { promise, resolve, reject } = withResolvers<ControllerResponse>()
+    const queued: QueuedCommand = { ...command, resolve, reject }
     const cancelDeadline = clock.schedule(command.timeoutMs, () => {
-      this.#queue = this.#queue.filter((other) => other !== waiting)
+      this.#queue = this.#queue.filter((other) => other !== queued)
       reject(timedOut(command))
     })
-    this.#pending.add(waiting)
-    this.#queue.push(waiting)
+    this.#pending.add(queued)
+    this.#queue.push(queued)
     this.#advance()
     try {
       return await promise
     } finally {
       cancelDeadline()
-      this.#pending.delete(waiting)
+      this.#pending.delete(queued)
     }
   }
 
@@ -162,58 +163,61 @@ export class ActiveController {
       settle(outcomes, clusterId, metadataLog.image.metadataOffset)
       return
     }
-    const { place, committed } = metadataLog.append(records, clock.nowMs())
-    if (place !== null) this.#barrier = place
+    const { position, committed } = metadataLog.append(records, clock.nowMs())
+    if (position !== null) this.#barrier = position
     committed
       .then(async () => {
-        invariant(place !== null, 'a committed batch has a log position')
-        await metadataLog.reached(place.endOffset)
-        settle(outcomes, clusterId, place.endOffset)
+        invariant(position !== null, 'a committed batch has a log position')
+        await metadataLog.reached(position.endOffset)
+        settle(outcomes, clusterId, position.endOffset)
       })
       .catch((error: unknown) => {
-        const shown = asNotController(error, metadataLog)
-        for (const { waiting } of outcomes) waiting.reject(shown)
+        const clientError = asNotController(error, metadataLog)
+        for (const { queued } of outcomes) queued.reject(clientError)
       })
   }
 
   /** Takes at least one command off the queue. */
   #decide(image: MetadataImage): Decisions {
     const outcomes: Outcome[] = []
-    const records: SignedRecord[] = []
+    const records: AttributedRecord[] = []
     let bytes = 0
     let next = image
-    while (this.#queue.length > 0 && outcomes.length < SHARING_COUNT_MAX && bytes < SHARED_BYTES_MAX) {
-      const waiting = this.#queue[0]!
-      const shares = SHARING.has(waiting.command.type)
-      if (outcomes.length > 0 && !shares) break
+    while (this.#queue.length > 0 && outcomes.length < BATCH_COMMANDS_MAX && bytes < BATCH_BYTES_MAX) {
+      const queued = this.#queue[0]!
+      const isBatchable = BATCHABLE_COMMANDS.has(queued.command.type)
+      if (outcomes.length > 0 && !isBatchable) break
       this.#queue.shift()
-      const decision = decideOnce(next, waiting.commandId, waiting.command, this.#context)
-      this.#refusedBrokers.decided(waiting.command, decision, next)
+      const decision = decideOnce(next, queued.commandId, queued.command, this.#context)
+      this.#refusedBrokers.decided(queued.command, decision, next)
       if (decision instanceof StratalogError) {
-        outcomes.push({ kind: 'error', waiting, error: decision })
+        outcomes.push({ kind: 'error', queued, error: decision })
         continue
       }
       const after = replay(next, decision.records)
-      if (waiting.validateOnly) {
+      if (queued.validateOnly) {
         const topic = topicOf(after, decision.result['topicId'])
-        outcomes.push({ kind: 'answer', waiting, result: { result: decision.result, topic } })
+        outcomes.push({ kind: 'answer', queued, result: { result: decision.result, topic } })
         continue
       }
       const encoded = encodeRecords(decision.records)
       const addedBytes = encoded.reduce((sum, record) => sum + record.length + RECORD_OVERHEAD_BYTES, 0)
-      if (addedBytes > METADATA_BATCH_BYTES_MAX - SHARED_BYTES_MAX - BATCH_OVERHEAD_BYTES) {
+      if (addedBytes > METADATA_BATCH_BYTES_MAX - BATCH_BYTES_MAX - BATCH_OVERHEAD_BYTES) {
         const text = `the change needs ${addedBytes} bytes of metadata, too many for one batch; split it`
-        outcomes.push({ kind: 'error', waiting, error: new StratalogError('INVALID_REQUEST', text) })
+        outcomes.push({ kind: 'error', queued, error: new StratalogError('INVALID_REQUEST', text) })
         continue
       }
       next = after
       bytes += addedBytes
       // The last record marks the command as executed.
       records.push(
-        ...encoded.map((value, place) => ({ value, user: (place === encoded.length - 1 && waiting.user) || null })),
+        ...encoded.map((value, position) => ({
+          value,
+          user: (position === encoded.length - 1 && queued.user) || null,
+        })),
       )
-      outcomes.push({ kind: 'answer', waiting, result: { result: decision.result, topic: null } })
-      if (!shares) break
+      outcomes.push({ kind: 'answer', queued, result: { result: decision.result, topic: null } })
+      if (!isBatchable) break
     }
     return { outcomes, records, clusterId: next.clusterId ?? '' }
   }
@@ -222,8 +226,8 @@ export class ActiveController {
 /** Errors are delivered together with results, because they may depend on decisions in the same batch. */
 function settle(outcomes: readonly Outcome[], clusterId: string, metadataOffset: number): void {
   for (const outcome of outcomes) {
-    if (outcome.kind === 'error') outcome.waiting.reject(outcome.error)
-    else outcome.waiting.resolve({ clusterId, metadataOffset, ...outcome.result })
+    if (outcome.kind === 'error') outcome.queued.reject(outcome.error)
+    else outcome.queued.resolve({ clusterId, metadataOffset, ...outcome.result })
   }
 }
 
@@ -237,7 +241,7 @@ export function notController({ leaderId, leaderEpoch }: MetadataLog): Stratalog
 }
 
 /** Errors of a replica that no longer leads. */
-const LEADS_NO_MORE: ReadonlySet<string> = new Set([
+const LEADERSHIP_LOST_ERRORS: ReadonlySet<string> = new Set([
   'NOT_LEADER_OR_FOLLOWER',
   'LEADER_NOT_AVAILABLE',
   'PARTITION_DAMAGED',
@@ -245,7 +249,7 @@ const LEADS_NO_MORE: ReadonlySet<string> = new Set([
 ])
 
 function asNotController(error: unknown, metadataLog: MetadataLog): unknown {
-  return error instanceof StratalogError && LEADS_NO_MORE.has(error.code) ? notController(metadataLog) : error
+  return error instanceof StratalogError && LEADERSHIP_LOST_ERRORS.has(error.code) ? notController(metadataLog) : error
 }
 
 function timedOut({ command, timeoutMs }: PendingCommand): StratalogError {

@@ -62,7 +62,7 @@ export function decideCompleteBalancing(
 }
 
 /** Decides on a manual move. It replaces a move of the current round, and that round does not undo it. */
-export function decideMoveByHand(
+export function decideManualMove(
   image: MetadataImage,
   command: CommandOf<'move-partition'>,
   context: DecisionContext,

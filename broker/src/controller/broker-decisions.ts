@@ -1,6 +1,6 @@
 /** Decisions on brokers: registration, maintenance, decommissioning. Pure. */
 import { StratalogError } from '@stratalog/proto'
-import { FEATURE_LEVEL_MAX, FEATURE_LEVEL_UNSAID } from '../config/feature-levels.ts'
+import { FEATURE_LEVEL_MAX, FEATURE_LEVEL_UNREPORTED } from '../config/feature-levels.ts'
 import {
   type BrokerImage,
   isRemovedDirectory,
@@ -30,7 +30,7 @@ import { targetOf } from './move-decisions.ts'
 import { ReplicaPlacer, takesReplicas } from './placement.ts'
 
 /** Maximum number of partitions listed in an error. */
-const NAMED_COUNT_MAX = 3
+const LISTED_COUNT_MAX = 3
 
 /** Decides on the cluster's first records; none if the same cluster was already founded. */
 export function decideFoundCluster(image: MetadataImage, command: CommandOf<'found-cluster'>): Decision {
@@ -66,7 +66,7 @@ const FORMER_RUN_COUNT_MAX = 100
  */
 export function decideRegisterBroker(
   image: MetadataImage,
-  { registration, featureLevelMax = FEATURE_LEVEL_UNSAID }: CommandOf<'register-broker'>,
+  { registration, featureLevelMax = FEATURE_LEVEL_UNREPORTED }: CommandOf<'register-broker'>,
   context: DecisionContext,
 ): Decision {
   const { isBrokerUp, isRunUp } = context
@@ -95,8 +95,9 @@ export function decideRegisterBroker(
     const text = `broker ${brokerId} is running at ${known.peerHost}:${known.peerPort} with data directory ${known.directoryId}; this one is ${directoryId === known.directoryId ? 'a copy of it' : directoryId}`
     return new StratalogError('DUPLICATE_BROKER_REGISTRATION', text)
   }
-  const isUsedUp = replicasOn(image, brokerId).some(({ generation }) => generation >= GENERATION_MAX)
-  if (isUsedUp) return invalid(`broker ${brokerId} has lost its storage too often; give it another broker id`)
+  const isGenerationExhausted = replicasOn(image, brokerId).some(({ generation }) => generation >= GENERATION_MAX)
+  if (isGenerationExhausted)
+    return invalid(`broker ${brokerId} has lost its storage too often; give it another broker id`)
   return checkLostStorage(image, known, registration, context) ?? registered(known, registration, true)
 }
 
@@ -136,11 +137,11 @@ export function decideDecommissionBroker(
   const remainingCount = replicaCount(image, brokerId)
   if (broker.isDecommissioning === decommissioning) return accepted([], { remainingCount })
   const record: MetadataRecord = { type: 'broker-decommissioned', brokerId, decommissioning }
-  if (!decommissioning) return accepted([record, ...returns(image, brokerId)], { remainingCount })
+  if (!decommissioning) return accepted([record, ...cancelMovesOffBroker(image, brokerId)], { remainingCount })
   const refusal = checkDecommission(image, brokerId, context)
   if (refusal !== null) return refusal
-  const seat = seatChange(image, brokerId, context)
-  return accepted([record, ...seat, ...departures(image, brokerId, context)], { remainingCount })
+  const controller = replaceController(image, brokerId, context)
+  return accepted([record, ...controller, ...movesOffBroker(image, brokerId, context)], { remainingCount })
 }
 
 /** Continues decommissioning a broker, and removes it once it is empty. Result: removed, remainingCount. */
@@ -155,13 +156,13 @@ export function decideMaybeRemoveBroker(
   if (broker instanceof StratalogError) return broker
   if (!broker.isDecommissioning) return invalid(`broker ${brokerId} is not being decommissioned`)
   const remainingCount = replicaCount(image, brokerId)
-  const seat = seatChange(image, brokerId, context)
+  const controller = replaceController(image, brokerId, context)
   if (remainingCount > 0) {
-    return accepted([...seat, ...departures(image, brokerId, context)], { removed: false, remainingCount })
+    return accepted([...controller, ...movesOffBroker(image, brokerId, context)], { removed: false, remainingCount })
   }
   // The metadata quorum may need the old controller's vote to remove it, so the broker leaves in a later step.
   if (replicaOn(image.controllers, brokerId) !== undefined) {
-    return accepted(seat, { removed: false, remainingCount })
+    return accepted(controller, { removed: false, remainingCount })
   }
   return withBalancing(accepted([{ type: 'broker-removed', brokerId }], { removed: true, remainingCount }), image)
 }
@@ -216,8 +217,8 @@ function repeated(known: BrokerImage, registration: BrokerRegistration): Decisio
 
 /** All replicas on a broker, that of the metadata log included if it is a controller. */
 function replicasOn(image: MetadataImage, brokerId: number): ReplicaId[] {
-  const seat = replicaOn(image.controllers, brokerId)
-  const found = seat === undefined ? [] : [seat]
+  const controller = replicaOn(image.controllers, brokerId)
+  const found = controller === undefined ? [] : [controller]
   for (const [, { replicas, target }] of partitionsOf(image)) {
     found.push(...[...replicas, ...(target ?? [])].filter((replica) => replica.brokerId === brokerId))
   }
@@ -256,8 +257,8 @@ export function checkQuorums(
   check('the controllers', image.controllers)
   for (const [{ name }, { partition, replicas }] of partitionsOf(image)) check(`${name}-${partition}`, replicas)
   if (lost.length === 0) return null
-  const more = lost.length > NAMED_COUNT_MAX ? ` and ${lost.length - NAMED_COUNT_MAX} more` : ''
-  const text = `when ${event}, no quorum is left of ${lost.slice(0, NAMED_COUNT_MAX).join(', ')}${more}`
+  const more = lost.length > LISTED_COUNT_MAX ? ` and ${lost.length - LISTED_COUNT_MAX} more` : ''
+  const text = `when ${event}, quorum would be lost for ${lost.slice(0, LISTED_COUNT_MAX).join(', ')}${more}`
   return new StratalogError('QUORUM_WOULD_BE_LOST', text)
 }
 
@@ -297,8 +298,8 @@ function checkOnlyReplicas(
     if (replicas.length === 1 && first?.brokerId === brokerId && !isUp(first)) only.push(`${name}-${partition}`)
   }
   if (only.length === 0) return null
-  const more = only.length > NAMED_COUNT_MAX ? ` and ${only.length - NAMED_COUNT_MAX} more` : ''
-  const names = `${only.slice(0, NAMED_COUNT_MAX).join(', ')}${more}`
+  const more = only.length > LISTED_COUNT_MAX ? ` and ${only.length - LISTED_COUNT_MAX} more` : ''
+  const names = `${only.slice(0, LISTED_COUNT_MAX).join(', ')}${more}`
   const text = `broker ${brokerId} is down and has the only replica of ${names}: restart it, or delete these topics if their data is not needed`
   return new StratalogError('QUORUM_WOULD_BE_LOST', text, { hint: `The records of ${names} exist on no other broker.` })
 }
@@ -312,16 +313,16 @@ function placerWithout(image: MetadataImage, brokerId: number, { isBrokerUp }: D
 /**
  * Starts as many moves off the broker as fit in a batch. A partition without a replacement broker is left for later.
  */
-function departures(image: MetadataImage, brokerId: number, context: DecisionContext): MetadataRecord[] {
+function movesOffBroker(image: MetadataImage, brokerId: number, context: DecisionContext): MetadataRecord[] {
   const placer = placerWithout(image, brokerId, context)
   const records: MetadataRecord[] = []
-  let entered: TopicImage | null = null
+  let currentTopic: TopicImage | null = null
   for (const [topic, partition] of partitionsOf(image)) {
     if (records.length >= MOVE_COUNT_MAX) break
     const brokerIds = (partition.target ?? partition.replicas).map((replica) => replica.brokerId)
     if (!brokerIds.includes(brokerId) || !placer.canReplace(brokerIds, brokerId)) continue
-    if (entered !== topic) placer.enter(topic)
-    entered = topic
+    if (currentTopic !== topic) placer.beginTopic(topic)
+    currentTopic = topic
     const target = targetOf(partition, placer.replace(brokerIds, brokerId))
     if (target instanceof StratalogError) continue
     const { topicId } = topic
@@ -331,7 +332,7 @@ function departures(image: MetadataImage, brokerId: number, context: DecisionCon
 }
 
 /** Cancels the moves away from the broker. */
-function returns(image: MetadataImage, brokerId: number): MetadataRecord[] {
+function cancelMovesOffBroker(image: MetadataImage, brokerId: number): MetadataRecord[] {
   const records: MetadataRecord[] = []
   for (const [{ topicId }, { partition, replicas, target }] of partitionsOf(image)) {
     const leaves =
@@ -345,23 +346,23 @@ function returns(image: MetadataImage, brokerId: number): MetadataRecord[] {
  * Replaces the broker as a controller, preferably by one in a rack without a controller. Without a replacement the
  * quorum shrinks, but the last controller stays.
  */
-function seatChange(image: MetadataImage, brokerId: number, { isBrokerUp }: DecisionContext): MetadataRecord[] {
+function replaceController(image: MetadataImage, brokerId: number, { isBrokerUp }: DecisionContext): MetadataRecord[] {
   const { controllers, brokers } = image
   if (replicaOn(controllers, brokerId) === undefined) return []
   const others = controllers.filter((replica) => replica.brokerId !== brokerId)
   const racks = new Set(others.map((replica) => brokers.get(replica.brokerId)?.rack ?? ''))
-  const isCrowded = ({ rack }: BrokerImage): number => (rack !== '' && racks.has(rack) ? 1 : 0)
+  const rackPenalty = ({ rack }: BrokerImage): number => (rack !== '' && racks.has(rack) ? 1 : 0)
   const [successor] = [...brokers.values()]
     .filter((broker) => replicaOn(controllers, broker.brokerId) === undefined)
     .filter((broker) => takesReplicas(broker) && isBrokerUp(broker))
-    .sort((left, right) => isCrowded(left) - isCrowded(right) || left.brokerId - right.brokerId)
+    .sort((left, right) => rackPenalty(left) - rackPenalty(right) || left.brokerId - right.brokerId)
   if (successor === undefined) return others.length === 0 ? [] : [{ type: 'controllers-changed', controllers: others }]
-  const seat = { brokerId: successor.brokerId, generation: successor.metadataGeneration }
-  return [{ type: 'controllers-changed', controllers: [...others, seat] }]
+  const controller = { brokerId: successor.brokerId, generation: successor.metadataGeneration }
+  return [{ type: 'controllers-changed', controllers: [...others, controller] }]
 }
 
-function otherCluster(own: string, asked: string): StratalogError {
-  return new StratalogError('INCONSISTENT_CLUSTER_ID', `this is cluster ${own}, not ${asked}`)
+function otherCluster(own: string, requested: string): StratalogError {
+  return new StratalogError('INCONSISTENT_CLUSTER_ID', `this is cluster ${own}, not ${requested}`)
 }
 
 function invalid(message: string): StratalogError {

@@ -10,7 +10,13 @@ import type { PeerRequests } from '../peer/peer-requests.ts'
 import type { Clock } from '../runtime/clock.ts'
 import { type ActiveController, notController, type PendingCommand } from './active-controller.ts'
 import { topicOf } from './commands.ts'
-import { CONTROLLER, type ControllerAnswer, type ControllerRequest, commandFor, knowsUsers } from './peer-requests.ts'
+import {
+  CONTROLLER,
+  type ControllerRequest,
+  type ControllerResponse,
+  commandFor,
+  supportsUserField,
+} from './peer-requests.ts'
 
 export interface CommandSenderOptions {
   readonly brokerId: number
@@ -61,11 +67,11 @@ export class CommandSender {
    * Errors: those of the decision; NOT_CONTROLLER, BROKER_NOT_AVAILABLE or REQUEST_TIMED_OUT when the time is up;
    * SHUTTING_DOWN.
    */
-  async send(command: PendingCommand): Promise<ControllerAnswer> {
+  async send(command: PendingCommand): Promise<ControllerResponse> {
     if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
-    const { promise, resolve, reject } = withResolvers<ControllerAnswer>()
+    const { promise, resolve, reject } = withResolvers<ControllerResponse>()
     this.#aborts.add(reject)
-    this.#sendUntilAnswered(command).then(resolve, reject)
+    this.#sendWithRetries(command).then(resolve, reject)
     try {
       return await promise
     } finally {
@@ -73,16 +79,16 @@ export class CommandSender {
     }
   }
 
-  async #sendUntilAnswered(command: PendingCommand): Promise<ControllerAnswer> {
+  async #sendWithRetries(command: PendingCommand): Promise<ControllerResponse> {
     const { clock, metadataLog, random } = this.#options
     const deadlineMs = clock.monotonicMs() + command.timeoutMs
     const topic = command.validateOnly ? null : topicOf(command.command)
     for (let pauseMs = PAUSE_MIN_MS; ; pauseMs = Math.min(PAUSE_MAX_MS, pauseMs * 2)) {
       if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
       try {
-        const answer = await this.#attempt(command, deadlineMs - clock.monotonicMs())
-        await this.#applied(answer.metadataOffset, topic, deadlineMs - clock.monotonicMs())
-        return answer
+        const response = await this.#attempt(command, deadlineMs - clock.monotonicMs())
+        await this.#applied(response.metadataOffset, topic, deadlineMs - clock.monotonicMs())
+        return response
       } catch (error) {
         if (!isStratalogError(error) || !RETRIABLE_ERRORS.has(error.code) || this.#closed) throw error
         if (metadataLog.stoppedBy !== null) throw metadataLog.stoppedBy
@@ -93,15 +99,15 @@ export class CommandSender {
   }
 
   /** Forwards another broker's request, once. Errors: NOT_CONTROLLER, those of PeerRequests.ask and of the controller. */
-  async forward(request: ControllerRequest): Promise<ControllerAnswer> {
+  async forward(request: ControllerRequest): Promise<ControllerResponse> {
     const { requests, metadataLog, brokerId, featureLevelMaxOf } = this.#options
     const { leaderId } = metadataLog
     if (leaderId === null || leaderId === brokerId) throw notController(metadataLog)
     const featureLevelMax = featureLevelMaxOf(leaderId)
     const command = commandFor(leaderId, featureLevelMax, request.command)
     const { user, ...rest } = request
-    const signed = user !== undefined && knowsUsers(featureLevelMax) ? { ...rest, user } : rest
-    return await requests.ask(leaderId, CONTROLLER, { ...signed, command, mayForward: false }, request.timeoutMs)
+    const withUser = user !== undefined && supportsUserField(featureLevelMax) ? { ...rest, user } : rest
+    return await requests.send(leaderId, CONTROLLER, { ...withUser, command, mayForward: false }, request.timeoutMs)
   }
 
   /** Stops sending. Commands in flight fail with SHUTTING_DOWN but may still take effect. */
@@ -112,7 +118,7 @@ export class CommandSender {
     this.#wake()
   }
 
-  async #attempt(pending: PendingCommand, remainingMs: number): Promise<ControllerAnswer> {
+  async #attempt(pending: PendingCommand, remainingMs: number): Promise<ControllerResponse> {
     const { metadataLog } = this.#options
     if (metadataLog.isLeader) {
       return await this.#activeController.submit({ ...pending, timeoutMs: Math.max(1, remainingMs) })

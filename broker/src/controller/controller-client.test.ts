@@ -24,7 +24,7 @@ async function assertRefused(refused: Promise<unknown>, code: string, text: RegE
 }
 
 test('invalid commands fail with a specific error, on the leader and on other brokers', async () => {
-  const cluster = await ControllerCluster.founded([1, 2])
+  const cluster = await ControllerCluster.bootstrapped([1, 2])
   await cluster.controller(1).createTopic(command('orders', 3))
   for (const controller of [cluster.controller(1), cluster.controller(2)]) {
     const refusals: [Promise<unknown>, string, RegExp][] = [
@@ -57,7 +57,7 @@ test('invalid commands fail with a specific error, on the leader and on other br
 })
 
 test('validateOnly returns the result and changes nothing', async () => {
-  const cluster = await ControllerCluster.founded([1, 2])
+  const cluster = await ControllerCluster.bootstrapped([1, 2])
   for (const brokerId of [1, 2]) {
     const topic = await cluster.controller(brokerId).createTopic(command('orders', 3), true)
     assert.equal(topic.partitions.length, 3)
@@ -66,7 +66,7 @@ test('validateOnly returns the result and changes nothing', async () => {
 })
 
 test('acknowledged changes survive a power loss; changes that could not be stored never become visible', async () => {
-  const cluster = await ControllerCluster.founded([1])
+  const cluster = await ControllerCluster.bootstrapped([1])
   const first = cluster.node(1)
   await first.controller.createTopic(command('orders', 2, 1, { 'retention.ms': '5' }))
   await first.controller.alterTopicConfig({
@@ -91,7 +91,7 @@ test('acknowledged changes survive a power loss; changes that could not be store
 })
 
 test('commands that arrive together are executed one after another', async () => {
-  const cluster = await ControllerCluster.founded([1])
+  const cluster = await ControllerCluster.bootstrapped([1])
   const results = await Promise.allSettled([1, 2, 3].map(() => cluster.controller(1).createTopic(command('orders'))))
   assert.deepEqual(
     results.map(({ status }) => status),
@@ -100,7 +100,7 @@ test('commands that arrive together are executed one after another', async () =>
 })
 
 test('many commands share few batches, and each gets its own response', async () => {
-  const cluster = await ControllerCluster.founded([1])
+  const cluster = await ControllerCluster.bootstrapped([1])
   const before = cluster.log.batches.length
   const names = Array.from({ length: 200 }, (_, i) => `topic-${i}`)
   const topics = await Promise.all(names.map((name) => cluster.controller(1).createTopic(command(name))))
@@ -112,7 +112,7 @@ test('many commands share few batches, and each gets its own response', async ()
 })
 
 test('the queue of commands is bounded, and an overload passes', async () => {
-  const cluster = await ControllerCluster.founded([1])
+  const cluster = await ControllerCluster.bootstrapped([1])
   cluster.log.holdsCommits = true
   const names = Array.from({ length: 1001 }, (_, i) => `topic-${i}`)
   const results = names.map((name) => cluster.controller(1).createTopic(command(name)))
@@ -125,7 +125,7 @@ test('the queue of commands is bounded, and an overload passes', async () => {
 })
 
 test('producer ids are never issued twice, across brokers and crashes', async () => {
-  const cluster = await ControllerCluster.founded([1, 2])
+  const cluster = await ControllerCluster.bootstrapped([1, 2])
   const seen = new Set<number>()
   for (let round = 0; round < 3; round++) {
     for (const brokerId of [1, 2]) {
@@ -146,7 +146,7 @@ test('producer ids are never issued twice, across brokers and crashes', async ()
 })
 
 test('epochs are raised until they are used up, also by a broker that does not know the id yet', async () => {
-  const cluster = await ControllerCluster.founded([1, 2])
+  const cluster = await ControllerCluster.bootstrapped([1, 2])
   const [leader, other] = [cluster.controller(1), cluster.controller(2)]
   cluster.node(2).log.setBehind(true)
   const { producerId } = await leader.allocateProducerId()
@@ -161,7 +161,7 @@ test('epochs are raised until they are used up, also by a broker that does not k
 })
 
 test('listeners are called with each change once it is durable, and nothing after they stop', async () => {
-  const cluster = await ControllerCluster.founded([1])
+  const cluster = await ControllerCluster.bootstrapped([1])
   const controller = cluster.controller(1)
   const received: string[] = []
   const stop = controller.onChange(({ records }) => received.push(...records.map(({ type }) => type)))

@@ -11,7 +11,7 @@ import type { MetadataChange, MetadataLog } from '../metadata/metadata-log.ts'
 import { OFFSETS_TOPIC } from '../metadata/offsets-topic.ts'
 import type { SecurityRecord } from '../metadata/security-image.ts'
 import { TRANSACTIONS_TOPIC } from '../metadata/transactions-topic.ts'
-import type { PeerIdentity } from '../peer/peer-port.ts'
+import type { PeerIdentity } from '../peer/peer-network.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import type { LogRead } from '../replication/replicated-log.ts'
 import { ActiveController, type ActiveControllerOptions } from './active-controller.ts'
@@ -27,7 +27,7 @@ import {
   type PartitionStep,
   PRODUCER_EPOCH_MAX,
 } from './commands.ts'
-import type { ControllerAnswer, ControllerRequest } from './peer-requests.ts'
+import type { ControllerRequest, ControllerResponse } from './peer-requests.ts'
 
 export interface ControllerClientOptions
   extends CommandSenderOptions,
@@ -41,7 +41,7 @@ export interface ProducerIdentity {
   readonly producerEpoch: number
 }
 
-export interface RegistrationAnswer {
+export interface RegistrationResponse {
   readonly clusterId: string
   /** End of the metadata log that contains the registration. */
   readonly metadataOffset: number
@@ -148,11 +148,11 @@ export class ControllerClient {
    * broker that does not support the cluster's feature level.
    * @param featureLevelMax the highest level that the broker supports.
    */
-  async registerBroker(registration: BrokerRegistration, featureLevelMax: number): Promise<RegistrationAnswer> {
-    const answer = await this.#execute({ type: 'register-broker', registration, featureLevelMax })
+  async registerBroker(registration: BrokerRegistration, featureLevelMax: number): Promise<RegistrationResponse> {
+    const response = await this.#execute({ type: 'register-broker', registration, featureLevelMax })
     const metadataGeneration = this.image.brokers.get(registration.brokerId)?.metadataGeneration
     invariant(metadataGeneration !== undefined, 'a broker that has registered is in the image')
-    const { clusterId, metadataOffset, result } = answer
+    const { clusterId, metadataOffset, result } = response
     return { clusterId, metadataOffset, metadataGeneration, storageLost: result['storageLost'] === true }
   }
 
@@ -165,8 +165,8 @@ export class ControllerClient {
    */
   async createTopic(command: CreateTopicCommand, validateOnly = false, commandId = ''): Promise<TopicImage> {
     const configs = Object.fromEntries(command.configs)
-    const answer = await this.#execute({ type: 'create-topic', ...command, configs }, validateOnly, commandId)
-    return this.#topic(answer, command.name)
+    const response = await this.#execute({ type: 'create-topic', ...command, configs }, validateOnly, commandId)
+    return this.#topic(response, command.name)
   }
 
   /**
@@ -206,8 +206,8 @@ export class ControllerClient {
   async alterTopicConfig(command: AlterTopicConfigCommand, validateOnly = false, commandId = ''): Promise<TopicImage> {
     const { name, unset } = command
     const set = Object.fromEntries(command.set)
-    const answer = await this.#execute({ type: 'alter-topic-config', name, set, unset }, validateOnly, commandId)
-    return this.#topic(answer, name)
+    const response = await this.#execute({ type: 'alter-topic-config', name, set, unset }, validateOnly, commandId)
+    return this.#topic(response, name)
   }
 
   /**
@@ -223,8 +223,8 @@ export class ControllerClient {
     assignments?: Assignments,
   ): Promise<TopicImage> {
     const command = { type: 'add-partitions', name, partitionCount, assignments } as const
-    const answer = await this.#execute(command, validateOnly, commandId)
-    return this.#topic(answer, name)
+    const response = await this.#execute(command, validateOnly, commandId)
+    return this.#topic(response, name)
   }
 
   /** Returns a new, unique producer id at epoch 0. */
@@ -249,7 +249,7 @@ export class ControllerClient {
         `producer epoch is ${producerEpoch}; it must be 0 to ${PRODUCER_EPOCH_MAX}`,
       )
     }
-    if (!(await this.#wasGivenOut(producerId))) {
+    if (!(await this.#wasIssued(producerId))) {
       throw new StratalogError('UNKNOWN_PRODUCER_ID', `producer id ${producerId} was never issued`)
     }
     if (producerEpoch === PRODUCER_EPOCH_MAX) return this.allocateProducerId()
@@ -392,7 +392,7 @@ export class ControllerClient {
    * Errors: those of the command; NOT_CONTROLLER if this broker is not the leader and knows none;
    * INCONSISTENT_CLUSTER_ID.
    */
-  async receive(request: ControllerRequest, from: PeerIdentity): Promise<ControllerAnswer> {
+  async receive(request: ControllerRequest, from: PeerIdentity): Promise<ControllerResponse> {
     if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
     const { clusterId } = this.image
     if (clusterId !== null && from.clusterId !== null && from.clusterId !== clusterId) {
@@ -411,7 +411,7 @@ export class ControllerClient {
   }
 
   /** @param givenId the command id of a client that may retry; otherwise empty. */
-  async #execute(command: Command, validateOnly = false, givenId = ''): Promise<ControllerAnswer> {
+  async #execute(command: Command, validateOnly = false, givenId = ''): Promise<ControllerResponse> {
     const user = this.#user
     if (this.#closed) throw new StratalogError('SHUTTING_DOWN')
     if (givenId !== '' && !COMMAND_ID.test(givenId)) {
@@ -423,7 +423,7 @@ export class ControllerClient {
   }
 
   /** Returns the current state of the response's topic or, with `validateOnly`, the state that it would have. */
-  #topic({ result, topic }: ControllerAnswer, name: string): TopicImage {
+  #topic({ result, topic }: ControllerResponse, name: string): TopicImage {
     const found = topic ?? this.image.topicsById.get(String(result['topicId'])) ?? findTopic(this.image, name)
     if (found instanceof StratalogError) throw found
     return found
@@ -436,7 +436,7 @@ export class ControllerClient {
   }
 
   /** Catches up before it returns false, because this broker may not have applied the id's reservation yet. */
-  async #wasGivenOut(producerId: number): Promise<boolean> {
+  async #wasIssued(producerId: number): Promise<boolean> {
     if (!Number.isSafeInteger(producerId) || producerId < 0) return false
     if (producerId < this.image.nextProducerId) return true
     await this.catchUp()

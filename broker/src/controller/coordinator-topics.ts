@@ -46,7 +46,7 @@ function ensureTopic(
   const replicationFactor = Math.min(OFFSETS_REPLICATION_FACTOR, placer.candidateCount)
   const existing = image.topicsByName.get(name)
   if (existing !== undefined) {
-    return accepted(raised(existing, replicationFactor, placer), { topicId: existing.topicId })
+    return accepted(addMissingReplicas(existing, replicationFactor, placer), { topicId: existing.topicId })
   }
   if (replicationFactor === 0) {
     const text = `no broker can host the replicas of ${name}: all are down, drained or being decommissioned`
@@ -66,16 +66,16 @@ export function lacksReplicas({ partitions }: TopicImage, brokerCount: number): 
 }
 
 /** Moves that add the missing replicas. */
-function raised(topic: TopicImage, replicationFactor: number, placer: ReplicaPlacer): MetadataRecord[] {
+function addMissingReplicas(topic: TopicImage, replicationFactor: number, placer: ReplicaPlacer): MetadataRecord[] {
   const { topicId } = topic
-  placer.enter(topic)
+  placer.beginTopic(topic)
   return topic.partitions.flatMap((partition) => {
     const { replicas, target } = partition
     const missing = replicationFactor - replicas.length
     if (target !== null || missing <= 0) return []
     const present = replicas.map(({ brokerId }) => brokerId)
-    const raisedTo = targetOf(partition, placer.widen(present, missing))
-    if (raisedTo instanceof StratalogError) return []
-    return [{ type: 'partition-reassigned' as const, topicId, partition: partition.partition, target: raisedTo }]
+    const newTarget = targetOf(partition, placer.addReplicas(present, missing))
+    if (newTarget instanceof StratalogError) return []
+    return [{ type: 'partition-reassigned' as const, topicId, partition: partition.partition, target: newTarget }]
   })
 }

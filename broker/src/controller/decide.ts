@@ -9,7 +9,7 @@ import type { MetadataImage } from '../metadata/metadata-image.ts'
 import {
   decideBalancePartitions,
   decideCompleteBalancing,
-  decideMoveByHand,
+  decideManualMove,
   decidePauseBalancing,
   decideRequestBalancing,
 } from './balance-decisions.ts'
@@ -46,8 +46,8 @@ export function decideOnce(
   const decision = decide(image, command as never, context)
   if (decision instanceof StratalogError || decision.records.length === 0) return decision
   const { records, result } = decision
-  const early = checkRecords(image, records)
-  if (early !== null) return early
+  const featureError = checkRecords(image, records)
+  if (featureError !== null) return featureError
   return accepted([...records, { type: 'command-executed', commandId, result }], result)
 }
 
@@ -71,7 +71,7 @@ const DECISIONS: { readonly [Type in Command['type']]: Decide<Type> } = {
   'drain-broker': decideDrainBroker,
   'decommission-broker': decideDecommissionBroker,
   'maybe-remove-broker': decideMaybeRemoveBroker,
-  'move-partition': decideMoveByHand,
+  'move-partition': decideManualMove,
   'cancel-move': decideCancelMove,
   'complete-reassignment': decideCompleteReassignment,
   'renew-replica': decideRenewReplica,

@@ -394,7 +394,7 @@ test('an impossible decommission is refused; one that began can be cancelled', (
   const cluster = Cluster.of(4)
   cluster.create('a', 3, 4)
   cluster.down.add(1).add(2)
-  cluster.refused(decommission(1), 'QUORUM_WOULD_BE_LOST', /no quorum is left/)
+  cluster.refused(decommission(1), 'QUORUM_WOULD_BE_LOST', /quorum would be lost/)
   cluster.down.clear()
   const before = cluster.image.topicsByName.get('a')!.partitions.map(replicasOf)
   cluster.run(decommission(1))

@@ -89,7 +89,7 @@ test('a cluster at level 2 stays there until its last broker of release 0.2.0 is
   )
   brokers.register(3, 3)
   assert.deepEqual(brokers.accept(upgrade()).result, { featureLevel: 3, previousFeatureLevel: 2 })
-  brokers.refuse(registration(4, 2), 'INVALID_REQUEST', /at feature level 3, and broker 4 knows levels up to 2/)
+  brokers.refuse(registration(4, 2), 'INVALID_REQUEST', /at feature level 3, and broker 4 supports levels up to 2/)
 })
 
 test('brokers that do not know the level, or are not up, are named', () => {
@@ -110,7 +110,7 @@ test('brokers that do not know the level, or are not up, are named', () => {
   brokers.register(3, 2)
   brokers.register(4, 2)
   brokers.up.delete(4)
-  brokers.refuse(upgrade(), 'FEATURE_UPDATE_FAILED', /^feature level 2 has to wait: broker 4 is not up/)
+  brokers.refuse(upgrade(), 'FEATURE_UPDATE_FAILED', /^feature level 2 cannot be enabled yet: broker 4 is not up/)
   // One that is being emptied still follows; it counts until it has left.
   brokers.accept({ type: 'decommission-broker', brokerId: 4, decommissioning: true })
   brokers.refuse(upgrade(), 'FEATURE_UPDATE_FAILED', /broker 4 is not up/)
@@ -123,7 +123,7 @@ test('a broker of an older release joins before the level is raised, or not at a
   for (const id of [1, 2, 3]) brokers.register(id, 2)
   const before = brokers.image
   brokers.accept(upgrade())
-  const text = /at feature level 2, and broker 4 knows levels up to 1: install release 0.2.0 or later on it/
+  const text = /at feature level 2, and broker 4 supports levels up to 1: install release 0.2.0 or later on it/
   brokers.refuse(registration(4, 1), 'INVALID_REQUEST', text)
   brokers.refuse(registration(4), 'INVALID_REQUEST', text)
   brokers.register(4, 2)

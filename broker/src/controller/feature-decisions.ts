@@ -19,7 +19,7 @@ import { TRANSACTIONS_TOPIC } from '../metadata/transactions-topic.ts'
 import { accepted, type CommandOf, type Decision, type DecisionContext } from './commands.ts'
 
 /** Maximum number of brokers listed in an error. */
-const NAMED_COUNT_MAX = 10
+const LISTED_COUNT_MAX = 10
 
 /**
  * Decides on permanently raising the level. Every registered broker counts, whatever its state, as does every
@@ -28,28 +28,28 @@ const NAMED_COUNT_MAX = 10
  */
 export function decideUpgradeCluster(
   image: MetadataImage,
-  { featureLevel: asked }: CommandOf<'upgrade-cluster'>,
+  { featureLevel: requested }: CommandOf<'upgrade-cluster'>,
   context: DecisionContext,
 ): Decision {
   const { featureLevel: previousFeatureLevel } = image
-  if (!Number.isSafeInteger(asked) || asked < 0 || asked > FEATURE_LEVEL_MAX) {
-    return refused(`feature level is ${asked}; the active controller supports 1 to ${FEATURE_LEVEL_MAX}`)
+  if (!Number.isSafeInteger(requested) || requested < 0 || requested > FEATURE_LEVEL_MAX) {
+    return refused(`feature level is ${requested}; the active controller supports 1 to ${FEATURE_LEVEL_MAX}`)
   }
   const known = knownLevels(image, context)
   const highest = Math.min(FEATURE_LEVEL_MAX, ...[...known.values()].filter((level) => level !== null))
-  const featureLevel = asked === 0 ? Math.max(highest, previousFeatureLevel) : asked
+  const featureLevel = requested === 0 ? Math.max(highest, previousFeatureLevel) : requested
   if (featureLevel < previousFeatureLevel) {
     return refused(`the cluster is at feature level ${previousFeatureLevel}; a level is never lowered`)
   }
-  const answer = { featureLevel, previousFeatureLevel }
-  if (featureLevel === previousFeatureLevel) return accepted([], answer)
+  const result = { featureLevel, previousFeatureLevel }
+  if (featureLevel === previousFeatureLevel) return accepted([], result)
   const behind = [...known].filter(([, level]) => level === null || level < featureLevel)
   if (behind.length > 0) {
-    const named = behind.slice(0, NAMED_COUNT_MAX).map(([id, level]) => obstacle(image, id, level, featureLevel))
+    const named = behind.slice(0, LISTED_COUNT_MAX).map(([id, level]) => blockingReason(image, id, level, featureLevel))
     const more = behind.length > named.length ? `; and ${behind.length - named.length} more` : ''
-    return refused(`feature level ${featureLevel} has to wait: ${named.join('; ')}${more}`)
+    return refused(`feature level ${featureLevel} cannot be enabled yet: ${named.join('; ')}${more}`)
   }
-  return accepted([{ type: 'feature-level-raised', featureLevel }], answer)
+  return accepted([{ type: 'feature-level-raised', featureLevel }], result)
 }
 
 /**
@@ -68,7 +68,7 @@ function knownLevels(image: MetadataImage, context: DecisionContext): Map<number
   )
 }
 
-function obstacle(image: MetadataImage, brokerId: number, known: number | null, featureLevel: number): string {
+function blockingReason(image: MetadataImage, brokerId: number, known: number | null, featureLevel: number): string {
   if (!image.brokers.has(brokerId)) return `broker ${brokerId}, a controller, has never been up: start it`
   if (known === null) return `broker ${brokerId} is not up: start it, or decommission it`
   return `broker ${brokerId} supports levels up to ${known}: install ${releaseFor(featureLevel)} on it`
@@ -78,7 +78,7 @@ function obstacle(image: MetadataImage, brokerId: number, known: number | null, 
 export function checkJoining(image: MetadataImage, brokerId: number, featureLevelMax: number): StratalogError | null {
   const { featureLevel } = image
   if (featureLevelMax >= featureLevel) return null
-  const text = `the cluster is at feature level ${featureLevel}, and broker ${brokerId} knows levels up to ${featureLevelMax}`
+  const text = `the cluster is at feature level ${featureLevel}, and broker ${brokerId} supports levels up to ${featureLevelMax}`
   return new StratalogError('INVALID_REQUEST', `${text}: install ${releaseFor(featureLevel)} on it`)
 }
 
@@ -110,9 +110,9 @@ export function checkRecords(image: MetadataImage, records: readonly MetadataRec
   const gate = featureGate(() => featureLevel)
   for (const record of records) {
     if ('featureLevel' in record) featureLevel = record.featureLevel
-    const early = featuresOf(record).find((feature) => !gate.allows(feature))
-    if (early === undefined) continue
-    const { level, what } = FEATURES[early]
+    const unsupported = featuresOf(record).find((feature) => !gate.allows(feature))
+    if (unsupported === undefined) continue
+    const { level, what } = FEATURES[unsupported]
     const text = `${what} needs feature level ${level}, and the cluster is at ${featureLevel}`
     return new StratalogError('INVALID_REQUEST', `${text}: see \`stratalog cluster upgrade\``)
   }

@@ -13,7 +13,7 @@ const topic = (name: string, partitionCount = 1, replicationFactor = 1) => {
 }
 
 test('any broker accepts a command, and its image includes the change when it responds', async () => {
-  const cluster = await ControllerCluster.founded([1, 2, 3])
+  const cluster = await ControllerCluster.bootstrapped([1, 2, 3])
   for (const brokerId of [1, 2, 3]) {
     const controller = cluster.controller(brokerId)
     const created = await controller.createTopic(topic(`from-${brokerId}`, 3, 2))
@@ -25,7 +25,7 @@ test('any broker accepts a command, and its image includes the change when it re
 })
 
 test('a broker that is behind responds once it has caught up', async () => {
-  const cluster = await ControllerCluster.founded([1, 2])
+  const cluster = await ControllerCluster.bootstrapped([1, 2])
   const { controller, log } = cluster.node(2)
   log.setBehind(true)
   let isAnswered = false
@@ -41,7 +41,7 @@ test('a broker that is behind responds once it has caught up', async () => {
 })
 
 test('a command is retried after a lost response, and takes effect once', async () => {
-  const cluster = await ControllerCluster.founded([1, 2])
+  const cluster = await ControllerCluster.bootstrapped([1, 2])
   let losses = 3
   cluster.fault = () => (losses-- > 0 ? 'answer-lost' : null)
   const created = await cluster.within(cluster.controller(2).createTopic(topic('a')))
@@ -59,7 +59,7 @@ test('a command is retried after a lost response, and takes effect once', async 
 })
 
 test('without a leader a command waits for one, up to its deadline', async () => {
-  const cluster = await ControllerCluster.founded([1, 2, 3])
+  const cluster = await ControllerCluster.bootstrapped([1, 2, 3])
   cluster.log.depose()
   const waiting = cluster.controller(2).createTopic(topic('a'))
   await cluster.clock.advance(5000)
@@ -82,7 +82,7 @@ test('without a leader a command waits for one, up to its deadline', async () =>
 test('a command in flight during a leader change takes effect once or not at all', async () => {
   for (const uncommitted of ['kept', 'lost'] as const) {
     for (const asked of [1, 2, 3]) {
-      const cluster = await ControllerCluster.founded([1, 2, 3])
+      const cluster = await ControllerCluster.bootstrapped([1, 2, 3])
       cluster.log.holdsCommits = true
       const waiting = cluster.controller(asked).createTopic(topic('a', 2))
       await settled()
@@ -96,7 +96,7 @@ test('a command in flight during a leader change takes effect once or not at all
 })
 
 test('a new leader decides only once it has applied all that was committed before', async () => {
-  const cluster = await ControllerCluster.founded([1, 2])
+  const cluster = await ControllerCluster.bootstrapped([1, 2])
   cluster.node(2).log.setBehind(true)
   await cluster.controller(1).createTopic(topic('a'))
   cluster.log.elect(2)
@@ -108,7 +108,7 @@ test('a new leader decides only once it has applied all that was committed befor
 })
 
 test('no decision is made while the outcome of a batch is unknown', async () => {
-  const cluster = await ControllerCluster.founded([1])
+  const cluster = await ControllerCluster.bootstrapped([1])
   cluster.log.holdsCommits = true
   const first = cluster.controller(1).createTopic(topic('a'))
   const second = cluster.controller(1).createTopic(topic('a'))
@@ -125,7 +125,7 @@ test('no decision is made while the outcome of a batch is unknown', async () => 
 })
 
 test('a request is forwarded at most once', async () => {
-  const cluster = await ControllerCluster.founded([1, 2, 3])
+  const cluster = await ControllerCluster.bootstrapped([1, 2, 3])
   const registration = { ...registrationOf(9), clusterId: null }
   const request = {
     commandId: 'join',
@@ -150,7 +150,7 @@ test('a request is forwarded at most once', async () => {
 })
 
 test('a controller whose log is shorter than its image stops its broker', async () => {
-  const cluster = await ControllerCluster.founded([1])
+  const cluster = await ControllerCluster.bootstrapped([1])
   const { disk, metadataLog } = cluster.node(1)
   await metadataLog.close()
   const empty = new ControllerCluster()
@@ -162,7 +162,7 @@ test('a controller whose log is shorter than its image stops its broker', async 
 })
 
 test('closing settles the commands in flight', async () => {
-  const cluster = await ControllerCluster.founded([1, 2])
+  const cluster = await ControllerCluster.bootstrapped([1, 2])
   cluster.log.holdsCommits = true
   const local = cluster.controller(1).createTopic(topic('a'))
   const forwarded = cluster.controller(2).createTopic(topic('b'))
@@ -189,7 +189,7 @@ test('a leader of release 0.1.0 is sent nothing that it does not know', async ()
   assert.deepEqual(commandFor(1, 2, placed), placed)
   assert.throws(() => commandFor(1, 1, placed), /runs release 0.1.0, which does not support replica assignments/)
 
-  const cluster = await ControllerCluster.founded([1, 2])
+  const cluster = await ControllerCluster.bootstrapped([1, 2])
   cluster.featureLevelMaxOf = (brokerId) => (brokerId === 1 ? 1 : 2)
   await assert.rejects(cluster.controller(2).upgradeCluster(2), (error) => {
     assert.ok(isStratalogError(error, 'FEATURE_UPDATE_FAILED'))
@@ -244,7 +244,7 @@ test('property: under lost requests, lost responses and leader changes, every co
       fc.array(fc.tuple(fc.constantFrom(1, 2, 3), fc.nat(3), fc.nat(5)), { minLength: 1, maxLength: 12 }),
       fc.infiniteStream(fc.constantFrom(null, null, 'lost' as const, 'answer-lost' as const)),
       async (steps, faults) => {
-        const cluster = await ControllerCluster.founded([1, 2, 3])
+        const cluster = await ControllerCluster.bootstrapped([1, 2, 3])
         const created: string[] = []
         cluster.controller(1).onChange(({ records }) => {
           for (const record of records) if (record.type === 'topic-created') created.push(record.name)
@@ -280,7 +280,7 @@ test('property: under lost requests, lost responses and leader changes, every co
 })
 
 test('a broker that restarts follows on from its own disk', async () => {
-  const cluster = await ControllerCluster.founded([1, 2])
+  const cluster = await ControllerCluster.bootstrapped([1, 2])
   await cluster.controller(1).createTopic(topic('a'))
   const { metadataLog, disk } = cluster.node(2)
   await metadataLog.close()
@@ -294,7 +294,7 @@ test('a broker that restarts follows on from its own disk', async () => {
 })
 
 test('the log records the time and user of a change, whichever broker received it', async () => {
-  const cluster = await ControllerCluster.founded([1, 2])
+  const cluster = await ControllerCluster.bootstrapped([1, 2])
   const client = cluster.controller(2)
   await client.changeAs('mara', () => client.createTopic(topic('a')))
   await client.createTopic(topic('b'))

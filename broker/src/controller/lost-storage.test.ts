@@ -8,8 +8,15 @@ import { checkLostStorage, lacksStorage, RefusedBrokers } from './lost-storage.t
 /** The broker that has lost its disk. */
 const LOST = 1
 const registration = {
-  ...{ brokerId: LOST, clusterId: null, host: 'h', port: 1, rack: '', peerHost: 'h', peerPort: 2 },
-  ...{ directoryId: 'empty', runs: ['new'] },
+  brokerId: LOST,
+  clusterId: null,
+  host: 'h',
+  port: 1,
+  rack: '',
+  peerHost: 'h',
+  peerPort: 2,
+  directoryId: 'empty',
+  runs: ['new'],
 }
 
 interface Situation {

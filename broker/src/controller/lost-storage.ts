@@ -24,7 +24,7 @@ import {
 import { type BrokerRegistration, type Command, type Decision, type DecisionContext, quorumOf } from './commands.ts'
 
 /** Maximum number of partitions or brokers listed in an error. */
-const NAMED_COUNT_MAX = 5
+const LISTED_COUNT_MAX = 5
 
 /** The state of the partitions that the broker had a replica of. */
 interface Findings {
@@ -54,12 +54,12 @@ export function checkLostStorage(
     for (const partition of partitions) {
       if (replicaOfPartition(partition, brokerId) === undefined) continue
       if (context.hasLeader(topicId, partition.partition, brokerId)) continue
-      note(findings, `${name}-${partition.partition}`, partition, image, known, context)
+      classifyPartition(findings, `${name}-${partition.partition}`, partition, image, known, context)
     }
   }
-  const what = `broker ${brokerId} started with ${folderOf(known, registration)}`
-  if (findings.lost.length > 0) return refusal(what, findings)
-  return findings.waiting.length > 0 ? postponement(what, findings) : null
+  const what = `broker ${brokerId} started with ${describeDirectory(known, registration)}`
+  if (findings.lost.length > 0) return quorumLostError(what, findings)
+  return findings.waiting.length > 0 ? retryLaterError(what, findings) : null
 }
 
 /** Whether a known broker registers without its previous data, from a different disk or an old backup. */
@@ -69,7 +69,7 @@ export function lacksStorage(image: MetadataImage, { brokerId, directoryId, runs
   return known.directoryId !== directoryId || !runs.includes(known.run)
 }
 
-function note(
+function classifyPartition(
   { waiting, lost, down, emptied }: Findings,
   name: string,
   { replicas, target }: PartitionImage,
@@ -81,27 +81,28 @@ function note(
     const others = members.flatMap((member) =>
       member.brokerId === brokerId ? [] : (image.brokers.get(member.brokerId) ?? []),
     )
-    const keepers = others.filter((broker) => !comesWithoutStorage(broker))
+    const withStorage = others.filter((broker) => !comesWithoutStorage(broker))
     for (const broker of others) {
-      if (!keepers.includes(broker)) emptied.add(broker.brokerId)
+      if (!withStorage.includes(broker)) emptied.add(broker.brokerId)
       else if (!isBrokerUp(broker)) down.add(broker.brokerId)
     }
-    return keepers.length >= quorumOf(members.length)
+    return withStorage.length >= quorumOf(members.length)
   })
   const names = isMajorityElsewhere ? waiting : lost
   names.push(name)
 }
 
-function refusal(what: string, { lost, emptied }: Findings): StratalogError {
-  const alike = emptied.size === 0 ? '' : `, ${brokers(emptied)} ${emptied.size === 1 ? 'has' : 'have'} also lost data`
+function quorumLostError(what: string, { lost, emptied }: Findings): StratalogError {
+  const alsoLost =
+    emptied.size === 0 ? '' : `, ${brokers(emptied)} ${emptied.size === 1 ? 'has' : 'have'} also lost data`
   const text =
-    `${what}${alike}, and the other brokers cannot rebuild its replicas of ${listed(lost)}: ` +
+    `${what}${alsoLost}, and the other brokers cannot rebuild its replicas of ${listed(lost)}: ` +
     'mount the disk with that data and restart the broker. If that disk is permanently lost, delete these topics first, or ' +
     'start the broker under another id'
   return new StratalogError('QUORUM_WOULD_BE_LOST', text)
 }
 
-function postponement(what: string, { waiting, down }: Findings): StratalogError {
+function retryLaterError(what: string, { waiting, down }: Findings): StratalogError {
   const remedy =
     down.size > 0
       ? `start ${brokers(down)}, or mount its previous disk`
@@ -113,7 +114,7 @@ function postponement(what: string, { waiting, down }: Findings): StratalogError
   return new StratalogError('NOT_ENOUGH_REPLICAS', text)
 }
 
-function folderOf(known: BrokerImage, { directoryId }: BrokerRegistration): string {
+function describeDirectory(known: BrokerImage, { directoryId }: BrokerRegistration): string {
   return directoryId === known.directoryId
     ? `an old backup of its data directory ${directoryId}`
     : `a new data folder, ${directoryId}, in place of ${known.directoryId}`
@@ -125,8 +126,8 @@ function brokers(ids: ReadonlySet<number>): string {
 }
 
 function listed(names: readonly string[]): string {
-  const shown = names.slice(0, NAMED_COUNT_MAX).join(', ')
-  return names.length > NAMED_COUNT_MAX ? `${shown} and ${names.length - NAMED_COUNT_MAX} more` : shown
+  const shown = names.slice(0, LISTED_COUNT_MAX).join(', ')
+  return names.length > LISTED_COUNT_MAX ? `${shown} and ${names.length - LISTED_COUNT_MAX} more` : shown
 }
 
 /** The errors of {@link checkLostStorage}. No other registration check uses these codes. */

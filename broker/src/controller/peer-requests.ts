@@ -6,7 +6,7 @@
  */
 import * as v from '@badrap/valita'
 import { StratalogError } from '@stratalog/proto'
-import { FEATURE_LEVEL_UNSAID } from '../config/feature-levels.ts'
+import { FEATURE_LEVEL_UNREPORTED } from '../config/feature-levels.ts'
 import {
   decodeVersioned,
   encodeVersioned,
@@ -25,12 +25,12 @@ import { securityRecordSchema } from '../metadata/security-schema.ts'
 import type { PeerRequestType } from '../peer/peer-requests.ts'
 import type { BrokerRegistration, Command } from './commands.ts'
 
-export type TravellingCommand = Exclude<Command, { type: 'found-cluster' }>
+export type RemoteCommand = Exclude<Command, { type: 'found-cluster' }>
 
 export interface ControllerRequest {
   /** Random; the same in each retry of the command. */
   readonly commandId: string
-  readonly command: TravellingCommand
+  readonly command: RemoteCommand
   /** Validates the command and returns its result without applying it. */
   readonly validateOnly: boolean
   /** Response timeout in ms, above 0. */
@@ -41,7 +41,7 @@ export interface ControllerRequest {
   readonly user?: string | undefined
 }
 
-export interface ControllerAnswer {
+export interface ControllerResponse {
   readonly clusterId: string
   /** End of the metadata log that contains the command's records, or that it was decided on. */
   readonly metadataOffset: number
@@ -68,7 +68,7 @@ export const registrationSchema: v.Type<BrokerRegistration> = v.object({
 })
 
 /** Checks only types. The decisions validate the values and report specific errors. */
-const commandSchema: v.Type<TravellingCommand> = v.union(
+const commandSchema: v.Type<RemoteCommand> = v.union(
   v.object({
     type: v.literal('create-topic'),
     name: text,
@@ -122,7 +122,7 @@ const requestSchema: v.Type<ControllerRequest> = v.object({
   user: text.optional(),
 })
 
-const answerSchema: v.Type<ControllerAnswer> = v.object({
+const responseSchema: v.Type<ControllerResponse> = v.object({
   clusterId: text,
   metadataOffset: wholeNumber(0),
   result: resultSchema,
@@ -130,16 +130,16 @@ const answerSchema: v.Type<ControllerAnswer> = v.object({
 })
 
 /** Sends a command to the active controller, or to a broker that forwards it. */
-export const CONTROLLER: PeerRequestType<ControllerRequest, ControllerAnswer> = {
+export const CONTROLLER: PeerRequestType<ControllerRequest, ControllerResponse> = {
   kind: 'controller',
   timeoutMs: 5000,
   request: {
     encode: encodeVersioned,
     decode: (bytes) => decoded(bytes, requestSchema, "the controller's request"),
   },
-  answer: {
+  response: {
     encode: (answer) => encodeVersioned({ ...answer, topic: answer.topic === null ? null : topicRow(answer.topic) }),
-    decode: (bytes) => decoded(bytes, answerSchema, "the controller's response"),
+    decode: (bytes) => decoded(bytes, responseSchema, "the controller's response"),
   },
 }
 
@@ -150,15 +150,11 @@ export const CONTROLLER: PeerRequestType<ControllerRequest, ControllerAnswer> = 
  * Errors: FEATURE_UPDATE_FAILED or INVALID_REQUEST for an unsupported command; BROKER_NOT_AVAILABLE if the level is
  * needed but unknown.
  */
-export function commandFor(
-  brokerId: number,
-  featureLevelMax: number | null,
-  command: TravellingCommand,
-): TravellingCommand {
-  if (isKnownToAll(command)) return command
+export function commandFor(brokerId: number, featureLevelMax: number | null, command: RemoteCommand): RemoteCommand {
+  if (isReadableByAllReleases(command)) return command
   const receiver = `broker ${brokerId}, the active controller,`
   if (featureLevelMax === null) throw new StratalogError('BROKER_NOT_AVAILABLE', `${receiver} is not connected`)
-  if (featureLevelMax > FEATURE_LEVEL_UNSAID) return command
+  if (featureLevelMax > FEATURE_LEVEL_UNREPORTED) return command
   switch (command.type) {
     case 'register-broker':
       return { type: command.type, registration: command.registration }
@@ -193,12 +189,12 @@ export function commandFor(
 }
 
 /** Whether the receiver accepts the `user` field. @param featureLevelMax as in {@link commandFor}. */
-export function knowsUsers(featureLevelMax: number | null): boolean {
-  return featureLevelMax !== null && featureLevelMax > FEATURE_LEVEL_UNSAID
+export function supportsUserField(featureLevelMax: number | null): boolean {
+  return featureLevelMax !== null && featureLevelMax > FEATURE_LEVEL_UNREPORTED
 }
 
 /** Whether release 0.1.0 can read the command as it is. */
-function isKnownToAll(command: TravellingCommand): boolean {
+function isReadableByAllReleases(command: RemoteCommand): boolean {
   switch (command.type) {
     case 'register-broker':
     case 'upgrade-cluster':

@@ -46,7 +46,7 @@ export class ReplicaPlacer {
   }
 
   /** Call before placing partitions of an existing topic; otherwise they are treated as a new topic. */
-  enter(topic: TopicImage): void {
+  beginTopic(topic: TopicImage): void {
     for (const load of this.#loads.values()) {
       load.topicReplicaCount = 0
       load.topicLeaderCount = 0
@@ -70,10 +70,10 @@ export class ReplicaPlacer {
   }
 
   /** Returns `brokerIds` in their order, followed by up to `count` more. */
-  widen(brokerIds: readonly number[], count: number): readonly number[] {
+  addReplicas(brokerIds: readonly number[], count: number): readonly number[] {
     const chosen = brokerIds.map((brokerId) => this.#load(brokerId))
-    const room = this.#candidates.filter((load) => !chosen.includes(load)).length
-    for (let added = 0; added < Math.min(count, room); added++) chosen.push(this.#take(chosen))
+    const availableCount = this.#candidates.filter((load) => !chosen.includes(load)).length
+    for (let added = 0; added < Math.min(count, availableCount); added++) chosen.push(this.#take(chosen))
     return chosen.map(({ brokerId }) => brokerId)
   }
 

@@ -11,12 +11,23 @@ import { decideOnce } from './decide.ts'
 
 const ID = '0123456789abcdef'.repeat(2)
 const CREDENTIAL: SecurityRecord = {
-  ...{ type: 'credential-set', user: 'alice', mechanism: 'SCRAM-SHA-256' },
-  ...{ salt: 'c2FsdA==', storedKey: 'a2V5', serverKey: 'a2V5', iterations: 4096 },
+  type: 'credential-set',
+  user: 'alice',
+  mechanism: 'SCRAM-SHA-256',
+  salt: 'c2FsdA==',
+  storedKey: 'a2V5',
+  serverKey: 'a2V5',
+  iterations: 4096,
 }
 const ACL: Acl = {
-  ...{ id: ID, resourceType: 'topic', pattern: 'prefixed', name: 'app-', principal: 'User:alice', host: '*' },
-  ...{ operation: 'read', permission: 'allow' },
+  id: ID,
+  resourceType: 'topic',
+  pattern: 'prefixed',
+  name: 'app-',
+  principal: 'User:alice',
+  host: '*',
+  operation: 'read',
+  permission: 'allow',
 }
 const QUOTA: SecurityRecord = { type: 'quota-set', entity: { user: 'alice' }, key: 'producer_byte_rate', value: 1000 }
 

@@ -21,7 +21,7 @@ export function decideChangeSecurity(
   context: DecisionContext,
 ): Decision {
   const draft = new SecurityDraft(image.security)
-  const acls = new Set(wanted.some(({ type }) => type === 'acl-added') ? texts(image.security) : [])
+  const acls = new Set(wanted.some(({ type }) => type === 'acl-added') ? aclKeys(image.security) : [])
   const records: SecurityRecord[] = []
   const put = (record: SecurityRecord): void => {
     records.push(record)
@@ -30,10 +30,10 @@ export function decideChangeSecurity(
   for (const record of wanted) {
     if (!wouldChange(draft.image, record)) continue
     if (record.type === 'acl-added') {
-      if (acls.has(textOf(record))) continue
-      acls.add(textOf(record))
+      if (acls.has(aclKey(record))) continue
+      acls.add(aclKey(record))
     }
-    if (record.type === 'acl-removed') acls.delete(textOf(draft.image.acls.get(record.id)!))
+    if (record.type === 'acl-removed') acls.delete(aclKey(draft.image.acls.get(record.id)!))
     if (record.type === 'credential-set' && draft.image.secret === null) {
       put({ type: 'secret-made', secret: context.newTopicId() + context.newTopicId() })
     }
@@ -66,11 +66,11 @@ function wouldChange({ credentials, acls, quotas }: SecurityImage, record: Secur
   }
 }
 
-function texts({ acls }: SecurityImage): string[] {
-  return Array.from(acls.values(), textOf)
+function aclKeys({ acls }: SecurityImage): string[] {
+  return Array.from(acls.values(), aclKey)
 }
 
 /** Returns a key that is equal for equivalent ACLs, regardless of their ids. */
-function textOf({ resourceType, pattern, name, principal, host, operation, permission }: Acl): string {
+function aclKey({ resourceType, pattern, name, principal, host, operation, permission }: Acl): string {
   return JSON.stringify([resourceType, pattern, name, principal, host, operation, permission])
 }

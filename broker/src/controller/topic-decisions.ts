@@ -30,7 +30,7 @@ export function decideCreateTopic(
   const { name, partitionCount, replicationFactor, configs, assignments } = command
   const error =
     checkClientTopic(name) ??
-    checkFree(image, name) ??
+    checkNameUnused(image, name) ??
     checkConfigs(configs) ??
     checkConflicts(image, new Map(Object.entries(configs)), Object.keys(configs)) ??
     checkPartitionCount(name, partitionCount)
@@ -92,7 +92,7 @@ export function decideAddPartitions(
   const [first] = topic.partitions
   const replicationFactor = (first!.target ?? first!.replicas).length
   const placer = ReplicaPlacer.onLiveBrokers(image, context)
-  placer.enter(topic)
+  placer.beginTopic(topic)
   const wanted = { name, from: current, to: partitionCount, replicationFactor, assignments }
   const partitions = newPartitions(image, wanted, placer, context)
   if (partitions instanceof StratalogError) return partitions
@@ -148,7 +148,7 @@ function checkClientTopic(name: string): StratalogError | null {
   return checkTopicName(name) ?? (isInternalTopic(name) ? internalTopic(name) : null)
 }
 
-function checkFree(image: MetadataImage, name: string): StratalogError | null {
+function checkNameUnused(image: MetadataImage, name: string): StratalogError | null {
   return image.topicsByName.has(name)
     ? new StratalogError('TOPIC_ALREADY_EXISTS', `topic ${name} exists already`, { topic: name })
     : null
@@ -171,7 +171,7 @@ function checkAssignments(
   context: DecisionContext,
 ): StratalogError | null {
   if (assignments.length !== to - from) {
-    const text = `${to - from} partitions are new, and brokers are assigned to ${assignments.length}`
+    const text = `expected replica assignments for ${to - from} new partitions, got ${assignments.length}`
     return new StratalogError('INVALID_REPLICA_ASSIGNMENT', text, { topic: name })
   }
   for (const [i, brokerIds] of assignments.entries()) {

@@ -16,7 +16,7 @@ import type { ReplicatedLog } from '../replication/replicated-log.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 
-export interface PartitionOptions {
+export interface CoordinatorPartitionOptions {
   readonly topic: string
   readonly partition: number
   readonly log: ReplicatedLog
@@ -57,8 +57,8 @@ type State<Active> =
   | { readonly kind: 'leading'; readonly epoch: number; readonly active: Active }
   | { readonly kind: 'ended'; readonly error: StratalogError }
 
-export class CoordinatorPartitionBase<Active extends TermCoordinator> {
-  readonly #options: PartitionOptions
+export class CoordinatorPartition<Active extends TermCoordinator> {
+  readonly #options: CoordinatorPartitionOptions
   readonly #subject: 'group' | 'transaction'
   readonly #loader: Loader<Active>
   #state: State<Active> = { kind: 'following' }
@@ -66,7 +66,11 @@ export class CoordinatorPartitionBase<Active extends TermCoordinator> {
   #hasLed = false
 
   /** Starts as a follower. @param subject names the coordinator in errors and log messages. */
-  protected constructor(options: PartitionOptions, subject: 'group' | 'transaction', loader: Loader<Active>) {
+  protected constructor(
+    options: CoordinatorPartitionOptions,
+    subject: 'group' | 'transaction',
+    loader: Loader<Active>,
+  ) {
     this.#options = options
     this.#subject = subject
     this.#loader = loader

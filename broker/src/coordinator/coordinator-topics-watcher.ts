@@ -76,8 +76,8 @@ export class CoordinatorTopicsWatcher {
     const open = new Map<number, Partition>()
     const assigned = new Set<number>()
     for (const { partition, replicas, target } of partitions) {
-      const isHere = [...replicas, ...(target ?? [])].some((replica) => replica.brokerId === brokerId)
-      if (!isHere) continue
+      const isLocal = [...replicas, ...(target ?? [])].some((replica) => replica.brokerId === brokerId)
+      if (!isLocal) continue
       assigned.add(partition)
       const found = registry.get(name, partition)
       if (!(found instanceof StratalogError)) open.set(partition, found)
@@ -93,16 +93,16 @@ export class CoordinatorTopicsWatcher {
     const topics = [topicsByName.get(OFFSETS_TOPIC), topicsByName.get(TRANSACTIONS_TOPIC)]
     const brokers = [...cluster.liveness().values()]
     const eligible = brokers.filter((broker) => broker.isUp && takesReplicas(broker))
-    const lacking = topics.filter((topic) => topic !== undefined && lacksReplicas(topic, eligible.length))
-    if (lacking.length === 0) return
+    const underReplicated = topics.filter((topic) => topic !== undefined && lacksReplicas(topic, eligible.length))
+    if (underReplicated.length === 0) return
     this.#cancelPause = clock.schedule(REQUEST_PAUSE_MS, () => {
       this.#cancelPause = null
       this.#requestReplicas()
     })
-    for (const topic of lacking) {
+    for (const topic of underReplicated) {
       const { name, partitions } = topic!
-      const isOfGroups = name === OFFSETS_TOPIC
-      const request = isOfGroups
+      const isOffsetsTopic = name === OFFSETS_TOPIC
+      const request = isOffsetsTopic
         ? controller.ensureOffsetsTopic(partitions.length)
         : controller.ensureTransactionsTopic()
       request.catch((error: unknown) => {

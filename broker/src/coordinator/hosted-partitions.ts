@@ -1,13 +1,13 @@
 /** The coordinator partitions of one internal topic on this broker, one for each open local replica. */
 import type { Partition } from '../partition/partition.ts'
-import type { CoordinatorPartitionBase, TermCoordinator } from './coordinator-partition.ts'
+import type { CoordinatorPartition, TermCoordinator } from './coordinator-partition.ts'
 
-type Closable<Active extends TermCoordinator> = CoordinatorPartitionBase<Active> & { close(): Promise<void> | void }
+type Closable<Active extends TermCoordinator> = CoordinatorPartition<Active> & { close(): Promise<void> | void }
 
 export class HostedPartitions<Active extends TermCoordinator> {
   readonly #hosted = new Map<number, { readonly replica: Partition; readonly coordinator: Closable<Active> }>()
 
-  get(partition: number): CoordinatorPartitionBase<Active> | undefined {
+  get(partition: number): CoordinatorPartition<Active> | undefined {
     return this.#hosted.get(partition)?.coordinator
   }
 
@@ -23,7 +23,7 @@ export class HostedPartitions<Active extends TermCoordinator> {
   }
 
   /** The numbers of the hosted partitions that match `filter`; by default, all. */
-  partitions(filter: (coordinator: CoordinatorPartitionBase<Active>) => boolean = () => true): number[] {
+  partitions(filter: (coordinator: CoordinatorPartition<Active>) => boolean = () => true): number[] {
     return [...this.#hosted].filter(([, { coordinator }]) => filter(coordinator)).map(([partition]) => partition)
   }
 

@@ -8,7 +8,10 @@ import { encodeRecord } from './consumer-groups/record-codec.ts'
 import { RecordAppender } from './record-appender.ts'
 
 const RECORD: GroupRecord = {
-  ...{ type: 'offset', groupId: 'g', topicId: 'a'.repeat(32), partition: 0 },
+  type: 'offset',
+  groupId: 'g',
+  topicId: 'a'.repeat(32),
+  partition: 0,
   value: { offset: 1, leaderEpoch: -1, metadata: '', committedAtMs: 0 },
 }
 

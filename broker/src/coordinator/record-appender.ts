@@ -1,7 +1,7 @@
 /**
  * Appends records to the log of a coordinator partition and reports when they are committed, for one term.
  *
- * A batch has a fixed cost on every replica, so requests accumulate for at most {@link GATHER_MS_MAX} while one is
+ * A batch has a fixed cost on every replica, so requests accumulate for at most {@link LINGER_MS_MAX} while one is
  * being committed. Clients that have just received a response are likely to send again, so the next batch lingers for
  * half of the last commit's duration to include their requests. With a single caller there is no linger.
  *
@@ -19,8 +19,8 @@ const BATCH_BYTES_MAX = 1024 * 1024
 /** Indivisible records stay in one batch up to this size, which is just below the log's `max.message.bytes`. */
 const INDIVISIBLE_BYTES_MAX = 8 * 1024 * 1024 - 8192
 /** Maximum batches in flight. Several are needed on links where a commit takes longer than the batching delay. */
-const UNDER_WAY_COUNT_MAX = 4
-const GATHER_MS_MAX = 100
+const IN_FLIGHT_COUNT_MAX = 4
+const LINGER_MS_MAX = 100
 const INITIAL_BYTES = 4096
 
 interface OpenBatch {
@@ -120,7 +120,7 @@ export class RecordAppender<Record> {
   }
 
   #maybeFlush(): void {
-    if (this.#open === null || this.#waiting.size >= UNDER_WAY_COUNT_MAX) return
+    if (this.#open === null || this.#waiting.size >= IN_FLIGHT_COUNT_MAX) return
     const isComplete = this.#waiting.size === 0 && this.#open.requestCount >= this.#expectedCount
     const waitMs = this.#dueMs - this.#clock.monotonicMs()
     if (isComplete || waitMs <= 0) this.#flush()
@@ -139,7 +139,7 @@ export class RecordAppender<Record> {
     this.#cancelTimer?.()
     this.#cancelTimer = null
     batch.flushedAtMs = this.#clock.monotonicMs()
-    this.#dueMs = batch.flushedAtMs + GATHER_MS_MAX
+    this.#dueMs = batch.flushedAtMs + LINGER_MS_MAX
     this.#lastCommit = batch.commit
     this.#waiting.add(batch)
     const bytes = batch.builder.buildSync()
@@ -166,10 +166,10 @@ export class RecordAppender<Record> {
 
   #fail(error: unknown): void {
     if (this.#failure !== null) return
-    const named =
+    const failure =
       error instanceof StratalogError ? error : new StratalogError('STORAGE_ERROR', undefined, { cause: error })
-    this.end(named)
-    this.#onFailed(named)
+    this.end(failure)
+    this.#onFailed(failure)
   }
 }
 

@@ -2,34 +2,37 @@
 import type { BrokerImage, MetadataImage, TopicImage } from '../metadata/metadata-image.ts'
 import { type TopicCatalog, type TopicSummary, topicsOf } from './consumer-groups/topic-catalog.ts'
 
-interface Known {
+interface CachedTopic {
   readonly image: TopicImage
-  readonly facts: TopicSummary
+  readonly summary: TopicSummary
 }
 
 export class TopicCatalogBuilder {
-  #known = new Map<string, Known>()
+  #known = new Map<string, CachedTopic>()
   #racks: ReadonlyMap<number, string> = new Map()
 
   /** Must be called with the images in order. */
   of({ topicsById, brokers, metadataOffset }: MetadataImage): TopicCatalog {
     const racks = racksOf(brokers)
     const sameRacks = isSame(racks, this.#racks)
-    const known = new Map<string, Known>()
+    const known = new Map<string, CachedTopic>()
     for (const image of topicsById.values()) {
       const former = this.#known.get(image.topicId)
-      known.set(image.topicId, sameRacks && former?.image === image ? former : { image, facts: factsOf(image, racks) })
+      known.set(
+        image.topicId,
+        sameRacks && former?.image === image ? former : { image, summary: summaryOf(image, racks) },
+      )
     }
     this.#known = known
     this.#racks = racks
     return topicsOf(
       metadataOffset,
-      [...known.values()].map(({ facts }) => facts),
+      [...known.values()].map(({ summary }) => summary),
     )
   }
 }
 
-function factsOf({ name, topicId, partitions }: TopicImage, racks: ReadonlyMap<number, string>): TopicSummary {
+function summaryOf({ name, topicId, partitions }: TopicImage, racks: ReadonlyMap<number, string>): TopicSummary {
   const racksOfPartitions = partitions.map(({ replicas }) => [
     ...new Set(replicas.map(({ brokerId }) => racks.get(brokerId)).filter((rack) => rack !== undefined)),
   ])

@@ -45,9 +45,9 @@ export class Checkpointer {
   #scan: ScanStart
   #writtenEpochVersion: number | null = null
   /** Whether creation of the directory has started. It may be incomplete. */
-  #isFolderBegun: boolean
+  #isDirectoryStarted: boolean
   /** Whether the directory is known to be complete. */
-  #isFolderMade: boolean
+  #isDirectoryCreated: boolean
   /** Whether the directory has a checkpoint, and therefore a segment file to write to. */
   #hasFiles: boolean
 
@@ -67,19 +67,19 @@ export class Checkpointer {
     this.#scan = last?.scan ?? SCAN_ALL
     this.#recoverySequence = inputs.recoveryPointSequence
     if (epochFileIsCurrent) this.#writtenEpochVersion = core.epochs.version
-    this.#isFolderBegun = core.options.isUnwritten !== true
-    this.#isFolderMade = this.#isFolderBegun
+    this.#isDirectoryStarted = core.options.isUnwritten !== true
+    this.#isDirectoryCreated = this.#isDirectoryStarted
     this.#hasFiles = last !== null
   }
 
-  get isFolderBegun(): boolean {
-    return this.#isFolderBegun
+  get isDirectoryStarted(): boolean {
+    return this.#isDirectoryStarted
   }
 
   /** Creates the files that the first write needs. Durable when it resolves. */
-  async makeFiles(): Promise<void> {
+  async createFiles(): Promise<void> {
     if (this.#hasFiles) return
-    await this.#makeFolder()
+    await this.#createDirectory()
     const { openFiles, activeSegment, segments } = this.#core
     await openFiles.create(activeSegment.logPath)
     await this.write(this.#scan, segments, null)
@@ -139,7 +139,7 @@ export class Checkpointer {
    */
   async checkpoint(withSnapshot = true): Promise<void> {
     const core = this.#core
-    if (!this.#hasFiles) return await this.makeFiles()
+    if (!this.#hasFiles) return await this.createFiles()
     await core.activeSegment.persistIndexes()
     if (withSnapshot) await this.#saveSnapshot()
     await this.write(await core.activeSegment.describeScanStart(), core.segments, null)
@@ -172,7 +172,7 @@ export class Checkpointer {
   async write(scan: ScanStart, segments: readonly Segment[], redo: RedoOperation | null): Promise<void> {
     const core = this.#core
     invariant(segments.at(-1)?.baseOffset === scan.segmentBaseOffset, 'the scan segment is not the last')
-    await this.#makeFolder()
+    await this.#createDirectory()
     const isNew = !this.#hasFiles
     if (!isNew) await this.#writeEpochs()
     const checkpoint = encodeLogCheckpoint({
@@ -208,11 +208,11 @@ export class Checkpointer {
     this.#core.openFiles.forget(this.#recoveryPointPath)
   }
 
-  async #makeFolder(): Promise<void> {
-    if (this.#isFolderMade) return
-    this.#isFolderBegun = true
-    await this.#core.options.listener?.makeFolder?.()
-    this.#isFolderMade = true
+  async #createDirectory(): Promise<void> {
+    if (this.#isDirectoryCreated) return
+    this.#isDirectoryStarted = true
+    await this.#core.options.listener?.createDirectory?.()
+    this.#isDirectoryCreated = true
   }
 
   async #saveSnapshot(): Promise<void> {

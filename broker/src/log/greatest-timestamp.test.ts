@@ -4,7 +4,7 @@ import { toOffset } from '@stratalog/proto'
 import { stampMaxTimestamp } from '@stratalog/proto/records'
 import * as fc from '@stratalog/test-support/fast-check'
 import { dataBatch, leaderChangeBatch } from '../testing/batches.ts'
-import { bench } from '../testing/test-log.ts'
+import { logFixture } from '../testing/test-log.ts'
 
 const batches = fc.array(
   fc.record({ isControl: fc.boolean(), timestamp: fc.nat(5000), recordCount: fc.integer({ min: 1, max: 3 }) }),
@@ -16,7 +16,7 @@ const batches = fc.array(
 
 test('the greatest timestamp is that of a data record below the end, ignoring control batches', async () => {
   const property = fc.asyncProperty(batches, fc.nat(40), async (specs, flushedCount) => {
-    const log = await (await bench()).open({ segmentBytesMax: 1500, indexIntervalBytes: 100 })
+    const log = await (await logFixture()).open({ segmentBytesMax: 1500, indexIntervalBytes: 100 })
     const expected = new Map([[0, -1]])
     let greatest = -1
     for (const [index, { isControl, timestamp, recordCount }] of specs.entries()) {

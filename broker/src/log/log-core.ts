@@ -12,7 +12,7 @@
  */
 import { invariant, type Offset, toLeaderEpoch, toOffset } from '@stratalog/proto'
 import { type BatchHeader, isControl, isTransactional, leaderEpochOf } from '@stratalog/proto/records'
-import { type Clock, pauseOn } from '../runtime/clock.ts'
+import { type Clock, sleepOn } from '../runtime/clock.ts'
 import { type Semaphore, SerialQueue } from '../runtime/semaphore.ts'
 import { type FileSystem, shortageOf } from '../storage/file-system.ts'
 import { ControlRuns } from './control-runs.ts'
@@ -56,14 +56,14 @@ export interface RecoveryReport {
 export interface LogListener {
   onStateChange?(state: LogState): void
   /** Called when a read finds corruption below the flushed end. The replica must stop serving. */
-  onDamage?(error: LogSegmentCorruptError): void
+  onCorruption?(error: LogSegmentCorruptError): void
   onRecovered?(report: RecoveryReport): void
   /** @param writtenEndOffset exclusive end of the data in the page cache. */
   onWritten?(writtenEndOffset: Offset, sizeBytes: number): void
   /** @param flushedEndOffset exclusive end of the durable data. */
   onFlushed?(flushedEndOffset: Offset): void
   /** Durably creates the directory of an unwritten log before the first write. Called again after an error. */
-  makeFolder?(): Promise<void>
+  createDirectory?(): Promise<void>
 }
 
 /** State that is derived from the batches of a log and can be rebuilt from them. */
@@ -175,17 +175,17 @@ export class LogCore {
   }
 
   /** Updates epochs, transactions, control runs and deletion requests for the batch at `at`, the last in the log. */
-  follow(buffer: Buffer, at: number, start: Offset, end: Offset): void {
+  trackBatch(buffer: Buffer, at: number, start: Offset, end: Offset): void {
     this.epochs.assign(toLeaderEpoch(leaderEpochOf(buffer, at)), start)
-    const isOfTransaction = isTransactional(buffer, at)
-    if (isOfTransaction) {
+    const inTransaction = isTransactional(buffer, at)
+    if (inTransaction) {
       this.transactions ??= new LogTransactions()
       // Abort markers stay visible, because Kafka clients need them to move past aborted records.
       if (this.transactions.append(buffer, at) !== null) return
     }
     if (!isControl(buffer, at)) return
     this.controlRuns.add(start, end, this.committedEnd)
-    if (!isOfTransaction) this.deletions.maybeAdd(buffer, at)
+    if (!inTransaction) this.deletions.maybeAdd(buffer, at)
   }
 
   /** `failed` and `closed` are final, except that a failed log can be closed. */
@@ -221,7 +221,7 @@ export class LogCore {
   }
 
   /** Whether the segment still belongs to the log, with its own file. Waits for a running replacement. */
-  async holds(segment: Segment): Promise<boolean> {
+  async containsSegment(segment: Segment): Promise<boolean> {
     if (this.replacing !== null) await this.indexWork.run(async () => undefined)
     return this.segments.includes(segment)
   }
@@ -236,7 +236,7 @@ export class LogCore {
       } catch (cause) {
         if (shortageOf(cause) === null || this.closing) throw cause
         this.setState({ kind: 'disk-full', error: new LogDiskFullError(this.directory, cause) })
-        await pauseOn(this.options.clock, this.config.diskFullRetryMs)
+        await sleepOn(this.options.clock, this.config.diskFullRetryMs)
       }
     }
   }

@@ -104,7 +104,7 @@ export class LogReader {
       const end = toOffset(Math.min(endOffset, readableEnd))
       const query: Query = { ...options, from, endOffset: end, maxBytes, enoughBytes }
       if (from >= query.endOffset) return new ReadResult([], from)
-      core.tail.spare()
+      core.tail.deferEviction()
       const cached = core.tail.read(from, query.endOffset, maxBytes, enoughBytes)
       if (cached !== null) {
         // Cached batches need admission too, because a response keeps them in memory after the cache has evicted them.
@@ -207,24 +207,24 @@ export class LogReader {
     const segment = core.segments[core.segmentIndexAt(query.from)]!
     // Records that compaction has removed meanwhile must not be returned, although the old file is still open.
     const isReplaced = (): boolean => core.replacementCount !== replacementCount && !core.segments.includes(segment)
-    const overtaken = (): boolean =>
+    const isStale = (): boolean =>
       core.truncationCount !== truncationCount || query.from < core.logStartOffset || isReplaced()
     try {
       const bytes = await core.openFiles.using(segment.logPath, (file) => this.#readSegment(file, segment, query))
-      if (overtaken()) return null
+      if (isStale()) return null
       return resultOf(bytes === null ? [] : [bytes], query.from)
     } catch (error) {
-      if (overtaken() || !(await core.holds(segment))) return null
-      throw this.#damage(error, segment, query.from)
+      if (isStale() || !(await core.containsSegment(segment))) return null
+      throw this.#reportCorruption(error, segment, query.from)
     }
   }
 
-  #damage(error: unknown, segment: Segment, offset: Offset): unknown {
+  #reportCorruption(error: unknown, segment: Segment, offset: Offset): unknown {
     const missing = fileErrorCode(error) === 'ENOENT'
     if (!missing && !(error instanceof LogSegmentCorruptError)) return error
-    const damage = missing ? new LogSegmentCorruptError(segment.logPath, offset, 0, 'the file is missing') : error
-    this.#core.options.listener?.onDamage?.(damage as LogSegmentCorruptError)
-    return damage
+    const corruption = missing ? new LogSegmentCorruptError(segment.logPath, offset, 0, 'the file is missing') : error
+    this.#core.options.listener?.onCorruption?.(corruption as LogSegmentCorruptError)
+    return corruption
   }
 
   async #readSegment(file: FileHandle, segment: Segment, query: Query): Promise<Buffer | null> {

@@ -64,7 +64,7 @@ export async function recoverLog(core: LogCore): Promise<RecoveredLog> {
   await fileSystem.syncDirectory(dirname(directory))
   await inputs.snapshots.removeBeyond(0)
   const created = emptyLog(core, inputs.snapshots, inputs.recoveryPointSequence)
-  await created.checkpointer.makeFiles()
+  await created.checkpointer.createFiles()
   return created
 }
 
@@ -144,7 +144,7 @@ class Recovery {
     const { redo, generation } = this.#checkpoint
     if (redo !== null || generation === 0 || this.#namesChanged || this.#isAgeUnknown || this.#hasUnsealed())
       return true
-    return !this.#epochFileMatches() || (await this.#indexesHaveMore())
+    return !this.#epochFileMatches() || (await this.#hasUntrustedIndexEntries())
   }
 
   #epochFileMatches(): boolean {
@@ -226,7 +226,7 @@ class Recovery {
     const core = this.#core
     const { scan } = this.#checkpoint
     let segment = Segment.trusted(core.directory, scan, core.openFiles, core.options.clock.nowMs())
-    this.#takeTimes(segment)
+    this.#restoreTimes(segment)
     if (!this.#logBases.includes(scan.segmentBaseOffset)) await this.#createScanSegment(segment)
     for (;;) {
       core.segments.push(segment)
@@ -269,7 +269,7 @@ class Recovery {
     if (core.options.dropUnflushed === true && baseOffset >= this.#inputs.flushedEndOffset) return 'its sync has failed'
     const fault = batchFault(buffer, at, sizeBytes, baseOffset, core.epochs.latestEpoch)
     if (fault !== null) return fault
-    core.follow(buffer, at, baseOffset, toOffset(lastOffsetOf(buffer, at) + 1))
+    core.trackBatch(buffer, at, baseOffset, toOffset(lastOffsetOf(buffer, at) + 1))
     if (baseOffset >= this.#inputs.flushedEndOffset && !this.#unsyncedFrom.has(segment.baseOffset)) {
       this.#unsyncedFrom.set(segment.baseOffset, segment.sizeBytes)
     }
@@ -280,7 +280,7 @@ class Recovery {
   }
 
   /** Sets the scan segment's times from the last flush, if it had batches then. */
-  #takeTimes(segment: Segment): void {
+  #restoreTimes(segment: Segment): void {
     const { recoveryPoint } = this.#inputs
     if (recoveryPoint === null || recoveryPoint.times === null) return
     if (recoveryPoint.flushedEndOffset <= segment.baseOffset) return
@@ -337,7 +337,7 @@ class Recovery {
   }
 
   /** Whether the active segment's index files have untrusted entries. */
-  async #indexesHaveMore(): Promise<boolean> {
+  async #hasUntrustedIndexEntries(): Promise<boolean> {
     const { fileSystem, activeSegment } = this.#core
     const { offsetIndex, timeIndex, abortedIndex } = activeSegment
     for (const { path, persistedBytes } of [offsetIndex, timeIndex, ...(abortedIndex === null ? [] : [abortedIndex])]) {

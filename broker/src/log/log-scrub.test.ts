@@ -35,7 +35,7 @@ class Scrubbed {
       flusher: new Semaphore(8),
       openFiles: new OpenFileCache({ fileSystem }),
       clock: { nowMs: () => 1000, schedule: () => () => undefined },
-      listener: { onDamage: ({ offset, reason }) => self.damages.push(`${offset}: ${reason}`) },
+      listener: { onCorruption: ({ offset, reason }) => self.damages.push(`${offset}: ${reason}`) },
     })
     return self
   }

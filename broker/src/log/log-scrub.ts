@@ -56,19 +56,19 @@ export async function scrubLog(core: LogCore, from: ScrubCursor | null, buffer: 
   // During a truncation the last segment does not match its files.
   if (core.truncatingTo !== null) await core.steps.run(async () => undefined)
   if (isClosed(core)) throw core.stateError()!
-  const cursor = from === null ? startOf(core, core.segments[0]!) : placeOf(core, from)
+  const cursor = from === null ? startOf(core, core.segments[0]!) : validCursor(core, from)
   if (cursor === null) return SCRUB_ENDED
-  let damage: LogSegmentCorruptError | null = null
+  let corruption: LogSegmentCorruptError | null = null
   for (let count = 0; count < ATTEMPT_COUNT; count++) {
     const outcome = await attempt(core, cursor, buffer)
     if (!(outcome instanceof LogSegmentCorruptError)) return outcome
     if (core.replacing !== null) await core.indexWork.run(async () => undefined)
     // The data was truncated, deleted or compacted meanwhile, or the log was closed.
-    if (placeOf(core, cursor) !== cursor || isClosed(core)) return { readBytes: 0, next: cursor }
-    damage = outcome
+    if (validCursor(core, cursor) !== cursor || isClosed(core)) return { readBytes: 0, next: cursor }
+    corruption = outcome
   }
-  core.options.listener?.onDamage?.(damage!)
-  throw damage!
+  core.options.listener?.onCorruption?.(corruption!)
+  throw corruption!
 }
 
 function isClosed({ state }: LogCore): boolean {
@@ -76,7 +76,7 @@ function isClosed({ state }: LogCore): boolean {
 }
 
 /** Returns the cursor if it is still valid, else the position to continue from; null at the end of the log. */
-function placeOf(core: LogCore, cursor: ScrubCursor): ScrubCursor | null {
+function validCursor(core: LogCore, cursor: ScrubCursor): ScrubCursor | null {
   const segment = core.segments.find((each) => each.baseOffset >= cursor.segmentBaseOffset)
   if (segment === undefined) return null
   const isSame = segment.baseOffset === cursor.segmentBaseOffset && segment.revision === cursor.revision
@@ -137,7 +137,7 @@ class SegmentScrub {
       const sizeBytes = this.#sizeAt(at)
       if (sizeBytes > filled - at) break
       const fault = batchFault(this.#buffer, at, sizeBytes, this.#offset, this.#epoch())
-      if (fault !== null) throw this.#damage(fault)
+      if (fault !== null) throw this.#corruption(fault)
       this.#advance(at, sizeBytes)
       at += sizeBytes
     }
@@ -148,31 +148,31 @@ class SegmentScrub {
 
   async #fill(file: FileHandle): Promise<number> {
     const wanted = Math.min(this.#buffer.length, this.#limit - this.#position)
-    if (wanted <= 0) throw this.#damage(`the segment ends before offset ${this.#end}`)
+    if (wanted <= 0) throw this.#corruption(`the segment ends before offset ${this.#end}`)
     const readBytes = await file.read(this.#buffer.subarray(0, wanted), this.#position)
     this.#readBytes += readBytes
-    if (readBytes < wanted) throw this.#damage(`the file ends at byte ${this.#position + readBytes}`)
+    if (readBytes < wanted) throw this.#corruption(`the file ends at byte ${this.#position + readBytes}`)
     return wanted
   }
 
   /** Verifies a batch that is larger than the buffer, computing its CRC incrementally. */
   async #checkLarge(file: FileHandle, filled: number): Promise<void> {
-    if (filled < RECORD_BATCH_OVERHEAD_BYTES) throw this.#damage(`${filled} bytes are too few for a batch header`)
+    if (filled < RECORD_BATCH_OVERHEAD_BYTES) throw this.#corruption(`${filled} bytes are too few for a batch header`)
     const buffer = this.#buffer
     const sizeBytes = this.#sizeAt(0)
-    const place = placeFault(buffer, 0, this.#offset, this.#epoch())
-    if (place !== null) throw this.#damage(place)
+    const headerFault = placeFault(buffer, 0, this.#offset, this.#epoch())
+    if (headerFault !== null) throw this.#corruption(headerFault)
     const header = Buffer.from(buffer.subarray(0, RECORD_BATCH_OVERHEAD_BYTES))
     let crc = crc32c(buffer, ATTRIBUTES_POSITION, filled)
     for (let done = filled; done < sizeBytes; ) {
       const piece = buffer.subarray(0, Math.min(buffer.length, sizeBytes - done))
       const readBytes = await file.read(piece, this.#position + done)
-      if (readBytes < piece.length) throw this.#damage('the file ends early')
+      if (readBytes < piece.length) throw this.#corruption('the file ends early')
       crc = crc32c(piece, 0, piece.length, crc)
       done += readBytes
       this.#readBytes += readBytes
     }
-    if (crc !== readBatchHeader(header, 0).crc) throw this.#damage('CRC-32C does not match')
+    if (crc !== readBatchHeader(header, 0).crc) throw this.#corruption('CRC-32C does not match')
     header.copy(buffer)
     this.#advance(0, sizeBytes)
   }
@@ -183,11 +183,11 @@ class SegmentScrub {
     try {
       readBatchHeader(this.#buffer, at)
     } catch (error) {
-      throw this.#damage(reasonOf(error))
+      throw this.#corruption(reasonOf(error))
     }
     const sizeBytes = sizeOf(this.#buffer, at)
     if (sizeBytes > restBytes)
-      throw this.#damage(`a batch of ${sizeBytes} bytes runs past the end, only ${restBytes} remain`)
+      throw this.#corruption(`a batch of ${sizeBytes} bytes runs past the end, only ${restBytes} remain`)
     return sizeBytes
   }
 
@@ -196,7 +196,7 @@ class SegmentScrub {
     const epoch = leaderEpochOf(this.#buffer, at)
     // The epoch cache has no entries below the log start, which may lie in the middle of a segment.
     const isKnown = this.#offset >= this.#core.logStartOffset
-    if (isKnown && epoch !== this.#epoch()) throw this.#damage(`leader epoch is ${epoch}, not ${this.#epoch()}`)
+    if (isKnown && epoch !== this.#epoch()) throw this.#corruption(`leader epoch is ${epoch}, not ${this.#epoch()}`)
     this.#offset = lastOffsetOf(this.#buffer, at) + 1
     this.#position += sizeBytes
   }
@@ -209,7 +209,7 @@ class SegmentScrub {
     if (this.#offset >= this.#flushedEnd) return null
     const { baseOffset, sealedAtMs, revision } = this.#segment
     const isRead = this.#position >= this.#limit
-    if (isRead && this.#offset !== this.#end) throw this.#damage(`the segment ends before offset ${this.#end}`)
+    if (isRead && this.#offset !== this.#end) throw this.#corruption(`the segment ends before offset ${this.#end}`)
     const truncationCount = this.#truncationCount
     // After a sealed segment the scrub moves to the next one. In the active segment it continues at the same position.
     if (isRead && sealedAtMs !== null) {
@@ -218,7 +218,7 @@ class SegmentScrub {
     return { segmentBaseOffset: baseOffset, offset: this.#offset, position: this.#position, truncationCount, revision }
   }
 
-  #damage(reason: string): LogSegmentCorruptError {
+  #corruption(reason: string): LogSegmentCorruptError {
     return new LogSegmentCorruptError(this.#segment.logPath, toOffset(this.#offset), this.#position, reason)
   }
 }

@@ -28,7 +28,7 @@ export class LogTrimming {
    * Executes the deletion requests below `committedEnd`, up to which the log is committed and flushed. Records them in
    * the checkpoint and deletes their segments. Durable when it resolves.
    */
-  carryOutDeletions(committedEnd: Offset): Promise<RetentionResult> {
+  executeDeletions(committedEnd: Offset): Promise<RetentionResult> {
     const core = this.#core
     return core.steps.run(async () => {
       core.assertReadable()
@@ -57,7 +57,7 @@ export class LogTrimming {
         : retentionStart(core.segments, core.config, nowMs, expirableEnd, leaderStart)
       const { firstAppendMs } = core.activeSegment
       const tooOld = firstAppendMs !== null && nowMs - firstAppendMs >= core.config.segmentMaxAgeMs
-      if (tooOld || start === core.writtenEndOffset) await this.#rollIfRoom()
+      if (tooOld || start === core.writtenEndOffset) await this.#rollUnlessDiskFull()
       return this.#deleteTo(toOffset(Math.min(start ?? core.logStartOffset, core.activeSegment.baseOffset)))
     })
   }
@@ -71,7 +71,7 @@ export class LogTrimming {
   }
 
   /** Rolls unless the disk is full. In that case the active segment stays until older ones are deleted. */
-  async #rollIfRoom(): Promise<void> {
+  async #rollUnlessDiskFull(): Promise<void> {
     if (this.#core.state.kind !== 'open') return
     try {
       await this.#writer.roll()

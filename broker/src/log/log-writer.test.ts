@@ -3,11 +3,11 @@ import { test } from 'node:test'
 import { toOffset } from '@stratalog/proto'
 import { keyedBatch } from '../testing/batches.ts'
 import { COMPACTION_CONFIG } from '../testing/compacted-log.ts'
-import { appendBatches, bench, code, LOG_FILE, settle } from '../testing/test-log.ts'
+import { appendBatches, code, LOG_FILE, logFixture, settle } from '../testing/test-log.ts'
 import { InlineCompactionEngine } from './compaction/compaction-work.ts'
 
 test('flushes that are requested during a sync share the next write and sync', async () => {
-  const { fileSystem, open } = await bench()
+  const { fileSystem, open } = await logFixture()
   const log = await open()
   const release = fileSystem.holdSyncs()
   appendBatches(log, 1)
@@ -28,7 +28,7 @@ test('flushes that are requested during a sync share the next write and sync', a
 })
 
 test('a failed sync fails the log permanently: nothing is acknowledged, no sync is repeated', async () => {
-  const { fileSystem, open, states } = await bench()
+  const { fileSystem, open, states } = await logFixture()
   const log = await open()
   appendBatches(log, 2)
   await log.flush()
@@ -47,7 +47,7 @@ test('a failed sync fails the log permanently: nothing is acknowledged, no sync 
 })
 
 test('after a failed sync, recovery rewrites the batches before it treats them as durable', async () => {
-  const self = await bench()
+  const self = await logFixture()
   const { open } = self
   const log = await open()
   appendBatches(log, 2)
@@ -63,7 +63,7 @@ test('after a failed sync, recovery rewrites the batches before it treats them a
 })
 
 test('batches that a start has scanned count as durable: the next start reports their loss', async () => {
-  const self = await bench()
+  const self = await logFixture()
   const { open } = self
   const log = await open()
   appendBatches(log, 2)
@@ -82,7 +82,7 @@ test('batches that a start has scanned count as durable: the next start reports 
 })
 
 test('a large group is written during the sync of the previous one, and synced next', async () => {
-  const { fileSystem, open } = await bench()
+  const { fileSystem, open } = await logFixture()
   const log = await open({ inlineWriteBytesMax: 100 })
   const release = fileSystem.holdSyncs()
   appendBatches(log, 1)
@@ -107,7 +107,7 @@ test('a large group is written during the sync of the previous one, and synced n
 })
 
 test('a sync that fails during a write fails the log; the write is not acknowledged', async () => {
-  const { fileSystem, open, states } = await bench()
+  const { fileSystem, open, states } = await logFixture()
   const log = await open({ inlineWriteBytesMax: 100 })
   const release = fileSystem.holdSyncs()
   fileSystem.failNextDatasync()
@@ -124,7 +124,7 @@ test('a sync that fails during a write fails the log; the write is not acknowled
 })
 
 test('if the disk fills up during a sync, synced batches are acknowledged and the rest wait for space', async () => {
-  const { fileSystem, open, states, runTimers } = await bench()
+  const { fileSystem, open, states, runTimers } = await logFixture()
   const log = await open({ inlineWriteBytesMax: 100 })
   const release = fileSystem.holdSyncs()
   appendBatches(log, 1)
@@ -148,7 +148,7 @@ test('if the disk fills up during a sync, synced batches are acknowledged and th
 })
 
 test('on a full disk appends fail, pending batches wait, and the log resumes when a write works', async () => {
-  const { fileSystem, open, states, runTimers } = await bench()
+  const { fileSystem, open, states, runTimers } = await logFixture()
   const log = await open()
   appendBatches(log, 3)
   await log.flush()
@@ -175,7 +175,7 @@ test('on a full disk appends fail, pending batches wait, and the log resumes whe
 })
 
 test('a flush that waits for disk space completes, even if compaction was the first to find free space', async () => {
-  const { fileSystem, open, states, runTimers } = await bench()
+  const { fileSystem, open, states, runTimers } = await logFixture()
   const log = await open({ segmentBytesMax: 600 })
   const push = (): void => {
     log.append([keyedBatch({ baseOffset: log.logEndOffset, records: [{ key: 'k', value: '.'.repeat(200) }] })])
@@ -205,7 +205,7 @@ test('a flush that waits for disk space completes, even if compaction was the fi
 })
 
 test('a close on a full disk drops pending batches, and no acknowledged ones', async () => {
-  const { fileSystem, open } = await bench()
+  const { fileSystem, open } = await logFixture()
   const log = await open()
   appendBatches(log, 3)
   await log.flush()

@@ -210,8 +210,8 @@ export class LogWriter {
       await this.#sync()
       await this.#roll()
     }
-    if (core.activeSegment.sizeBytes === 0) await this.#checkpointer.makeFiles()
-    const { group, sizeBytes } = this.#gather()
+    if (core.activeSegment.sizeBytes === 0) await this.#checkpointer.createFiles()
+    const { group, sizeBytes } = this.#nextGroup()
     const active = core.activeSegment
     this.#activeLease ??= await core.openFiles.acquire(active.logPath)
     const { file } = this.#activeLease
@@ -250,15 +250,15 @@ export class LogWriter {
   }
 
   /** The next pending batches, as many as fit a group and the active segment, at least one. */
-  #gather(): { group: Buffer[]; sizeBytes: number } {
+  #nextGroup(): { group: Buffer[]; sizeBytes: number } {
     const { activeSegment, config, tail } = this.#core
-    const roomBytes = Math.min(config.groupBytesMax, config.segmentBytesMax - activeSegment.sizeBytes)
+    const availableBytes = Math.min(config.groupBytesMax, config.segmentBytesMax - activeSegment.sizeBytes)
     const group: Buffer[] = []
     let sizeBytes = 0
     for (let batch = tail.pendingAt(0); batch !== undefined; batch = tail.pendingAt(group.length)) {
       if (
         group.length > 0 &&
-        (sizeBytes + batch.length > roomBytes || !activeSegment.canHold(lastOffsetOf(batch, 0)))
+        (sizeBytes + batch.length > availableBytes || !activeSegment.canHold(lastOffsetOf(batch, 0)))
       ) {
         break
       }

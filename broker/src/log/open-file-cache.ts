@@ -103,9 +103,9 @@ export class OpenFileCache {
   }
 
   /** As {@link forget}, for all files and indexes of a directory, because another directory may take its name. */
-  forgetFolder(directory: string): void {
+  forgetDirectory(directory: string): void {
     for (const path of [...this.#entries.keys()]) if (dirname(path) === directory) this.forget(path)
-    this.indexes.forgetFolder(directory)
+    this.indexes.forgetDirectory(directory)
   }
 
   /** Closes all files without a lease, to free file handles. */
@@ -224,7 +224,7 @@ class IndexCache {
   }
 
   /** As {@link forget}, for all files of a directory. */
-  forgetFolder(directory: string): void {
+  forgetDirectory(directory: string): void {
     this.#forgetCount++
     for (const path of [...this.#files.keys()]) if (dirname(path) === directory) this.#drop(path)
   }

@@ -9,7 +9,7 @@ import { Semaphore } from '../runtime/semaphore.ts'
 import { NodeFileSystem } from '../storage/node-file-system.ts'
 import { dataBatch, leaderChangeBatch, markerBatch } from '../testing/batches.ts'
 import { readAll } from '../testing/log-model.ts'
-import { appendBatches, bench, code, DIRECTORY, LOG_FILE, settle } from '../testing/test-log.ts'
+import { appendBatches, code, DIRECTORY, LOG_FILE, logFixture, settle } from '../testing/test-log.ts'
 import { DEFAULT_LOG_CONFIG } from './log-config.ts'
 import type { PartitionLogOptions } from './log-core.ts'
 import { LogError } from './log-errors.ts'
@@ -53,7 +53,7 @@ test('open, append, flush, read, close, open again on the real file system', asy
 })
 
 test('a sync that ends after a truncation does not acknowledge batches appended since', async () => {
-  const { fileSystem, open } = await bench()
+  const { fileSystem, open } = await logFixture()
   const log = await open()
   appendBatches(log, 4)
   await log.flush()
@@ -78,7 +78,7 @@ test('a sync that ends after a truncation does not acknowledge batches appended 
 })
 
 test('after a crash an interrupted truncation is complete or has not happened', async () => {
-  const subject = await bench()
+  const subject = await logFixture()
   const log = await subject.open({ segmentBytesMax: 600 })
   appendBatches(log, 30)
   await log.close()
@@ -98,7 +98,7 @@ test('after a crash an interrupted truncation is complete or has not happened', 
 })
 
 test('after a crash during a truncation it is still known which transactions were aborted', async () => {
-  const subject = await bench()
+  const subject = await logFixture()
   const log = await subject.open()
   log.append([dataBatch({ baseOffset: 0, producerId: 7, transactional: true })])
   log.append([markerBatch({ baseOffset: 1, epoch: 1, producerId: 7, isCommit: false, firstOffset: 0 })])
@@ -120,7 +120,7 @@ test('after a crash during a truncation it is still known which transactions wer
 })
 
 test('a truncation of pending batches changes no file', async () => {
-  const { fileSystem, open } = await bench()
+  const { fileSystem, open } = await logFixture()
   const log = await open()
   appendBatches(log, 2)
   await log.flush()
@@ -132,7 +132,7 @@ test('a truncation of pending batches changes no file', async () => {
 })
 
 test('a flush below a truncation stays valid', async () => {
-  const { open } = await bench()
+  const { open } = await logFixture()
   const log = await open()
   appendBatches(log, 3)
   const flushed = log.flush()
@@ -142,7 +142,7 @@ test('a flush below a truncation stays valid', async () => {
 })
 
 test('reads: whole batches from the one that holds the offset, never the end offset, within the bytes', async () => {
-  const { open } = await bench()
+  const { open } = await logFixture()
   const log = await open({ segmentBytesMax: 2_000, indexIntervalBytes: 200 })
   const batches: Buffer[] = []
   for (let index = 0; index < 40; index++) {
@@ -166,7 +166,7 @@ test('reads: whole batches from the one that holds the offset, never the end off
 })
 
 test('a read from a file includes its last batch if that fits', async () => {
-  const { open } = await bench()
+  const { open } = await logFixture()
   const log = await open({ indexIntervalBytes: 200 })
   const batches = appendBatches(log, 8, 500)
   await log.flush()
@@ -180,7 +180,7 @@ for (const [source, valueBytes] of [
   ['a file with an index entry for some batches', 10],
 ] as const) {
   test(`a read from ${source} ends with the batch that makes it enough, within its limit`, async () => {
-    const { open } = await bench()
+    const { open } = await logFixture()
     const log = await open({ indexIntervalBytes: 200 })
     const batches = appendBatches(log, 20, valueBytes)
     await log.flush()
@@ -203,7 +203,7 @@ for (const [source, valueBytes] of [
 }
 
 test('after a restart reads from files return the same batches', async () => {
-  const { open } = await bench()
+  const { open } = await logFixture()
   const config = { segmentBytesMax: 2_000, indexIntervalBytes: 200, checkpointIntervalBytes: 1_000 }
   const log = await open(config)
   const batches = appendBatches(log, 60, 100)
@@ -220,7 +220,7 @@ test('after a restart reads from files return the same batches', async () => {
 })
 
 test('offsetForTimestamp finds the first data record, across segments, disorder and control batches', async () => {
-  const { open } = await bench()
+  const { open } = await logFixture()
   const config = { segmentBytesMax: 1_500, indexIntervalBytes: 100 }
   const log = await open(config)
   log.append([leaderChangeBatch(0, 1)])
@@ -243,7 +243,7 @@ test('offsetForTimestamp finds the first data record, across segments, disorder 
 })
 
 test('the visible end does not count control batches, also after a restart', async () => {
-  const { open } = await bench()
+  const { open } = await logFixture()
   const log = await open()
   log.append([leaderChangeBatch(0, 1)])
   assert.equal(log.visibleEnd(toOffset(1)), 0)
@@ -262,7 +262,7 @@ test('the visible end does not count control batches, also after a restart', asy
 })
 
 test('retention by age and size takes whole segments, none above the high watermark', async () => {
-  const test = await bench()
+  const test = await logFixture()
   const config = { segmentBytesMax: 600, retentionMs: 500, retentionBytes: -1 }
   const log = await test.open(config)
   for (test.nowMs = 1_000; test.nowMs < 1_020; test.nowMs++) {
@@ -296,7 +296,7 @@ test('retention by age and size takes whole segments, none above the high waterm
 })
 
 test('a segment rolls by age, on append and on retention', async () => {
-  const test = await bench()
+  const test = await logFixture()
   const log = await test.open({ segmentMaxAgeMs: 100, retentionMs: -1 })
   appendBatches(log, 1)
   await log.flush()
@@ -309,7 +309,7 @@ test('a segment rolls by age, on append and on retention', async () => {
 })
 
 test('a batch larger than a segment has a segment of its own', async () => {
-  const { open } = await bench()
+  const { open } = await logFixture()
   const log = await open({ segmentBytesMax: 300, groupBytesMax: 200 })
   const batches = [...appendBatches(log, 2), ...appendBatches(log, 1, 5_000), ...appendBatches(log, 1)]
   await log.flush()
@@ -321,7 +321,7 @@ test('a batch larger than a segment has a segment of its own', async () => {
 })
 
 test('misuse is an invariant violation', async () => {
-  const { open } = await bench()
+  const { open } = await logFixture()
   const log = await open()
   appendBatches(log, 2)
   assert.throws(() => log.append([dataBatch({ baseOffset: 3 })]), { name: 'InvariantError' })
@@ -337,7 +337,7 @@ test('misuse is an invariant violation', async () => {
 })
 
 test('a read that finds corruption reports it to the listener, and other offsets are still served', async () => {
-  const subject = await bench()
+  const subject = await logFixture()
   // With a checkpoint at its end the log is not read at the start.
   const log = await subject.open({ closeWithoutCheckpointBytes: 0 })
   const batches = appendBatches(log, 3)
@@ -345,13 +345,13 @@ test('a read that finds corruption reports it to the listener, and other offsets
   subject.fileSystem.flipBit(LOG_FILE, batches[0]!.length + 80)
   const again = await subject.open()
   assert.equal(await code(again.read(toOffset(1), toOffset(3), 1e6)), 'LOG_SEGMENT_CORRUPT')
-  assert.deepEqual(subject.damages, ['CRC-32C does not match'])
+  assert.deepEqual(subject.corruptions, ['CRC-32C does not match'])
   assert.deepEqual((await again.read(toOffset(0), toOffset(1), 1e6)).bytes, batches[0])
   assert.deepEqual((await again.read(toOffset(2), toOffset(3), 1e6)).bytes, batches[2])
 })
 
 test('calls of a closed log fail with LOG_CLOSED', async () => {
-  const { open } = await bench()
+  const { open } = await logFixture()
   const log = await open()
   appendBatches(log, 1)
   await log.close()
@@ -362,7 +362,7 @@ test('calls of a closed log fail with LOG_CLOSED', async () => {
 })
 
 test('a log that could not be opened leaves no open file behind for a new directory of that name', async () => {
-  const { fileSystem, open } = await bench()
+  const { fileSystem, open } = await logFixture()
   const openFiles = new OpenFileCache({ fileSystem })
   const first = await open({}, { openFiles })
   first.append([dataBatch({ baseOffset: 0 })])

@@ -15,8 +15,8 @@ import type { Checkpointer } from './checkpointer.ts'
 import type { CompactionReport, CompactionRound } from './compaction/compaction.ts'
 import { type CompactionConfig, type CompactionPlan, planCompaction } from './compaction/compaction-plan.ts'
 import { CompactionRunner } from './compaction/compaction-runner.ts'
-import { CopyPages } from './copy-pages.ts'
 import type { DeletionRequest } from './deletion-requests.ts'
+import { FollowerPageEviction } from './follower-page-eviction.ts'
 import type { LeaderEpochCache } from './leader-epoch-cache.ts'
 import type { LogConfig } from './log-config.ts'
 import { LogCore, type LogState, type PartitionLogOptions } from './log-core.ts'
@@ -45,7 +45,7 @@ export class PartitionLog {
   readonly #reader: LogReader
   readonly #checkpointer: Checkpointer
   readonly #writer: LogWriter
-  #copyPages: CopyPages | null = null
+  #pageEviction: FollowerPageEviction | null = null
   /** Created by the first compaction round. */
   #compactions: CompactionRunner | null = null
 
@@ -77,7 +77,7 @@ export class PartitionLog {
       return log
     } catch (error) {
       // The caller may rename the directory and create another with its name.
-      options.openFiles.forgetFolder(options.directory)
+      options.openFiles.forgetDirectory(options.directory)
       if (error instanceof LogError || error instanceof InvariantError) throw error
       throw new LogIoError(options.directory, 'open', core.flushedEndOffset, error)
     }
@@ -177,7 +177,7 @@ export class PartitionLog {
       invariant(baseOffset === core.logEndOffset, () => `append at ${baseOffset}, the log ends at ${core.logEndOffset}`)
       invariant(sizeOf(batch, 0) === batch.length, () => `a buffer of ${batch.length} bytes is not one whole batch`)
       const endOffset = toOffset(lastOffsetOf(batch, 0) + 1)
-      core.follow(batch, 0, core.logEndOffset, endOffset)
+      core.trackBatch(batch, 0, core.logEndOffset, endOffset)
       core.tail.push(batch)
       core.logEndOffset = endOffset
     }
@@ -225,11 +225,11 @@ export class PartitionLog {
   }
 
   /** Called after a follower has written replicated batches, which are rarely read here. */
-  onCopied(): void {
+  onFollowerWrite(): void {
     this.dropUnread()
-    if (!CopyPages.isNeededBy(this.#core)) return
-    this.#copyPages ??= new CopyPages(this.#core)
-    this.#copyPages.advance()
+    if (!FollowerPageEviction.isNeededBy(this.#core)) return
+    this.#pageEviction ??= new FollowerPageEviction(this.#core)
+    this.#pageEviction.advance()
   }
 
   /**
@@ -342,19 +342,19 @@ export class PartitionLog {
 
   /**
    * Hides records below `beforeOffset` from readers, after a deletion request was committed. Changes memory only; see
-   * {@link carryOutDeletions}. @returns whether that changed anything.
+   * {@link executeDeletions}. @returns whether that changed anything.
    */
   deleteRecords(beforeOffset: number): boolean {
     return this.#core.deletions.takeEffect(beforeOffset)
   }
 
-  /** Whether {@link carryOutDeletions} has anything to do. */
+  /** Whether {@link executeDeletions} has anything to do. */
   hasDeletionsDue(committedEnd: Offset): boolean {
     return this.#core.deletions.isDue(committedEnd)
   }
 
-  carryOutDeletions(committedEnd: Offset): Promise<RetentionResult> {
-    return this.#trimming().carryOutDeletions(committedEnd)
+  executeDeletions(committedEnd: Offset): Promise<RetentionResult> {
+    return this.#trimming().executeDeletions(committedEnd)
   }
 
   enforceRetention(
@@ -373,9 +373,9 @@ export class PartitionLog {
 
   /** The additional bytes that retention would delete now with `config`, compared with the current settings. */
   expiringBytes(config: LogConfig, nowMs: number, highWatermark: Offset): number {
-    const { segments, config: present } = this.#core
+    const { segments, config: current } = this.#core
     const expired = expiredBytes(segments, config, nowMs, highWatermark)
-    return Math.max(0, expired - expiredBytes(segments, present, nowMs, highWatermark))
+    return Math.max(0, expired - expiredBytes(segments, current, nowMs, highWatermark))
   }
 
   dependsOnLeader(nowMs: number, highWatermark: Offset): boolean {

@@ -69,7 +69,7 @@ test('a read returns the right batches or fails with LOG_OFFSET_OUT_OF_RANGE whi
     // All reads use files.
     tails: new TailCacheBudget(0),
     clock: { ...SYSTEM_CLOCK, nowMs: () => 1_000 },
-    listener: { onDamage: (error) => damages.push(error) },
+    listener: { onCorruption: (error) => damages.push(error) },
   })
   for (let offset = 0; offset < BATCH_COUNT; offset += 100) {
     log.append(BATCHES.slice(offset, offset + 100))

@@ -89,7 +89,7 @@ export async function segmentPaths(path: string, fileSystem: FileSystem): Promis
   const own = parseSegmentFileName(basename(path))
   if (own !== null && own.kind !== 'snapshot') return [{ path, baseOffset: own.offset, kind: own.kind }]
   const found: SegmentPath[] = []
-  for (const name of await listFolder(path, fileSystem)) {
+  for (const name of await listDirectory(path, fileSystem)) {
     const file = parseSegmentFileName(name)
     if (file === null || file.kind === 'snapshot') continue
     found.push({ path: join(path, name), baseOffset: file.offset, kind: file.kind })
@@ -99,7 +99,7 @@ export async function segmentPaths(path: string, fileSystem: FileSystem): Promis
   return found.sort((left, right) => left.baseOffset - right.baseOffset || order[left.kind] - order[right.kind])
 }
 
-async function listFolder(path: string, fileSystem: FileSystem): Promise<string[]> {
+async function listDirectory(path: string, fileSystem: FileSystem): Promise<string[]> {
   try {
     return await fileSystem.readDirectory(path)
   } catch (error) {
@@ -150,7 +150,7 @@ class LogDump {
   #offset: number
   /** Start of each epoch, ascending. */
   readonly #epochs: EpochEntry[] = []
-  #isFlawless = true
+  #isIntact = true
 
   constructor(file: FileHandle, baseOffset: number, options: LogDumpOptions) {
     this.#file = file
@@ -177,10 +177,10 @@ class LogDump {
         break
       }
       yield { kind: 'corrupt', path, position, sizeBytes, reason: `${reason}; ${evidence}` }
-      this.#isFlawless = false
+      this.#isIntact = false
       this.#offset = corruption?.next?.header.baseOffset ?? this.#offset
     }
-    const reason = this.#isFlawless ? synced.digestFault(this.#epochs, this.#baseOffset, this.#offset) : null
+    const reason = this.#isIntact ? synced.digestFault(this.#epochs, this.#baseOffset, this.#offset) : null
     if (reason !== null) yield { kind: 'corrupt', path, position: 0, sizeBytes: bytes.sizeBytes, reason }
   }
 
@@ -210,7 +210,7 @@ class LogDump {
     const epochBefore = this.#epochs.at(-1)?.epoch
     const headerFault =
       placeFault(buffer, at, this.#offset, epochBefore ?? 0) ?? this.#options.synced.epochFault(baseOffset, leaderEpoch)
-    if (!crcMatches || headerFault !== null) this.#isFlawless = false
+    if (!crcMatches || headerFault !== null) this.#isIntact = false
     else if (leaderEpoch !== epochBefore) {
       this.#epochs.push({ epoch: toLeaderEpoch(leaderEpoch), startOffset: toOffset(baseOffset) })
     }

@@ -126,7 +126,7 @@ export class SegmentRead {
     let done = false
     while (buffer.length - at >= RECORD_BATCH_OVERHEAD_BYTES) {
       const sizeBytes = sizeOf(buffer, at)
-      const lastOffset = this.#checkPlace(buffer, at, position, sizeBytes)
+      const lastOffset = this.#checkPosition(buffer, at, position, sizeBytes)
       if (lastOffset >= from) {
         const takenBytes = first === -1 ? 0 : at - first
         const tooMuch = (takenBytes >= enoughBytes || takenBytes + sizeBytes > maxBytes) && first !== -1
@@ -146,7 +146,7 @@ export class SegmentRead {
   }
 
   /** Checks the fields that locate the batch and its neighbours. @returns its last offset. */
-  #checkPlace(buffer: Buffer, at: number, position: number, sizeBytes: number): number {
+  #checkPosition(buffer: Buffer, at: number, position: number, sizeBytes: number): number {
     const filePosition = position + at
     if (sizeBytes < RECORD_BATCH_OVERHEAD_BYTES || filePosition + sizeBytes > this.#limit) {
       throw this.#corrupt(filePosition, `batch size is ${sizeBytes}`)

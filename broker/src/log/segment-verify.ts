@@ -66,26 +66,26 @@ export async function verifySegment(path: string, options: SegmentVerifyOptions 
   const fileSystem = options.fileSystem ?? new NodeFileSystem()
   const paths = await segmentPaths(path, fileSystem)
   const single = paths.length === 1 && paths[0]!.path === path
-  const folder = single ? dirname(path) : path
-  const synced = await SyncedState.read(folder, fileSystem)
+  const directory = single ? dirname(path) : path
+  const synced = await SyncedState.read(directory, fileSystem)
   const bases = [...new Set(paths.map((file) => file.baseOffset))]
-  const laterBase = single ? await nextBase(folder, bases[0]!, fileSystem) : null
+  const laterBase = single ? await nextBase(directory, bases[0]!, fileSystem) : null
   const segments: SegmentVerdict[] = []
   const epochStarts = new Map<number, number>()
   for (const [index, baseOffset] of bases.entries()) {
     const nextBaseOffset = bases[index + 1] ?? laterBase
-    const options = { fileSystem, folder, baseOffset, nextBaseOffset, synced, epochStarts }
+    const options = { fileSystem, directory, baseOffset, nextBaseOffset, synced, epochStarts }
     segments.push(await new SegmentCheck(options).run())
   }
   const checked = withEpochDigest(segments, synced, epochStarts)
   const problems = checked.flatMap((segment) => segment.problems)
-  if (!single) problems.push(...(await checkEpochFile(fileSystem, folder, segments, epochStarts)))
+  if (!single) problems.push(...(await checkEpochFile(fileSystem, directory, segments, epochStarts)))
   return { sound: problems.length === 0, segments: checked, problems }
 }
 
 /** Base offset of the segment after the one at `baseOffset`; null if that is the last. */
-async function nextBase(folder: string, baseOffset: number, fileSystem: FileSystem): Promise<number | null> {
-  const siblings = await segmentPaths(folder, fileSystem)
+async function nextBase(directory: string, baseOffset: number, fileSystem: FileSystem): Promise<number | null> {
+  const siblings = await segmentPaths(directory, fileSystem)
   return siblings.find((file) => file.baseOffset > baseOffset)?.baseOffset ?? null
 }
 
@@ -109,11 +109,11 @@ function withEpochDigest(
 
 async function checkEpochFile(
   fileSystem: FileSystem,
-  folder: string,
+  directory: string,
   segments: readonly SegmentVerdict[],
   epochStarts: ReadonlyMap<number, number>,
 ): Promise<SegmentProblem[]> {
-  const path = join(folder, LEADER_EPOCH_CHECKPOINT_FILE)
+  const path = join(directory, LEADER_EPOCH_CHECKPOINT_FILE)
   const bytes = await readIfExists(fileSystem, path)
   if (bytes === null) return []
   const entries = decodeEpochCheckpoint(bytes)
@@ -132,7 +132,7 @@ async function checkEpochFile(
 
 interface SegmentCheckOptions {
   readonly fileSystem: FileSystem
-  readonly folder: string
+  readonly directory: string
   readonly baseOffset: number
   /** Null for the last segment. */
   readonly nextBaseOffset: number | null
@@ -143,7 +143,7 @@ interface SegmentCheckOptions {
 
 class SegmentCheck {
   readonly #fileSystem: FileSystem
-  readonly #folder: string
+  readonly #directory: string
   readonly #baseOffset: number
   readonly #nextBaseOffset: number | null
   readonly #isLast: boolean
@@ -152,22 +152,22 @@ class SegmentCheck {
   readonly #path: string
   readonly #problems: SegmentProblem[] = []
   /** Index entries not yet confirmed by the log, by position and by lastOffset. */
-  readonly #wantedPositions = new Map<number, number>()
-  readonly #wantedTimestamps = new Map<number, number>()
+  readonly #unconfirmedPositions = new Map<number, number>()
+  readonly #unconfirmedTimestamps = new Map<number, number>()
   #endOffset: number
   #epoch = 0
   #batchCount = 0
   #recordCount = 0
 
-  constructor({ fileSystem, folder, baseOffset, nextBaseOffset, synced, epochStarts }: SegmentCheckOptions) {
+  constructor({ fileSystem, directory, baseOffset, nextBaseOffset, synced, epochStarts }: SegmentCheckOptions) {
     this.#fileSystem = fileSystem
-    this.#folder = folder
+    this.#directory = directory
     this.#baseOffset = baseOffset
     this.#nextBaseOffset = nextBaseOffset
     this.#isLast = nextBaseOffset === null
     this.#synced = synced
     this.#epochStarts = epochStarts
-    this.#path = segmentFilePath(folder, baseOffset, 'log')
+    this.#path = segmentFilePath(directory, baseOffset, 'log')
     this.#endOffset = baseOffset
     this.#epoch = Math.max(0, ...epochStarts.values())
   }
@@ -231,8 +231,9 @@ class SegmentCheck {
     const epoch = leaderEpochOf(buffer, at)
     if (epoch > this.#epoch || this.#epochStarts.size === 0) this.#epochStarts.set(this.#endOffset, epoch)
     this.#epoch = epoch
-    if (this.#wantedPositions.get(position) === lastOffset) this.#wantedPositions.delete(position)
-    if (this.#wantedTimestamps.get(lastOffset) === maxTimestampOf(buffer, at)) this.#wantedTimestamps.delete(lastOffset)
+    if (this.#unconfirmedPositions.get(position) === lastOffset) this.#unconfirmedPositions.delete(position)
+    if (this.#unconfirmedTimestamps.get(lastOffset) === maxTimestampOf(buffer, at))
+      this.#unconfirmedTimestamps.delete(lastOffset)
     this.#endOffset = lastOffset + 1
     this.#batchCount++
     this.#recordCount += recordCountOf(buffer, at)
@@ -242,12 +243,12 @@ class SegmentCheck {
   async #loadIndexes(): Promise<void> {
     await this.#loadIndex('index', OFFSET_INDEX_ENTRY_BYTES, (bytes, at) => {
       const { lastOffset, position } = readOffsetIndexEntry(bytes, at, this.#baseOffset)
-      this.#wantedPositions.set(position, lastOffset)
+      this.#unconfirmedPositions.set(position, lastOffset)
       return ['offset', lastOffset]
     })
     await this.#loadIndex('timeindex', TIME_INDEX_ENTRY_BYTES, (bytes, at) => {
       const { timestamp, lastOffset } = readTimeIndexEntry(bytes, at, this.#baseOffset)
-      this.#wantedTimestamps.set(lastOffset, timestamp)
+      this.#unconfirmedTimestamps.set(lastOffset, timestamp)
       return ['timestamp', timestamp]
     })
   }
@@ -257,7 +258,7 @@ class SegmentCheck {
     entryBytes: number,
     visit: (bytes: Buffer, at: number) => [field: string, key: number],
   ): Promise<void> {
-    const path = segmentFilePath(this.#folder, this.#baseOffset, kind)
+    const path = segmentFilePath(this.#directory, this.#baseOffset, kind)
     const bytes = (await readIfExists(this.#fileSystem, path)) ?? Buffer.alloc(0)
     const wholeBytes = bytes.length - (bytes.length % entryBytes)
     if (wholeBytes < bytes.length && !this.#isLast) this.#problem(path, wholeBytes, 'the last entry is incomplete')
@@ -271,13 +272,13 @@ class SegmentCheck {
 
   #reportUnconfirmed(): void {
     const name = basename(this.#path)
-    for (const [position, lastOffset] of this.#wantedPositions) {
+    for (const [position, lastOffset] of this.#unconfirmedPositions) {
       const reason = `no batch at byte ${position} of ${name} ends at offset ${lastOffset}`
-      this.#problem(segmentFilePath(this.#folder, this.#baseOffset, 'index'), 0, reason)
+      this.#problem(segmentFilePath(this.#directory, this.#baseOffset, 'index'), 0, reason)
     }
-    for (const [lastOffset, timestamp] of this.#wantedTimestamps) {
+    for (const [lastOffset, timestamp] of this.#unconfirmedTimestamps) {
       const reason = `no batch of ${name} ends at offset ${lastOffset} with timestamp ${timestamp}`
-      this.#problem(segmentFilePath(this.#folder, this.#baseOffset, 'timeindex'), 0, reason)
+      this.#problem(segmentFilePath(this.#directory, this.#baseOffset, 'timeindex'), 0, reason)
     }
   }
 

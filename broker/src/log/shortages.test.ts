@@ -11,7 +11,7 @@ import { Semaphore } from '../runtime/semaphore.ts'
 import { dataBatch } from '../testing/batches.ts'
 import { seededRandom } from '../testing/disk/fake-disk.ts'
 import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
-import { assertHolds, LogModel } from '../testing/log-model.ts'
+import { assertMatchesModel, LogModel } from '../testing/log-model.ts'
 import { DEFAULT_LOG_CONFIG, type LogConfig } from './log-config.ts'
 import { LogError } from './log-errors.ts'
 import { OpenFileCache } from './open-file-cache.ts'
@@ -58,7 +58,7 @@ class Run {
     await this.#heal()
     await this.#log.close()
     await this.#open()
-    await assertHolds(this.#log, this.#model)
+    await assertMatchesModel(this.#log, this.#model)
     await this.#log.close()
   }
 
@@ -97,7 +97,7 @@ class Run {
     this.#disk.fails = null
     const log = this.#log
     await this.#until(() => log.state.kind === 'open' && log.flushedEndOffset === log.logEndOffset, 'the log is synced')
-    await assertHolds(log, this.#model)
+    await assertMatchesModel(log, this.#model)
   }
 
   async #append(): Promise<void> {
@@ -148,7 +148,7 @@ class Run {
     const { logEndOffset } = this.#log
     assert.ok(logEndOffset >= this.#model.acknowledgedEnd, 'an acknowledged batch is lost')
     this.#model.truncateTo(logEndOffset)
-    await assertHolds(this.#log, this.#model)
+    await assertMatchesModel(this.#log, this.#model)
   }
 
   /** Runs an operation that may fail for lack of disk space, or wait for it. */

@@ -113,7 +113,7 @@ test('evictUnread drops written batches unless the log was read recently', () =>
   push(read, 0, 8)
   read.markWritten(8)
   assert.equal(firstRead(read, 0), 8)
-  read.spare()
+  read.deferEviction()
   read.evictUnread()
   assert.equal(firstRead(read, 0), 8)
   // The budget does not count dropped batches: eviction still starts with the oldest.

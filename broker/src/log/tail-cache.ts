@@ -17,8 +17,8 @@ import { lowerBound } from './lower-bound.ts'
 const COMPACT_SLOT_COUNT = 1024
 /** Limit on pending batches that one trim skips. */
 const PENDING_SEEN_MAX = 64
-/** Number of {@link TailCache.evictUnread} calls that are skipped after {@link TailCache.spare}. */
-const SPARED_COUNT = 64
+/** Number of {@link TailCache.evictUnread} calls that are skipped after {@link TailCache.deferEviction}. */
+const DEFERRED_EVICTION_COUNT = 64
 
 /** Limits the batches that all partitions together keep in memory. */
 export class TailCacheBudget {
@@ -90,7 +90,7 @@ export class TailCache {
   #head = 0
   #writtenEnd = 0
   #pendingBytes = 0
-  #sparedCount = 0
+  #deferredEvictionCount = 0
 
   constructor(budget: TailCacheBudget) {
     this.#budget = budget
@@ -165,14 +165,14 @@ export class TailCache {
 
   /** Drops written batches, unless the log was read recently. @param endOffset exclusive; default: all. */
   evictUnread(endOffset?: Offset): void {
-    if (this.#sparedCount > 0) this.#sparedCount--
+    if (this.#deferredEvictionCount > 0) this.#deferredEvictionCount--
     else if (endOffset === undefined) this.#dropFirst(this.#writtenEnd)
     else this.dropBelow(endOffset)
   }
 
   /** Defers eviction, because a reader is active and may continue to the end of the log. */
-  spare(): void {
-    this.#sparedCount = SPARED_COUNT
+  deferEviction(): void {
+    this.#deferredEvictionCount = DEFERRED_EVICTION_COUNT
   }
 
   clear(): void {

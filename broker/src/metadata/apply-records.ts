@@ -86,7 +86,7 @@ function applyRecord(draft: Draft, record: MetadataRecord): void {
   }
   switch (record.type) {
     case 'cluster-founded':
-      found(draft, record)
+      foundCluster(draft, record)
       return
     case 'feature-level-raised':
       invariant(record.featureLevel > draft.featureLevel, 'feature levels only rise')
@@ -134,7 +134,7 @@ function applyRecord(draft: Draft, record: MetadataRecord): void {
       changeSettings(draft, record)
       return
     case 'command-executed':
-      remember(draft, record)
+      recordCommand(draft, record)
       return
   }
 }
@@ -173,7 +173,7 @@ function applyTopicRecord(draft: Draft, record: TopicRecord): void {
   }
 }
 
-function found(draft: Draft, { clusterId, controllers, featureLevel }: RecordOf<'cluster-founded'>): void {
+function foundCluster(draft: Draft, { clusterId, controllers, featureLevel }: RecordOf<'cluster-founded'>): void {
   invariant(draft.clusterId === null, 'the cluster is founded twice')
   Object.assign(draft, draftOf(EMPTY_IMAGE), { clusterId, controllers, featureLevel })
 }
@@ -182,7 +182,7 @@ function register(draft: Draft, record: RecordOf<'broker-registered'>): void {
   const { brokerId, storageLost } = record
   const known = draft.brokers.get(brokerId)
   const generation = known?.metadataGeneration ?? firstMetadataGeneration(draft, brokerId)
-  const metadataGeneration = storageLost ? next(generation) : generation
+  const metadataGeneration = storageLost ? nextGeneration(generation) : generation
   const { type: _, ...registration } = record
   putBroker(draft, {
     ...registration,
@@ -191,7 +191,7 @@ function register(draft: Draft, record: RecordOf<'broker-registered'>): void {
     isDecommissioning: known?.isDecommissioning ?? false,
   })
   if (!storageLost) return
-  draft.controllers = raised(draft.controllers, brokerId)
+  draft.controllers = withNextGeneration(draft.controllers, brokerId)
   for (const topic of draft.topicsById.values()) {
     if (!topic.partitions.some((partition) => replicaOfPartition(partition, brokerId))) continue
     const partitions = topic.partitions.map((partition) =>
@@ -206,10 +206,10 @@ function register(draft: Draft, record: RecordOf<'broker-registered'>): void {
  * of a removed broker with the same id.
  */
 function firstMetadataGeneration(draft: Draft, brokerId: number): number {
-  const seat = replicaOn(draft.controllers, brokerId)
-  if (seat !== undefined) return seat.generation
+  const controller = replicaOn(draft.controllers, brokerId)
+  if (controller !== undefined) return controller.generation
   const removed = draft.removedBrokers.get(brokerId)
-  return removed === undefined ? 0 : next(removed.metadataGeneration)
+  return removed === undefined ? 0 : nextGeneration(removed.metadataGeneration)
 }
 
 function removeBroker(draft: Draft, brokerId: number): void {
@@ -238,23 +238,34 @@ function renewMetadataReplica(draft: Draft, { brokerId, generation }: RecordOf<'
   const broker = brokerOf(draft, brokerId)
   invariant(generation === broker.metadataGeneration + 1, 'generations are consecutive')
   putBroker(draft, { ...broker, metadataGeneration: generation })
-  draft.controllers = raised(draft.controllers, brokerId)
+  draft.controllers = withNextGeneration(draft.controllers, brokerId)
 }
 
 function reassigned(draft: Draft, partition: PartitionImage, target: readonly ReplicaId[]): PartitionImage {
   const stay = [...partition.replicas, ...target]
-  return { ...partition, target, moved: isMovedAtOnce(draft, partition), retiredGeneration: retired(partition, stay) }
+  return {
+    ...partition,
+    target,
+    moved: movedFlagAfterChange(draft, partition),
+    retiredGeneration: retiredGenerationAfter(partition, stay),
+  }
 }
 
 function completed(partition: PartitionImage): PartitionImage {
   const { target } = partition
   invariant(target !== null, 'only a move in progress can complete')
-  return { ...partition, replicas: target, target: null, moved: true, retiredGeneration: retired(partition, target) }
+  return {
+    ...partition,
+    replicas: target,
+    target: null,
+    moved: true,
+    retiredGeneration: retiredGenerationAfter(partition, target),
+  }
 }
 
 function cancelled(partition: PartitionImage): PartitionImage {
   invariant(partition.target !== null, 'only a move in progress can be cancelled')
-  return { ...partition, target: null, retiredGeneration: retired(partition, partition.replicas) }
+  return { ...partition, target: null, retiredGeneration: retiredGenerationAfter(partition, partition.replicas) }
 }
 
 function renewed(
@@ -273,12 +284,12 @@ function renewed(
  * on; otherwise it treats the current `replicas` as the initial voters and could bootstrap the Raft group a second
  * time.
  */
-function isMovedAtOnce({ featureLevel }: Draft, { moved }: PartitionImage): boolean {
+function movedFlagAfterChange({ featureLevel }: Draft, { moved }: PartitionImage): boolean {
   return moved || !featureGate(() => featureLevel).allows('late-first-votes')
 }
 
 /** Returns the highest generation among removed replicas, once only those in `stay` remain. */
-function retired(partition: PartitionImage, stay: readonly ReplicaId[]): number {
+function retiredGenerationAfter(partition: PartitionImage, stay: readonly ReplicaId[]): number {
   const leaving = [...partition.replicas, ...(partition.target ?? [])].filter(
     ({ brokerId, generation }) => !stay.some((other) => other.brokerId === brokerId && other.generation >= generation),
   )
@@ -290,24 +301,24 @@ function withLostReplica(draft: Draft, partition: PartitionImage, brokerId: numb
   const { replicas, target } = partition
   return {
     ...partition,
-    moved: isMovedAtOnce(draft, partition),
-    replicas: raised(replicas, brokerId),
-    target: target === null ? null : raised(target, brokerId),
+    moved: movedFlagAfterChange(draft, partition),
+    replicas: withNextGeneration(replicas, brokerId),
+    target: target === null ? null : withNextGeneration(target, brokerId),
   }
 }
 
-function raised(replicas: readonly ReplicaId[], brokerId: number): readonly ReplicaId[] {
+function withNextGeneration(replicas: readonly ReplicaId[], brokerId: number): readonly ReplicaId[] {
   return replicas.map((replica) =>
-    replica.brokerId === brokerId ? { brokerId, generation: next(replica.generation) } : replica,
+    replica.brokerId === brokerId ? { brokerId, generation: nextGeneration(replica.generation) } : replica,
   )
 }
 
-function next(generation: number): number {
+function nextGeneration(generation: number): number {
   invariant(generation < GENERATION_MAX, 'replica generations are exhausted')
   return generation + 1
 }
 
-function remember(draft: Draft, { commandId, result }: RecordOf<'command-executed'>): void {
+function recordCommand(draft: Draft, { commandId, result }: RecordOf<'command-executed'>): void {
   invariant(!draft.commands.has(commandId), () => `command ${commandId} is executed twice`)
   draft.commands.set(commandId, { serial: draft.commandCount++, commandId, result })
   if (draft.commands.size <= REMEMBERED_COMMAND_COUNT) return
@@ -340,13 +351,13 @@ function putBroker(draft: Draft, broker: BrokerImage): void {
 
 function changePartition(
   draft: Draft,
-  place: { readonly topicId: string; readonly partition: number },
+  partitionName: { readonly topicId: string; readonly partition: number },
   change: (partition: PartitionImage) => PartitionImage,
 ): void {
-  const topic = topicOf(draft, place.topicId)
-  const partition = topic.partitions[place.partition]
-  invariant(partition !== undefined, () => `a record names partition ${topic.name}-${place.partition}`)
-  const partitions = topic.partitions.with(place.partition, change(partition))
+  const topic = topicOf(draft, partitionName.topicId)
+  const partition = topic.partitions[partitionName.partition]
+  invariant(partition !== undefined, () => `a record names partition ${topic.name}-${partitionName.partition}`)
+  const partitions = topic.partitions.with(partitionName.partition, change(partition))
   putTopic(draft, { ...topic, partitions })
 }
 

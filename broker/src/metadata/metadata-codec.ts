@@ -34,7 +34,7 @@ const brokerId = wholeNumber(0, 0xffff)
 const port = wholeNumber(0, 0xffff)
 /** The owner of dynamic settings: one broker, or all. */
 export const settingsOwner: v.Type<number | 'all'> = v.union(brokerId, v.literal('all'))
-const placed = { topicId, partition: count }
+const partitionFields = { topicId, partition: count }
 
 export const replicaSchema: v.Type<PartitionRecord['replicas'][number]> = v.object({
   brokerId,
@@ -104,14 +104,14 @@ const recordSchema: v.Type<MetadataRecord> = v.union(
   v.object({ type: v.literal('broker-drained'), brokerId, drained: v.boolean() }),
   v.object({ type: v.literal('broker-decommissioned'), brokerId, decommissioning: v.boolean() }),
   v.object({ type: v.literal('broker-removed'), brokerId }),
-  v.object({ type: v.literal('partition-reassigned'), ...placed, target: replicas }),
-  v.object({ type: v.literal('reassignment-completed'), ...placed }),
-  v.object({ type: v.literal('reassignment-cancelled'), ...placed }),
-  v.object({ type: v.literal('replica-renewed'), ...placed, brokerId, generation: wholeNumber(0, 0x7fff) }),
+  v.object({ type: v.literal('partition-reassigned'), ...partitionFields, target: replicas }),
+  v.object({ type: v.literal('reassignment-completed'), ...partitionFields }),
+  v.object({ type: v.literal('reassignment-cancelled'), ...partitionFields }),
+  v.object({ type: v.literal('replica-renewed'), ...partitionFields, brokerId, generation: wholeNumber(0, 0x7fff) }),
   v.object({ type: v.literal('balancing-requested') }),
   v.object({ type: v.literal('balancing-completed') }),
   v.object({ type: v.literal('balancing-paused'), paused: v.boolean() }),
-  v.object({ type: v.literal('balancing-excluded'), ...placed }),
+  v.object({ type: v.literal('balancing-excluded'), ...partitionFields }),
   v.object({ type: v.literal('broker-settings-changed'), broker: settingsOwner, set: texts, unset: list(text) }),
   securityRecordSchema,
   v.object({ type: v.literal('command-executed'), commandId: text, result: resultSchema }),

@@ -26,7 +26,7 @@ import { checkFeatureLevel } from './metadata-rows.ts'
 import type { MetadataStore } from './metadata-store.ts'
 
 /** A record to append. Its time and user are stored alongside it and do not affect how it is applied. */
-export interface SignedRecord {
+export interface AttributedRecord {
   readonly value: Buffer
   /** The requesting user; null for internal or unauthenticated changes. */
   readonly user: string | null
@@ -169,7 +169,7 @@ export class MetadataLog implements ReplicatedState {
   }
 
   /** Proposes records as one atomic batch. Only on the leader. @param nowMs since 1970. */
-  append(records: readonly SignedRecord[], nowMs: number): PendingAppend {
+  append(records: readonly AttributedRecord[], nowMs: number): PendingAppend {
     const builder = new RecordBatchBuilder({ codec: 'none' })
     for (const { value, user } of records) {
       const headers = user === null ? [] : [{ key: USER_HEADER, value: Buffer.from(user) }]
@@ -204,7 +204,7 @@ export class MetadataLog implements ReplicatedState {
   }
 
   /** Until there is a subscriber, batches are combined so that a long log takes few synced writes. */
-  get gathersBatches(): boolean {
+  get appliesInBulk(): boolean {
     return this.#subscriber === null
   }
 

@@ -228,8 +228,12 @@ test('property: whatever is decided, replicas are on brokers that exist, each on
         const executed = records.at(-1)!
         assert.equal(executed.type, 'command-executed')
         const context = {
-          ...{ isBrokerUp: () => true, isRunUp: () => false, hasLeader: () => true, comesWithoutStorage: () => false },
-          ...{ featureLevelMaxOf: () => 1, newTopicId: () => hexId(1) },
+          isBrokerUp: () => true,
+          isRunUp: () => false,
+          hasLeader: () => true,
+          comesWithoutStorage: () => false,
+          featureLevelMaxOf: () => 1,
+          newTopicId: () => hexId(1),
         }
         const repeated = decideOnce(image, (executed as { commandId: string }).commandId, { type: 'barrier' }, context)
         assert.deepEqual(repeated, { records: [], result: (executed as { result: object }).result })

@@ -23,7 +23,7 @@ export function awaitAcknowledged(
 ): Promise<void> | null {
   const { group } = parts
   const isDone = (): boolean => group.highWatermark >= acknowledgedEnd
-  if (!group.isAlone || isDone()) return null
+  if (!group.isSoleVoter || isDone()) return null
   const timeoutError = (): StratalogError => new StratalogError('REQUEST_TIMED_OUT')
   const wait = { leaderEpoch: group.leaderEpoch, isDone, timeoutMs: WAIT_MS_MAX, timeoutError }
   return awaitProposal(parts, changes, wait).catch((error: StratalogError) => {

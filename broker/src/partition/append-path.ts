@@ -11,20 +11,21 @@ import { StratalogError } from '@stratalog/proto'
 import { type BatchHeader, stampAppendTime } from '@stratalog/proto/records'
 import type { PartitionConfig } from '../config/partition-config.ts'
 import { canAcceptRecords } from '../replication/disk-space-gate.ts'
-import { InOrder } from '../runtime/in-order.ts'
 import type { Listeners } from '../runtime/listeners.ts'
+import { OrderedResults } from '../runtime/ordered-results.ts'
 import type { Tickable } from '../runtime/tick-loop.ts'
 import { type BatchCheck, type CheckedBatch, checkClientBatch } from './batch-check.ts'
 import { type BatchRules, batchRulesOf, rulesFor } from './batch-rules.ts'
 import { ELECTION_WAIT_MS, ElectionWait } from './election-wait.ts'
 import { NO_TIMEOUT, OffsetWaiters, type ProduceCallback } from './offset-waiters.ts'
-import { refusalError } from './partition-errors.ts'
+import { proposalError } from './partition-errors.ts'
 import type { ReplicaParts } from './partition-types.ts'
 import type { Durability, ProduceOptions, ProduceSuccess } from './produce-outcome.ts'
 import type { ProducerBatch } from './producer-state.ts'
 import { RecompressedBatch } from './recompression.ts'
 
-const NO_ROOM = 'the disks of this partition are nearly full: it rejects writes until disk space is freed'
+const LOW_DISK_SPACE_MESSAGE =
+  'the disks of this partition are nearly full: it rejects writes until disk space is freed'
 
 interface WaitingBatch {
   readonly batch: Buffer
@@ -45,7 +46,7 @@ export class AppendPath implements Tickable {
    * Preserves the order of batches that are validated asynchronously. Batches from trusted encoders have their own
    * queue, because they come from other clients.
    */
-  readonly #checked = { trusted: new InOrder(), foreign: new InOrder() }
+  readonly #checked = { trusted: new OrderedResults(), foreign: new OrderedResults() }
   readonly #election: ElectionWait<WaitingBatch>
   /** End of the last batch with `acks=leader`. */
   #leaderAcksEnd = 0
@@ -54,7 +55,7 @@ export class AppendPath implements Tickable {
   constructor(parts: ReplicaParts, changes: Listeners, config: PartitionConfig) {
     this.#parts = parts
     this.#election = new ElectionWait(parts, changes, ({ batch, checked, options, done }) => {
-      this.#pass(batch, checked, options, done)
+      this.#appendInOrder(batch, checked, options, done)
     })
     this.#config = config
     this.#rules = batchRulesOf(config, parts.context.features, parts.context.ticks.clock)
@@ -89,12 +90,12 @@ export class AppendPath implements Tickable {
    */
   produce(batch: Buffer, options: ProduceOptions, done: ProduceCallback): void {
     const { isEncoderTrusted = false, awaitsElection = false, timeoutMs } = options
-    const waits = this.#election.holds(awaitsElection && timeoutMs > ELECTION_WAIT_MS)
+    const waits = this.#election.mustWait(awaitsElection && timeoutMs > ELECTION_WAIT_MS)
     const unavailable = waits ? null : this.#parts.errors.current()
     const rules = rulesFor(this.#rules, options)
     const checked = unavailable ?? checkClientBatch(batch, rules, this.#parts, isEncoderTrusted)
     if (waits) this.#election.add({ batch, checked, options, done })
-    else this.#pass(batch, checked, options, done)
+    else this.#appendInOrder(batch, checked, options, done)
   }
 
   /**
@@ -116,12 +117,12 @@ export class AppendPath implements Tickable {
     })
   }
 
-  #pass(batch: Buffer, checked: BatchCheck, options: ProduceOptions, done: ProduceCallback): void {
+  #appendInOrder(batch: Buffer, checked: BatchCheck, options: ProduceOptions, done: ProduceCallback): void {
     const order = this.#checked[options.isEncoderTrusted === true ? 'trusted' : 'foreign']
-    order.pass<CheckedBatch | RecompressedBatch>(checked, (result) => {
-      if (!(result instanceof RecompressedBatch)) this.#appendOrRefuse(batch, result, options, done)
+    order.deliver<CheckedBatch | RecompressedBatch>(checked, (result) => {
+      if (!(result instanceof RecompressedBatch)) this.#appendOrReject(batch, result, options, done)
       else {
-        this.#appendOrRefuse(result.batch, result.header, options, (outcome) => {
+        this.#appendOrReject(result.batch, result.header, options, (outcome) => {
           result.release()
           done(outcome)
         })
@@ -129,25 +130,25 @@ export class AppendPath implements Tickable {
     })
   }
 
-  #appendOrRefuse(batch: Buffer, checked: CheckedBatch, options: ProduceOptions, done: ProduceCallback): void {
-    const refusal = this.#append(batch, checked, options, done)
-    if (refusal !== null) this.#refuse(refusal, options, done)
+  #appendOrReject(batch: Buffer, checked: CheckedBatch, options: ProduceOptions, done: ProduceCallback): void {
+    const rejection = this.#append(batch, checked, options, done)
+    if (rejection !== null) this.#reject(rejection, options, done)
   }
 
-  #refuse(error: StratalogError, options: ProduceOptions, done: ProduceCallback): void {
+  #reject(error: StratalogError, options: ProduceOptions, done: ProduceCallback): void {
     const waiters = options.acks === 'leader' ? this.#writeWaiters : this.#commitWaiters
-    if (options.acks === 'none' || !waiters.hasUnanswered) done({ kind: 'error', error })
+    if (options.acks === 'none' || !waiters.hasPending) done({ kind: 'error', error })
     else waiters.add(0, 0, NO_TIMEOUT, { kind: 'error', error }, done)
   }
 
   /** @param endOffset the new high watermark (exclusive). */
   onCommitted(endOffset: number): void {
-    this.#commitWaiters.reach(endOffset, this.#parts.log.flushedEndOffset)
+    this.#commitWaiters.advanceTo(endOffset, this.#parts.log.flushedEndOffset)
   }
 
   /** @param endOffset exclusive end of the data in the page cache. */
   onWritten(endOffset: number): void {
-    this.#writeWaiters.reach(endOffset, this.#parts.log.flushedEndOffset)
+    this.#writeWaiters.advanceTo(endOffset, this.#parts.log.flushedEndOffset)
   }
 
   /** Fails and removes every waiter, because the replica has stopped serving. */
@@ -157,9 +158,9 @@ export class AppendPath implements Tickable {
   }
 
   /** Fails every waiter but leaves it queued, because its batch may still be committed. */
-  answerAll(error: StratalogError): void {
-    this.#commitWaiters.answerAll({ kind: 'error', error })
-    this.#writeWaiters.answerAll({ kind: 'error', error })
+  failAllInPlace(error: StratalogError): void {
+    this.#commitWaiters.failAllInPlace({ kind: 'error', error })
+    this.#writeWaiters.failAllInPlace({ kind: 'error', error })
   }
 
   tick(nowMs: number): boolean {
@@ -169,14 +170,14 @@ export class AppendPath implements Tickable {
     return true
   }
 
-  #full(recordCountMax: number): StratalogError {
+  #queueFullError(recordCountMax: number): StratalogError {
     return this.#error(
       'QUEUE_FULL',
       `the partition holds ${recordCountMax} records, which is the limit set by queue.max.records`,
     )
   }
 
-  #tooManyOpen(): StratalogError {
+  #tooManyTransactionsError(): StratalogError {
     const { openCount } = this.#parts.log.transactions
     const text = `the partition has ${openCount} open transactions, which is the limit set by limits.partition.producers.max`
     return this.#error('OVERLOADED', text)
@@ -201,7 +202,7 @@ export class AppendPath implements Tickable {
     if (producer !== null && producers.isBeingRebuilt) return this.#parts.errors.notLeader()
     const check = producer === null ? null : producers.check(producer)
     if (check?.kind === 'refused') {
-      this.#refuseAsLeader(this.#error(check.code, check.message), options, done)
+      this.#rejectAsLeader(this.#error(check.code, check.message), options, done)
       return null
     }
     if (check?.kind === 'undecided') {
@@ -212,7 +213,7 @@ export class AppendPath implements Tickable {
     }
     if (check?.kind === 'duplicate') {
       const { baseOffset, lastOffset, leaderEpoch, logAppendTimeMs } = check.batch
-      this.#answerAt(lastOffset + 1, { baseOffset, leaderEpoch, logAppendTimeMs, duplicate: true }, options, done)
+      this.#respondAt(lastOffset + 1, { baseOffset, leaderEpoch, logAppendTimeMs, duplicate: true }, options, done)
       return null
     }
     return this.#propose(batch, header, producer, options, done)
@@ -227,23 +228,25 @@ export class AppendPath implements Tickable {
     done: ProduceCallback,
   ): StratalogError | null {
     const { log, group, producers, traffic, context } = this.#parts
-    const beginsTransaction = header.transactional && producers.standOf(producer!.producerId)?.openFrom == null
-    if (beginsTransaction && log.transactions.openCount >= producers.producerCountMax) return this.#tooManyOpen()
+    const beginsTransaction = header.transactional && producers.statusOf(producer!.producerId)?.openFrom == null
+    if (beginsTransaction && log.transactions.openCount >= producers.producerCountMax)
+      return this.#tooManyTransactionsError()
     const { recordCountMax } = this.#config
-    if (recordCountMax >= 0 && log.recordCount(group.endOffset) >= recordCountMax) return this.#full(recordCountMax)
+    if (recordCountMax >= 0 && log.recordCount(group.endOffset) >= recordCountMax)
+      return this.#queueFullError(recordCountMax)
     if (log.state.kind === 'disk-full') return this.#error('DISK_FULL', log.state.error.message, log.state.error)
-    if (!hasRoom(this.#parts)) return this.#error('DISK_FULL', NO_ROOM)
+    if (!hasDiskSpace(this.#parts)) return this.#error('DISK_FULL', LOW_DISK_SPACE_MESSAGE)
     const nowMs = context.ticks.clock.nowMs()
     const logAppendTimeMs = this.#config.timestampType === 'LogAppendTime' ? nowMs : -1
     if (logAppendTimeMs !== -1) stampAppendTime(batch, 0, logAppendTimeMs)
     const proposed = group.propose(batch, header.lastOffsetDelta + 1)
-    if (proposed.kind !== 'accepted') return refusalError(proposed, this.#parts)
-    context.room.spend(batch.length)
+    if (proposed.kind !== 'accepted') return proposalError(proposed, this.#parts)
+    context.diskSpace.spend(batch.length)
     traffic.written(header.lastOffsetDelta + 1, batch.length)
     const { base: baseOffset, end, term: leaderEpoch } = proposed
     if (producer === null) producers.advanceTo(end)
     else producers.append(producer, { baseOffset, lastOffset: end - 1, leaderEpoch, logAppendTimeMs }, nowMs)
-    this.#answerAt(end, { baseOffset, leaderEpoch, logAppendTimeMs, duplicate: false }, options, done)
+    this.#respondAt(end, { baseOffset, leaderEpoch, logAppendTimeMs, duplicate: false }, options, done)
     group.proposed()
     return null
   }
@@ -252,10 +255,10 @@ export class AppendPath implements Tickable {
    * Responds with an error that the producer will not retry. A majority must first confirm this broker's leadership,
    * because a deposed leader does not know what its successor has acknowledged.
    */
-  #refuseAsLeader(error: StratalogError, options: ProduceOptions, done: ProduceCallback): void {
+  #rejectAsLeader(error: StratalogError, options: ProduceOptions, done: ProduceCallback): void {
     const { group, context } = this.#parts
-    if (group.isAlone || options.acks === 'none') {
-      this.#refuse(error, options, done)
+    if (group.isSoleVoter || options.acks === 'none') {
+      this.#reject(error, options, done)
       return
     }
     const waiters = options.acks === 'all' ? this.#commitWaiters : this.#writeWaiters
@@ -263,25 +266,25 @@ export class AppendPath implements Tickable {
     if (waiters.count === 1) context.ticks.add(this)
     group.confirmLeadership(() => {
       release()
-      this.#reach(options)
+      this.#completeWaiters(options)
     })
   }
 
-  #answerAt(
+  #respondAt(
     endOffset: number,
-    place: Pick<ProduceSuccess, 'baseOffset' | 'leaderEpoch' | 'logAppendTimeMs' | 'duplicate'>,
+    position: Pick<ProduceSuccess, 'baseOffset' | 'leaderEpoch' | 'logAppendTimeMs' | 'duplicate'>,
     options: ProduceOptions,
     done: ProduceCallback,
   ): void {
     const { log, context } = this.#parts
     const outcome: ProduceSuccess = {
       kind: 'ok',
-      baseOffset: place.baseOffset,
-      leaderEpoch: place.leaderEpoch,
-      logAppendTimeMs: place.logAppendTimeMs,
+      baseOffset: position.baseOffset,
+      leaderEpoch: position.leaderEpoch,
+      logAppendTimeMs: position.logAppendTimeMs,
       logStartOffset: log.readableFrom,
       durability: this.#durability(options),
-      duplicate: place.duplicate,
+      duplicate: position.duplicate,
     }
     if (options.acks === 'none') {
       done(outcome)
@@ -292,10 +295,10 @@ export class AppendPath implements Tickable {
     waiters.add(endOffset, context.ticks.clock.monotonicMs(), options.timeoutMs, outcome, done)
     if (waiters.count === 1) context.ticks.add(this)
     // The original of a duplicate batch may already be committed or written.
-    this.#reach(options)
+    this.#completeWaiters(options)
   }
 
-  #reach({ acks }: ProduceOptions): void {
+  #completeWaiters({ acks }: ProduceOptions): void {
     const { log, group } = this.#parts
     if (acks === 'all') this.onCommitted(group.highWatermark)
     else this.onWritten(log.writtenEndOffset)
@@ -304,7 +307,7 @@ export class AppendPath implements Tickable {
   #durability({ acks }: ProduceOptions): Durability {
     if (acks !== 'all') return 'memory'
     if (this.#config.flushPolicy === 'fsync') return 'fsynced'
-    return this.#parts.group.isAlone ? 'memory' : 'replicated'
+    return this.#parts.group.isSoleVoter ? 'memory' : 'replicated'
   }
 
   #error(code: StratalogError['code'], message: string, cause?: unknown): StratalogError {
@@ -314,9 +317,9 @@ export class AppendPath implements Tickable {
 }
 
 /** Whether this replica and a majority of the voters have disk space for client records. */
-export function hasRoom({ group, context }: ReplicaParts): boolean {
-  const { room } = context
-  return room.isAmple || canAcceptRecords(room, group.nodeId, group.members.voters)
+export function hasDiskSpace({ group, context }: ReplicaParts): boolean {
+  const { diskSpace } = context
+  return diskSpace.isAmple || canAcceptRecords(diskSpace, group.nodeId, group.members.voters)
 }
 
 export function producerOf(header: BatchHeader): ProducerBatch | null {

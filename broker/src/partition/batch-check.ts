@@ -23,7 +23,7 @@ import {
   TRANSACTION_EPOCH_MAX,
   validateClientHeader,
 } from '@stratalog/proto/records'
-import { featureRefusal } from '../config/feature-levels.ts'
+import { featureNotEnabledError } from '../config/feature-levels.ts'
 import { Semaphore } from '../runtime/semaphore.ts'
 import type { BatchRules } from './batch-rules.ts'
 import { INVALID_RECORDS_MAX, InvalidRecordsError } from './invalid-records-error.ts'
@@ -42,7 +42,7 @@ interface Candidate {
 }
 
 /** Records validated before yielding to the event loop, about 4 ms of work. */
-const RECORDS_AT_ONCE_MAX = 50_000
+const RECORDS_PER_STEP_MAX = 50_000
 const NO_LIMIT = Number.POSITIVE_INFINITY
 
 /**
@@ -73,9 +73,9 @@ export function checkClientBatch(
   try {
     header = validateClientHeader(batch, maxBatchBytes)
   } catch (error) {
-    return refusal(error, target)
+    return toRejection(error, target)
   }
-  if (header.transactional && !features.allows('transactions')) return featureRefusal('transactions', target)
+  if (header.transactional && !features.allows('transactions')) return featureNotEnabledError('transactions', target)
   if (header.transactional && header.producerEpoch! > TRANSACTION_EPOCH_MAX) {
     const text = `the batch has producer epoch ${header.producerEpoch}; in transactions the highest is ${TRANSACTION_EPOCH_MAX}`
     return new StratalogError('INVALID_PRODUCER_EPOCH', text, target)
@@ -116,13 +116,13 @@ function checkRecords(candidate: Candidate): CheckedBatch | Promise<CheckedBatch
   }
   if (passesSkim(candidate)) return header
   const check = new RecordCheck(decodeBatchSync(batch), limits)
-  if (check.run(RECORDS_AT_ONCE_MAX)) return conclude(candidate, check) ?? header
+  if (check.run(RECORDS_PER_STEP_MAX)) return conclude(candidate, check) ?? header
   return finish(check).then(() => conclude(candidate, check) ?? header)
 }
 
 function passesSkim({ batch, header, limits }: Candidate): boolean {
   const { recordCount, maxTimestamp } = header
-  if (recordCount > RECORDS_AT_ONCE_MAX || limits.earliestMs > 0 || maxTimestamp > limits.latestMs) return false
+  if (recordCount > RECORDS_PER_STEP_MAX || limits.earliestMs > 0 || maxTimestamp > limits.latestMs) return false
   return skimRecords(batch, header, limits.needsKeys) === maxTimestamp
 }
 
@@ -136,7 +136,7 @@ async function readChecked(candidate: Candidate): Promise<Buffer | StratalogErro
     await finish(check)
     return conclude(candidate, check) ?? (isCompressed ? reader.section : batch.subarray(RECORD_BATCH_OVERHEAD_BYTES))
   } catch (error) {
-    if (!(error instanceof CorruptMessageError)) return refusal(error, target)
+    if (!(error instanceof CorruptMessageError)) return toRejection(error, target)
     const text = `the records of the batch cannot be read: ${error.reason}`
     return new StratalogError('INVALID_RECORD', text, { ...target, metadata: { reason: error.reason }, cause: error })
   }
@@ -144,7 +144,7 @@ async function readChecked(candidate: Candidate): Promise<Buffer | StratalogErro
 
 /** Validates the remaining records, yielding to the event loop between steps. */
 async function finish(check: RecordCheck): Promise<void> {
-  while (!check.run(RECORDS_AT_ONCE_MAX)) await new Promise((resolve) => setImmediate(resolve))
+  while (!check.run(RECORDS_PER_STEP_MAX)) await new Promise((resolve) => setImmediate(resolve))
 }
 
 /**
@@ -158,7 +158,7 @@ function conclude({ batch, header, limits, target }: Candidate, check: RecordChe
   return null
 }
 
-function refusal(error: unknown, target: PartitionName): StratalogError {
+function toRejection(error: unknown, target: PartitionName): StratalogError {
   if (!isStratalogError(error)) throw error
   return new StratalogError(error.code, error.message, { ...target, metadata: error.metadata, cause: error })
 }

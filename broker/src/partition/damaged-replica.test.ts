@@ -12,7 +12,7 @@ async function filledSet(): Promise<ReplicaSet> {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], tailBytes: 0 })
   await set.elected()
   for (let i = 0; i < 12; i++) await set.produce(clientBatch(`b${i}`, { valueBytes: 100 }))
-  await set.level()
+  await set.runUntilCaughtUp()
   return set
 }
 
@@ -33,7 +33,7 @@ async function rebuild(set: ReplicaSet, brokerId: number): Promise<void> {
     'the rebuilt replica votes',
   )
   await set.produce(clientBatch('after'))
-  await set.level()
+  await set.runUntilCaughtUp()
   set.assertIdentical()
   const names = await host.fileSystem.readDirectory('/data/topics')
   assert.deepEqual(names, ['orders-0'], 'the abandoned replica is deleted')
@@ -93,7 +93,7 @@ test('a restored backup of the directory is found when it is opened', async () =
   const older = await copyOf(host.fileSystem)
   await set.open(3)
   for (let i = 0; i < 5; i++) await set.produce(clientBatch(`later${i}`))
-  await set.level()
+  await set.runUntilCaughtUp()
   await set.stop(3)
   host.fileSystem = older
   await set.open(3)
@@ -179,7 +179,7 @@ test('a rebuild that a crash interrupts at any step is repeated and never opens 
     host.generation = 1
     const target = [1, 2, 3].map((id) => ({ brokerId: id, generation: set.host(id).generation }))
     await set.until(() => set.leaderId !== null && set.at(set.leaderId).reconcile(target) === 'done', `step ${step}`)
-    await set.level()
+    await set.runUntilCaughtUp()
     set.assertIdentical()
     await set.close()
   }

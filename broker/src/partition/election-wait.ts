@@ -31,8 +31,8 @@ export class ElectionWait<Batch> {
   }
 
   /** Whether a batch must be passed to {@link add}. Even a batch that may not wait is queued behind waiting ones. */
-  holds(mayWait: boolean): boolean {
-    return (this.#waiting !== null && this.#waiting.length > 0) || (mayWait && this.#isOpen())
+  mustWait(mayWait: boolean): boolean {
+    return (this.#waiting !== null && this.#waiting.length > 0) || (mayWait && this.#mayBecomeLeader())
   }
 
   add(batch: Batch): void {
@@ -50,9 +50,9 @@ export class ElectionWait<Batch> {
     }
     const cancel = context.ticks.clock.schedule(ELECTION_WAIT_MS, end)
     const stopListening = this.#changes.add(() => {
-      if (!this.#isOpen()) end()
+      if (!this.#mayBecomeLeader()) end()
     })
-    group.wanted()
+    group.wakeOnDemand()
   }
 
   /** Offers the batches to `take` in order until it declines one. Accepted batches leave the queue. */
@@ -68,9 +68,9 @@ export class ElectionWait<Batch> {
   }
 
   /** Whether this replica may still become the serving leader. */
-  #isOpen(): boolean {
+  #mayBecomeLeader(): boolean {
     const { group, errors, context } = this.#parts
-    if (group.isServing || errors.final !== null || context.dormant?.isUsed !== true) return false
+    if (group.isServing || errors.final !== null || context.dormant?.isEnabled !== true) return false
     const { leaderId } = group
     return leaderId === null || leaderId === context.brokerId || !context.groups.isUp(leaderId)
   }

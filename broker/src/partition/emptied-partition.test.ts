@@ -8,7 +8,7 @@ test('retention empties a log whose records were all deleted, and a reader at it
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
   await set.elected()
   for (let i = 0; i < 3; i++) await set.produce(clientBatch(`b${i}`, { timestamp: set.clock.nowMs() }))
-  await set.level()
+  await set.runUntilCaughtUp()
   const { visibleEnd } = set.at(1).bounds()
   const deletion = set.at(set.leaderId!).deleteRecords(null)
   await set.until(() => set.at(set.leaderId!).bounds().logStartOffset === visibleEnd, 'the deletion')
@@ -17,7 +17,7 @@ test('retention empties a log whose records were all deleted, and a reader at it
   set.at(set.leaderId!).transferLeadership(set.leaderId === 1 ? 2 : 1)
   await set.run(1_000)
   await set.elected()
-  await set.level()
+  await set.runUntilCaughtUp()
   for (const partition of set.partitions) {
     assert.ok(partition.describe().logBytes > 0)
     await partition.enforceRetention()
@@ -29,7 +29,7 @@ test('retention empties a log whose records were all deleted, and a reader at it
   await assert.rejects(leader.read(visibleEnd - 1, 100), { code: 'OFFSET_OUT_OF_RANGE' })
   await set.produce(clientBatch('after'))
   assert.notEqual((await leader.read(visibleEnd, 1_000)).bytes, null)
-  await set.level()
+  await set.runUntilCaughtUp()
   for (const partition of set.partitions) {
     await partition.enforceRetention()
     assert.ok(partition.describe().logBytes > 0, 'later records stay')

@@ -16,7 +16,7 @@ async function filledSet(): Promise<ReplicaSet> {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
   await set.elected()
   for (let i = 0; i < 12; i++) await set.produce(clientBatch(`b${i}`, { valueBytes: 100 }))
-  await set.level()
+  await set.runUntilCaughtUp()
   return set
 }
 
@@ -78,7 +78,7 @@ test('a power loss at any step of a truncation below the stored flushed end is n
     set.crash(old, step % 2 === 0 ? { keep: 'none' } : { keep: 'torn', bytes: 0.5 })
     await set.open(old)
     assert.equal(host.failure, null, `step ${step}`)
-    await set.level()
+    await set.runUntilCaughtUp()
     set.assertIdentical()
     assert.deepEqual(host.lost, [], `step ${step}`)
     await set.close()

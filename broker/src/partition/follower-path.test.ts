@@ -12,7 +12,7 @@ async function start(t: TestContext): Promise<ReplicaSet> {
   t.after(() => set.close())
   await set.elected([1])
   await set.produce(clientBatch('a'))
-  await set.level()
+  await set.runUntilCaughtUp()
   return set
 }
 
@@ -40,14 +40,14 @@ test('a follower that serves clients learns of each commit without a heartbeat, 
 test('a follower withholds open transactions, and reports aborted ones', async (t) => {
   const set = await start(t)
   await set.produce(clientBatch('open', { producerId: 7, baseSequence: 0, transactional: true }))
-  await set.level()
+  await set.runUntilCaughtUp()
   const follower = set.at(3).asFollower()!
   const read = () => follower.read(1, 1e6, { isolation: 'committed' })
   assert.deepEqual([follower.range().end, follower.range().stableEnd, (await read()).sizeBytes], [2, 1, 0])
   void set
     .at(1)
     .transactions.end({ producerId: 7, producerEpoch: 0, nextEpoch: 1, isCommit: false, coordinatorEpoch: 1 })
-  await set.until(() => follower.isBehind(1, 'committed'), 'the abort')
+  await set.until(() => follower.hasRecordsAt(1, 'committed'), 'the abort')
   assert.deepEqual(
     (await read()).aborted.map(({ producerId, firstOffset }) => [producerId, firstOffset]),
     [[7, 1]],
@@ -83,7 +83,7 @@ test('a follower whose disk hangs redirects clients, and the leader stops select
   await set.run(FOLLOWER_LAG_MS_MAX + 1_500)
   assert.deepEqual([follower.fault()?.code, set.at(1).readableFollowers(0)], [BACK_TO_LEADER, [2]])
   release()
-  await set.level()
+  await set.runUntilCaughtUp()
   assert.deepEqual([follower.fault(), set.at(1).readableFollowers(0)], [null, [2, 3]])
 })
 
@@ -100,13 +100,13 @@ test('a follower redirects its clients after an election, and when it is no long
   const follower = set.at(3).asFollower()!
   set.at(1).transferLeadership(2)
   await set.elected([2])
-  await set.level()
+  await set.runUntilCaughtUp()
   assert.deepEqual(
     [follower.fault()?.code, set.at(3).asFollower()!.fault(), set.at(2).asFollower()],
     [BACK_TO_LEADER, null, null],
   )
   const replicas = [1, 2, 3].map((brokerId) => ({ brokerId, generation: 0 }))
   await set.until(() => set.at(2).reconcile(replicas.slice(0, 2), replicas.slice(2)) === 'done', 'the demotion')
-  await set.level()
+  await set.runUntilCaughtUp()
   assert.deepEqual([set.at(3).asFollower()!.fault()?.code, set.at(2).readableFollowers(0)], [BACK_TO_LEADER, [1]])
 })

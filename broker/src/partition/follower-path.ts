@@ -20,7 +20,10 @@ import {
 import type { Isolation, ReplicaParts } from './partition-types.ts'
 import type { PartitionRead, PartitionReadOptions, ReadPath } from './read-path.ts'
 
-export type FetchedRecords = Pick<RecordReads, 'range' | 'isBehind' | 'fault' | 'positionFault' | 'read' | 'endOfEpoch'>
+export type FetchedRecords = Pick<
+  RecordReads,
+  'range' | 'hasRecordsAt' | 'fault' | 'positionFault' | 'read' | 'endOfEpoch'
+>
 
 export class FollowerPath implements FetchedRecords {
   readonly #parts: ReplicaParts
@@ -31,7 +34,7 @@ export class FollowerPath implements FetchedRecords {
   /** @param leaderEpoch the epoch of the leader that redirected the client. */
   constructor(parts: ReplicaParts, changes: Listeners, readPath: ReadPath, leaderEpoch: number) {
     this.#parts = parts
-    this.#records = new KafkaReadPath(parts, changes, () => this.#refusal())
+    this.#records = new KafkaReadPath(parts, changes, () => this.#servingError())
     this.#readPath = readPath
     this.#leaderEpoch = leaderEpoch
   }
@@ -40,8 +43,8 @@ export class FollowerPath implements FetchedRecords {
     return this.#records.range()
   }
 
-  isBehind(offset: number, isolation: Isolation): boolean {
-    return this.#records.isBehind(offset, isolation)
+  hasRecordsAt(offset: number, isolation: Isolation): boolean {
+    return this.#records.hasRecordsAt(offset, isolation)
   }
 
   /**
@@ -49,7 +52,7 @@ export class FollowerPath implements FetchedRecords {
    * learn their epoch.
    */
   fault(knownEpoch = -1): StratalogError | null {
-    return this.#refusal() ?? this.#records.fault(knownEpoch)
+    return this.#servingError() ?? this.#records.fault(knownEpoch)
   }
 
   /**
@@ -57,9 +60,9 @@ export class FollowerPath implements FetchedRecords {
    */
   rangeFault(offset: number): StratalogError | null {
     const { log, group } = this.#parts
-    const isHere =
+    const isAvailable =
       log.resumeOffset(offset) >= log.readableFrom && offset <= Math.max(log.logEndOffset, group.leaderCommit)
-    return isHere ? null : this.#backToLeader(`does not have offset ${offset}`)
+    return isAvailable ? null : this.#redirectToLeader(`does not have offset ${offset}`)
   }
 
   /** As {@link rangeFault}; OFFSET_NOT_AVAILABLE for an offset that this follower does not know to be committed yet. */
@@ -91,19 +94,19 @@ export class FollowerPath implements FetchedRecords {
       return await read
     } catch (error) {
       const isOutOfRange = isStratalogError(error) && error.code === 'OFFSET_OUT_OF_RANGE'
-      throw isOutOfRange ? this.#backToLeader(`does not have offset ${offset}`) : error
+      throw isOutOfRange ? this.#redirectToLeader(`does not have offset ${offset}`) : error
     }
   }
 
-  #refusal(): StratalogError | null {
+  #servingError(): StratalogError | null {
     const { errors, group } = this.#parts
     if (errors.final !== null || group.leaderId === null) return errors.current()
-    if (group.leaderEpoch > this.#leaderEpoch) return this.#backToLeader('has a new leader')
-    if (!group.isConnectedVoter) return this.#backToLeader('is disconnected from its leader, or is not a voter')
-    return group.isLagging ? this.#backToLeader('lags behind its leader') : null
+    if (group.leaderEpoch > this.#leaderEpoch) return this.#redirectToLeader('has a new leader')
+    if (!group.isConnectedVoter) return this.#redirectToLeader('is disconnected from its leader, or is not a voter')
+    return group.isLagging ? this.#redirectToLeader('lags behind its leader') : null
   }
 
-  #backToLeader(reason: string): StratalogError {
+  #redirectToLeader(reason: string): StratalogError {
     const { topic, partition, context, errors } = this.#parts
     const text = `the replica of ${topic}-${partition} on broker ${context.brokerId} ${reason}`
     return errors.notLeader(StratalogError.answer('REPLICA_NOT_AVAILABLE', text, { topic, partition }))

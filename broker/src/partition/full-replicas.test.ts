@@ -21,11 +21,11 @@ class Disks implements ReplicaDiskSpace {
 
   written(): void {}
 
-  takesRecords(brokerId: number): boolean {
-    return !this.full.has(brokerId) && this.takesReplicatedRecords(brokerId)
+  acceptsRecords(brokerId: number): boolean {
+    return !this.full.has(brokerId) && this.acceptsReplicatedRecords(brokerId)
   }
 
-  takesReplicatedRecords(brokerId: number): boolean {
+  acceptsReplicatedRecords(brokerId: number): boolean {
     return !this.exhausted.has(brokerId)
   }
 }
@@ -35,7 +35,7 @@ async function started(): Promise<{ set: ReplicaSet; disks: Disks }> {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], room: disks })
   await set.elected()
   for (let i = 0; i < 5; i++) assert.equal((await set.produce(clientBatch(`b${i}`))).kind, 'ok')
-  await set.level()
+  await set.runUntilCaughtUp()
   return { set, disks }
 }
 
@@ -69,7 +69,7 @@ test('a follower with a full disk gets no records but still votes, and catches u
   assert.equal(leader.bounds().visibleEnd, 40)
   assert.equal(codeOf(await set.produce(clientBatch('b40'))), 'ok')
   await set.open(1)
-  await set.level()
+  await set.runUntilCaughtUp()
   set.assertIdentical()
   await set.close()
 })
@@ -92,7 +92,7 @@ test('producers are served if only one follower has a full disk', async () => {
   const { set, disks } = await started()
   disks.full.add(2)
   assert.equal(codeOf(await set.produce(clientBatch('one more'))), 'ok')
-  await set.level()
+  await set.runUntilCaughtUp()
   set.assertIdentical()
   await set.close()
 })

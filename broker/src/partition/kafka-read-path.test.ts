@@ -106,7 +106,7 @@ async function handOver(set: ReplicaSet): Promise<Partition> {
   set.at(before).transferLeadership(before === 1 ? 2 : 1)
   await set.run(500)
   await set.elected()
-  await set.level()
+  await set.runUntilCaughtUp()
   return set.at(set.leaderId!)
 }
 
@@ -201,7 +201,7 @@ test('a deposed leader that has not noticed never reports an offset as out of ra
   assert.notEqual((await fault)?.code, 'OFFSET_OUT_OF_RANGE')
   assert.equal(deposed.records.fault(leaderEpoch + 5)?.code, 'UNKNOWN_LEADER_EPOCH')
   set.heal()
-  await set.level()
+  await set.runUntilCaughtUp()
   const leader = set.at(set.leaderId!)
   assert.equal(leader.records.fault(leaderEpoch)?.code, 'FENCED_LEADER_EPOCH')
   assert.equal(leader.records.fault(), null)

@@ -74,11 +74,11 @@ const SEARCH_BYTES = 64 * 1024
 export class KafkaReadPath {
   readonly #parts: ReplicaParts
   readonly #changes: Listeners
-  readonly #refusal: (() => StratalogError | null) | null
+  readonly #servingError: (() => StratalogError | null) | null
 
-  /** @param refusal returns the error that prevents serving clients; null if only the leader serves them. */
-  constructor(parts: ReplicaParts, changes: Listeners, refusal: (() => StratalogError | null) | null = null) {
-    this.#refusal = refusal
+  /** @param servingError returns the error that prevents serving clients; null if only the leader serves them. */
+  constructor(parts: ReplicaParts, changes: Listeners, servingError: (() => StratalogError | null) | null = null) {
+    this.#servingError = servingError
     this.#parts = parts
     this.#changes = changes
   }
@@ -94,7 +94,7 @@ export class KafkaReadPath {
   }
 
   /** Whether a read at `offset` may return records. */
-  isBehind(offset: number, isolation: Isolation): boolean {
+  hasRecordsAt(offset: number, isolation: Isolation): boolean {
     return offset < this.#endFor(isolation)
   }
 
@@ -111,7 +111,7 @@ export class KafkaReadPath {
       const text = `leader epoch ${knownEpoch} is newer than this broker's ${leaderEpoch}`
       return new StratalogError('UNKNOWN_LEADER_EPOCH', text, { topic, partition })
     }
-    const fault = this.#refusal === null ? errors.current() : this.#refusal()
+    const fault = this.#servingError === null ? errors.current() : this.#servingError()
     if (fault?.code === 'LEADER_NOT_AVAILABLE' && leaderId === context.brokerId) {
       return this.#notAvailable('this broker leads the partition but has not established its high watermark yet')
     }
@@ -148,8 +148,8 @@ export class KafkaReadPath {
     { isolation = 'uncommitted', memory = null, admission = null }: RecordReadOptions = {},
   ): Promise<RecordRead> {
     const { log, group, errors, context } = this.#parts
-    const refusal = this.fault()
-    if (refusal !== null) throw refusal
+    const servingError = this.fault()
+    if (servingError !== null) throw servingError
     const from = log.resumeOffset(offset)
     if (from < log.readableFrom || from > group.highWatermark) throw this.#outOfRange(offset)
     const { clock } = context.ticks
@@ -203,7 +203,7 @@ export class KafkaReadPath {
 
   #isStillLeader(): Promise<boolean> {
     const { group, errors, context } = this.#parts
-    if (group.isAlone) return Promise.resolve(errors.current() === null)
+    if (group.isSoleVoter) return Promise.resolve(errors.current() === null)
     return new Promise((resolve) => {
       const end = (isLeader: boolean): void => {
         stopListening()

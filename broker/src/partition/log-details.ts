@@ -5,7 +5,7 @@ import type { PartitionConfig } from '../config/partition-config.ts'
 import { logConfigOf } from '../log/log-config.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { brokerOfNode } from '../replication/raft-ids.ts'
-import { hasRoom } from './append-path.ts'
+import { hasDiskSpace } from './append-path.ts'
 import { publicError } from './partition-errors.ts'
 import type { PartitionDescription, PartitionSpec, ReplicaParts } from './partition-types.ts'
 
@@ -53,7 +53,7 @@ export function describeReplica({ topicId, generation }: PartitionSpec, parts: R
     writtenBytesPerSecond: log.writtenBytesPerSecond,
     producerCount: producers.producerCount,
     diskFull: log.state.kind === 'disk-full',
-    hasRoom: hasRoom(parts),
+    hasDiskSpace: hasDiskSpace(parts),
   }
 }
 
@@ -64,11 +64,11 @@ export class ReplicaInspection {
   /** When this replica learned of the current leader epoch, in ms since 1970. */
   leaderSinceMs = 0
   /** When the replica was opened with an empty log, ms since 1970; null if it had batches. */
-  readonly foundEmptyMs: number | null
+  readonly openedEmptyMs: number | null
 
   constructor(parts: ReplicaParts) {
     this.#parts = parts
-    this.foundEmptyMs = parts.log.sizeBytes === 0 ? parts.context.ticks.clock.nowMs() : null
+    this.openedEmptyMs = parts.log.sizeBytes === 0 ? parts.context.ticks.clock.nowMs() : null
   }
 
   onLeadership(): void {

@@ -21,14 +21,14 @@ export class LogSettings {
 
   update(config: PartitionConfig): void {
     this.#latest = config
-    const mayForget = config.flushPolicy === 'fsync' || this.#state.mayForget
+    const isPolicySafe = config.flushPolicy === 'fsync' || this.#state.acksBeforeSync
     const logConfig = logConfigOf(config)
-    this.#log.updateConfig(mayForget ? logConfig : { ...logConfig, flushPolicy: 'fsync' })
-    if (mayForget) return
+    this.#log.updateConfig(isPolicySafe ? logConfig : { ...logConfig, flushPolicy: 'fsync' })
+    if (isPolicySafe) return
     const onStored = (): void => {
       if (this.#latest === config) this.#log.updateConfig(logConfigOf(config))
     }
     // Until this is stored, the log keeps syncing before it acknowledges. A store failure stops the replica elsewhere.
-    this.#state.allowForgetting().then(onStored, () => undefined)
+    this.#state.enableAcksBeforeSync().then(onStored, () => undefined)
   }
 }

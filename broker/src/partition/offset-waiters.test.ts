@@ -26,9 +26,9 @@ test('waiters complete in order, even if later ones wait for a lower offset', ()
   const waiters = newWaiters()
   const answered: number[] = []
   for (const end of [10, 5, 20]) waiters.add(end, 0, 100, ok(end), () => answered.push(end))
-  waiters.reach(6, 6)
+  waiters.advanceTo(6, 6)
   assert.deepEqual(answered, [])
-  waiters.reach(10, 10)
+  waiters.advanceTo(10, 10)
   assert.deepEqual(answered, [10, 5])
   assert.equal(waiters.count, 1)
 })
@@ -39,7 +39,7 @@ test('a response beyond the flushed end does not claim to be fsynced', () => {
   for (const end of [1, 2]) {
     waiters.add(end, 0, 100, ok(end), (outcome) => durabilities.push(outcome.kind === 'ok' ? outcome.durability : ''))
   }
-  waiters.reach(2, 1)
+  waiters.advanceTo(2, 1)
   assert.deepEqual(durabilities, ['fsynced', 'replicated'])
 })
 
@@ -51,10 +51,10 @@ test('latency is recorded for acknowledgements and timeouts, but not for rejecti
   waiters.add(2, 0, 5000, ok(2), () => {})
   waiters.add(0, 0, NO_TIMEOUT, timedOut(), () => {})
   nowMs = 500
-  waiters.reach(1, 1)
+  waiters.advanceTo(1, 1)
   nowMs = 6000
   waiters.expire(nowMs, timedOut)
-  waiters.reach(2, 2)
+  waiters.advanceTo(2, 2)
   assert.deepEqual([[...times.counts], times.sum], [[1, 1, 0, 0], 6.5])
 })
 
@@ -94,7 +94,7 @@ test('property: each waiter completes once, in order unless timed out, not befor
           })
         } else if (step.kind === 'reach') {
           reached = Math.min(end, reached + step.by)
-          waiters.reach(reached, reached)
+          waiters.advanceTo(reached, reached)
         } else {
           nowMs += step.by
           waiters.expire(nowMs, timedOut)

@@ -37,12 +37,12 @@ export class OffsetWaiters {
   /** Lower bound of all deadlines. */
   #earliestDeadlineMs = Number.POSITIVE_INFINITY
   readonly #clock: Pick<Clock, 'monotonicMs'>
-  readonly #times: Histogram
+  readonly #latencies: Histogram
 
-  /** @param times records the latency of successful responses and timeouts. */
-  constructor(clock: Pick<Clock, 'monotonicMs'>, times: Histogram) {
+  /** @param latencies records the latency of successful responses and timeouts. */
+  constructor(clock: Pick<Clock, 'monotonicMs'>, latencies: Histogram) {
     this.#clock = clock
-    this.#times = times
+    this.#latencies = latencies
   }
 
   get count(): number {
@@ -50,7 +50,7 @@ export class OffsetWaiters {
   }
 
   /** Whether any callback is still to be called. */
-  get hasUnanswered(): boolean {
+  get hasPending(): boolean {
     for (let i = 0; i < this.#count; i++) {
       if (this.#ring[(this.#head + i) & (this.#ring.length - 1)]!.done !== null) return true
     }
@@ -59,7 +59,7 @@ export class OffsetWaiters {
 
   /**
    * Queues a waiter without an offset, which blocks later waiters. It completes once the returned function has released
-   * it and all earlier waiters have completed. Call {@link reach} after releasing it.
+   * it and all earlier waiters have completed. Call {@link advanceTo} after releasing it.
    */
   hold(startMs: number, timeoutMs: number, outcome: ProduceOutcome, done: ProduceCallback): () => void {
     this.add(Number.POSITIVE_INFINITY, startMs, timeoutMs, outcome, done)
@@ -91,14 +91,14 @@ export class OffsetWaiters {
    * @param flushedEndOffset end of the data that this broker has synced. No response beyond it claims durability, even
    * if the flush policy has changed.
    */
-  reach(endOffset: number, flushedEndOffset: number): void {
+  advanceTo(endOffset: number, flushedEndOffset: number): void {
     if (this.#count === 0) return
     const nowMs = this.#clock.monotonicMs()
     while (this.#count > 0) {
       const waiter = this.#ring[this.#head]!
       if (waiter.endOffset > endOffset) return
       this.#removeHead()
-      if (waiter.done !== null && waiter.outcome.kind === 'ok') this.#times.observe((nowMs - waiter.startMs) / 1000)
+      if (waiter.done !== null && waiter.outcome.kind === 'ok') this.#latencies.observe((nowMs - waiter.startMs) / 1000)
       waiter.done?.(waiter.endOffset > flushedEndOffset ? withoutSync(waiter.outcome) : waiter.outcome)
     }
     this.#earliestDeadlineMs = Number.POSITIVE_INFINITY
@@ -115,27 +115,27 @@ export class OffsetWaiters {
   }
 
   /** Completes all waiters with `outcome`; they keep their slots but are not called again. */
-  answerAll(outcome: ProduceOutcome): void {
-    this.#answerWhere(() => true, outcome)
+  failAllInPlace(outcome: ProduceOutcome): void {
+    this.#completeWhere(() => true, outcome)
   }
 
   /** Completes waiters whose deadline is at or before `nowMs`. O(1) while there are none. */
   expire(nowMs: number, outcome: () => ProduceFailure): void {
     if (nowMs < this.#earliestDeadlineMs) return
-    this.#answerWhere(({ startMs, timeoutMs }) => {
+    this.#completeWhere(({ startMs, timeoutMs }) => {
       const isDue = timeoutMs !== NO_TIMEOUT && startMs + timeoutMs <= nowMs
-      if (isDue) this.#times.observe((nowMs - startMs) / 1000)
+      if (isDue) this.#latencies.observe((nowMs - startMs) / 1000)
       return isDue
     }, outcome())
   }
 
-  #answerWhere(chosen: (waiter: Waiter) => boolean, outcome: ProduceOutcome): void {
+  #completeWhere(predicate: (waiter: Waiter) => boolean, outcome: ProduceOutcome): void {
     const callbacks: ProduceCallback[] = []
     this.#earliestDeadlineMs = Number.POSITIVE_INFINITY
     for (let i = 0; i < this.#count; i++) {
       const waiter = this.#ring[(this.#head + i) & (this.#ring.length - 1)]!
       if (waiter.done === null) continue
-      if (chosen(waiter)) {
+      if (predicate(waiter)) {
         callbacks.push(waiter.done)
         waiter.done = null
       } else {
@@ -143,11 +143,11 @@ export class OffsetWaiters {
       }
     }
     for (const done of callbacks) done(outcome)
-    this.#answerRefusedAtHead()
+    this.#completeRejectedAtHead()
   }
 
   /** Completes rejected batches (endOffset 0) that waited only for earlier responses. */
-  #answerRefusedAtHead(): void {
+  #completeRejectedAtHead(): void {
     for (let i = 0; i < this.#count; i++) {
       const waiter = this.#ring[(this.#head + i) & (this.#ring.length - 1)]!
       if (waiter.done === null) continue

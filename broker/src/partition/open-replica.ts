@@ -10,7 +10,7 @@ import { nodeOfReplica } from '../replication/raft-ids.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import type { PartitionContext, PartitionSpec } from './partition-types.ts'
 import { ProducerStateUpdater } from './producer-state-updater.ts'
-import { claimFolder, claimReplica } from './replica-folder.ts'
+import { claimDirectory, claimReplica } from './replica-directory.ts'
 
 const MAY_LACK_RECORDS =
   'the host lost power before acknowledged records were synced; this replica must catch up before its vote counts'
@@ -19,7 +19,7 @@ const MAY_LACK_RECORDS =
 export interface LogEventHandler {
   onLogState(state: LogState): void
   /** Data below the flushed end is missing or corrupt. */
-  onDamage(error: unknown): void
+  onCorruption(error: unknown): void
   /** @param endOffset exclusive end of the data in the page cache. */
   onWritten(endOffset: number): void
   /** @param endOffset exclusive end of the durable data. */
@@ -43,7 +43,7 @@ export async function openReplica<T extends LogEventHandler>(
   make: (log: PartitionLog, state: RaftGroupState, producers: ProducerStateUpdater) => T,
   failed: FailedReplica | null,
 ): Promise<T> {
-  const hasFolder = await claimReplica(spec, context)
+  const hasDirectory = await claimReplica(spec, context)
   const { ticks, logger, groupStates, fileSystem } = context
   const key = raftGroupKey(spec.topicId, spec.partition)
   const stored = groupStates.get(key)
@@ -51,7 +51,7 @@ export async function openReplica<T extends LogEventHandler>(
   const events = new LogEvents(spec, context)
   const log = await PartitionLog.open({
     directory: spec.directory,
-    isUnwritten: !hasFolder,
+    isUnwritten: !hasDirectory,
     fileSystem,
     config: logConfigOf(spec.config),
     flusher: context.flusher,
@@ -75,13 +75,13 @@ export async function openReplica<T extends LogEventHandler>(
       nodeId: nodeIdOf(spec, context),
       initialVoters: spec.initialVoters?.map(nodeOfReplica) ?? null,
       boot: fileSystem.boot,
-      isUnwritten: !hasFolder,
-      mayForget: spec.config.flushPolicy === 'replicated',
+      isUnwritten: !hasDirectory,
+      acksBeforeSync: spec.config.flushPolicy === 'replicated',
       mustStore: failed !== null,
     })
     if (state.isRecovering) logger.warn({ ...nameOf(spec), logEndOffset: log.logEndOffset }, MAY_LACK_RECORDS)
     const opened = make(log, state, producers)
-    events.passTo(opened, state)
+    events.forwardTo(opened, state)
     return opened
   } catch (error) {
     await log.close()
@@ -101,7 +101,7 @@ class LogEvents implements LogListener {
     this.#context = context
   }
 
-  passTo(partition: LogEventHandler, state: RaftGroupState): void {
+  forwardTo(partition: LogEventHandler, state: RaftGroupState): void {
     this.#partition = partition
     this.#state = state
   }
@@ -110,8 +110,8 @@ class LogEvents implements LogListener {
     this.#partition?.onLogState(state)
   }
 
-  onDamage(error: unknown): void {
-    this.#partition?.onDamage(error)
+  onCorruption(error: unknown): void {
+    this.#partition?.onCorruption(error)
   }
 
   onRecovered(report: RecoveryReport): void {
@@ -119,7 +119,7 @@ class LogEvents implements LogListener {
   }
 
   onWritten(writtenEndOffset: number, sizeBytes: number): void {
-    this.#context.room.written(sizeBytes)
+    this.#context.diskSpace.written(sizeBytes)
     this.#partition?.onWritten(writtenEndOffset)
   }
 
@@ -127,13 +127,13 @@ class LogEvents implements LogListener {
     this.#partition?.onFlushed(flushedEndOffset)
   }
 
-  async makeFolder(): Promise<void> {
+  async createDirectory(): Promise<void> {
     invariant(this.#state !== null, 'a log is written before its group is open')
     const { fileSystem } = this.#context
-    await claimFolder(fileSystem, this.#spec, true)
+    await claimDirectory(fileSystem, this.#spec, true)
     // Not awaited, because the store may reject writes for a while. The only risk until it is stored is that a removal
     // of the directory goes undetected.
-    this.#state.folderMade().catch(() => undefined)
+    this.#state.markDirectoryCreated().catch(() => undefined)
   }
 }
 

@@ -90,7 +90,7 @@ test('replicas that compact at different times, or never, have the same last val
       }
     }
     assert.ok(compactionCount > 8)
-    await set.level()
+    await set.runUntilCaughtUp()
     const expected = await stateOf(set.at(3))
     for (const brokerId of [1, 2]) {
       await compact(set.at(brokerId), set.at(set.leaderId!).compaction.replicatedEnd)
@@ -102,7 +102,7 @@ test('replicas that compact at different times, or never, have the same last val
     // A new replica gets the compacted log.
     await set.add(4)
     await set.until(() => set.at(set.leaderId!).reconcile(replicasOn(1, 2, 3, 4)) === 'done', 'the fourth')
-    await set.level()
+    await set.runUntilCaughtUp()
     assert.deepEqual((await stateOf(set.at(4))).values, (await stateOf(set.at(3))).values)
     assert.deepEqual(epochsOf(set, 4), epochsOf(set, 3))
     assert.ok([...set.hosts.values()].every(({ lost }) => lost.length === 0))
@@ -115,7 +115,7 @@ test('a tombstone stays until every member has it', async () => {
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3], config: CONFIG })
   const leader = await set.elected()
   await put(set, 'k', 'v')
-  await set.level()
+  await set.runUntilCaughtUp()
   const before = leader.compaction.replicatedEnd
   assert.equal(before, leader.bounds().logEndOffset)
   set.isolate(3)
@@ -127,7 +127,7 @@ test('a tombstone stays until every member has it', async () => {
   await set.run(1_000)
   await compact(leader, leader.compaction.replicatedEnd)
   set.heal()
-  await set.level()
+  await set.runUntilCaughtUp()
   const { values } = await stateOf(set.at(3))
   assert.equal('k' in values, false)
   // Now all members have it.
@@ -145,7 +145,7 @@ async function learnerBehind(): Promise<ReplicaSet> {
   await put(set, 'k', 'v')
   await set.add(4)
   await set.until(() => set.at(1).reconcile(replicasOn(1, 2, 3), replicasOn(4)) === 'done', 'the learner')
-  await set.level()
+  await set.runUntilCaughtUp()
   set.isolate(4)
   await put(set, 'k', null)
   await fill(set, 20, 'a')
@@ -176,12 +176,12 @@ test('a learner is not reported if the leader has the tombstones, or sent it the
   assert.equal(set.at(1).transferLeadership(2).kind, 'started')
   await set.elected([2])
   set.heal()
-  await set.level()
+  await set.runUntilCaughtUp()
   assert.equal('k' in (await stateOf(set.at(4))).values, false)
   await compact(set.at(2), set.at(2).compaction.replicatedEnd)
   await set.add(5)
   await set.until(() => set.at(2).reconcile(replicasOn(1, 2, 3), replicasOn(4, 5)) === 'done', 'another learner')
-  await set.level()
+  await set.runUntilCaughtUp()
   assert.equal('k' in (await stateOf(set.at(5))).values, false)
   assert.ok([...set.hosts.values()].every(({ lost }) => lost.length === 0))
   await set.close()
@@ -201,7 +201,7 @@ async function learnerWithinMerged(write: (set: ReplicaSet, index: number) => Pr
   await set.until(() => set.at(1).reconcile(replicasOn(1, 2, 3), replicasOn(4)) === 'done', 'the learner')
   // A membership change ends a run of batches.
   for (let index = 7; index < 14; index++) await write(set, index)
-  await set.level()
+  await set.runUntilCaughtUp()
   set.isolate(4)
   for (let index = 14; index < WRITE_COUNT; index++) await write(set, index)
   await set.run(500)
@@ -221,7 +221,7 @@ test('a learner continues within a batch that the next leader has merged', async
   const end = set.at(4).bounds().logEndOffset
   const merged = [...iterateBatches(set.logBytes(2))].find(({ header }) => header.lastOffset >= end)!.header
   assert.ok(merged.baseOffset < end, `${merged.baseOffset}..${merged.lastOffset} is split at ${end}`)
-  await set.level()
+  await set.runUntilCaughtUp()
   assert.deepEqual((await stateOf(set.at(4))).values, (await stateOf(set.at(2))).values)
   assert.deepEqual(epochsOf(set, 4), epochsOf(set, 2))
   assert.ok([...set.hosts.values()].every(({ lost }) => lost.length === 0))

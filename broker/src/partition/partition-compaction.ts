@@ -51,7 +51,7 @@ export class PartitionCompaction {
   #firstOffset: number | null
   /** Term of the leader that sent the first batch; null if an earlier process received it. */
   #firstTerm: number | null = null
-  /** All jobs below this offset are finished, as of the last {@link followJobs}. */
+  /** All jobs below this offset are finished, as of the last {@link refreshFinishedJobs}. */
   #finishedEnd = 0
 
   constructor(
@@ -105,7 +105,7 @@ export class PartitionCompaction {
   }
 
   /** Extends compaction to the jobs that have been finished since the last call. */
-  async followJobs(finishedEnd: FinishedEnd): Promise<void> {
+  async refreshFinishedJobs(finishedEnd: FinishedEnd): Promise<void> {
     const { log } = this.#parts
     const plan = log.compactionPlan(this.#config, this.#reads.decidedEnd)
     if (isWorthwhile(plan, this.#config)) this.#finishedEnd = await removableEnd(log, plan.end, finishedEnd)

@@ -58,7 +58,7 @@ export function outOfRange(name: PartitionName, offset: number, logStartOffset: 
 }
 
 /** Converts a rejected proposal to OVERLOADED or NOT_LEADER_OR_FOLLOWER. Other rejections violate an invariant. */
-export function refusalError(
+export function proposalError(
   refusal: ProposeRefusal | { readonly kind: 'forwarded' },
   { topic, partition, group }: PartitionName & { readonly group: RaftGroup },
 ): StratalogError {
@@ -108,7 +108,7 @@ export class ServingErrors {
    */
   current(): StratalogError | null {
     if (this.#group.isServing) return this.finalForClients()
-    this.#group.wanted()
+    this.#group.wakeOnDemand()
     return this.finalForClients() ?? this.notServing()
   }
 
@@ -117,7 +117,7 @@ export class ServingErrors {
    */
   finalForClients(): StratalogError | null {
     const { final } = this
-    if (final === null || this.#group.isAlone) return final
+    if (final === null || this.#group.isSoleVoter) return final
     return final.code === 'PARTITION_DAMAGED' || final.code === 'STORAGE_ERROR' ? this.notLeader(final) : final
   }
 
@@ -133,8 +133,8 @@ export class ServingErrors {
   notServing(): StratalogError {
     if (this.#log.state.kind === 'disk-full') return publicError(this.#log.state.error, this.#name)
     const { leaderId } = this.#group
-    const elsewhere = leaderId !== null && leaderId !== this.#brokerId
-    if (elsewhere) return this.notLeader()
+    const hasOtherLeader = leaderId !== null && leaderId !== this.#brokerId
+    if (hasOtherLeader) return this.notLeader()
     return StratalogError.answer('LEADER_NOT_AVAILABLE', undefined, this.#leaderHint())
   }
 

@@ -62,7 +62,7 @@ export class PartitionReplicatedLog implements ReplicatedLog {
     })
     // If the batch was accepted, produce() has written its offset and epoch into it.
     const { leaderEpoch, lastOffset } = readBatchHeader(batch, 0)
-    return { place: leaderEpoch < 0 ? null : { endOffset: lastOffset + 1, leaderEpoch }, committed }
+    return { position: leaderEpoch < 0 ? null : { endOffset: lastOffset + 1, leaderEpoch }, committed }
   }
 
   read(from: number, maxBytes: number): Promise<LogRead> {

@@ -54,7 +54,7 @@ export interface PartitionContext extends RaftGroupContext {
  * separately.
  */
 export function forInternalTopic(context: PartitionContext): PartitionContext {
-  return { ...context, dormant: null, room: AMPLE_DISK_SPACE, traffic: context.internalTraffic }
+  return { ...context, dormant: null, diskSpace: AMPLE_DISK_SPACE, traffic: context.internalTraffic }
 }
 
 export interface CommittedReplica extends LedPartition {
@@ -107,9 +107,9 @@ export interface PartitionSpec {
   readonly config: PartitionConfig
   readonly directory: string
   /** Whether the directory exists; default: unknown. */
-  readonly hasFolder?: boolean
+  readonly hasDirectory?: boolean
   /** Whether followers learn of each commit immediately instead of with the next append. Default false. */
-  readonly announcesCommitsAtOnce?: boolean
+  readonly announcesCommitsImmediately?: boolean
 }
 
 export type PartitionState =
@@ -163,7 +163,7 @@ export interface PartitionDescription {
   /** Writing has stopped because the disk is full. */
   readonly diskFull: boolean
   /** Whether this replica and a majority of the voters have disk space for client records. */
-  readonly hasRoom: boolean
+  readonly hasDiskSpace: boolean
 }
 
 /** The state shared by the parts of an open replica. */

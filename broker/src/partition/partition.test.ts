@@ -389,12 +389,12 @@ test('an idle partition runs no timers, and a batch resumes them', async () => {
   const core = await startWithTopic(world)
   await world.clock.advance(10_000)
   assert.equal(core.environment.ticks.memberCount, 0)
-  const idleAlarmCount = world.clock.alarmCount
+  const idleAlarmCount = world.clock.timerCount
   okOf(await core.produce('orders', clientBatch('a')))
   assert.notEqual(core.environment.ticks.memberCount, 0)
   await world.clock.advance(10_000)
   assert.equal(core.environment.ticks.memberCount, 0)
-  assert.equal(world.clock.alarmCount, idleAlarmCount)
+  assert.equal(world.clock.timerCount, idleAlarmCount)
   await core.stop()
 })
 

@@ -48,7 +48,7 @@ import { type FailureListener, ReplicaFailures, reportLost } from './replica-fai
 import { enforceRetention, logState, scrubReplica, trimLog } from './replica-maintenance.ts'
 import { RestorePath, type StoredRange } from './restore-path.ts'
 import { PartitionTraffic } from './traffic.ts'
-import { isOfTransaction, TransactionPath } from './transaction-path.ts'
+import { isTransactionalEntry, TransactionPath } from './transaction-path.ts'
 import type { FinishedEnd } from './unfinished-jobs.ts'
 
 const SERVING: PartitionState = { kind: 'serving' }
@@ -108,7 +108,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
       log,
       state,
       uncommittedBytesMax: context.limits.uncommittedBytesMax,
-      commitNews: spec.announcesCommitsAtOnce === true ? 'at-once' : 'carried',
+      commitNews: spec.announcesCommitsImmediately === true ? 'at-once' : 'carried',
       isPreferred: (spec.preferredLeaderId ?? initialVoters?.[0]?.brokerId) === context.brokerId,
       listener: this,
     })
@@ -387,7 +387,12 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.#group.start()
     this.#deletion.onCommitted()
     this.onMembers()
-    while (this.#group.isAlone && !this.isServing && this.#errors.final === null && this.#log.state.kind === 'open') {
+    while (
+      this.#group.isSoleVoter &&
+      !this.isServing &&
+      this.#errors.final === null &&
+      this.#log.state.kind === 'open'
+    ) {
       await this.#listeners.next()
     }
   }
@@ -400,7 +405,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   }
 
   onAppended(entry: Entry<Buffer>): void {
-    if (isOfTransaction(entry)) this.#context.withTransactions?.add(this)
+    if (isTransactionalEntry(entry)) this.#context.withTransactions?.add(this)
     this.#producers.onAppended(entry)
     this.compaction.onAppended(entry)
     this.#deletion.onAppended(entry)
@@ -434,9 +439,9 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.inspection.onLeadership()
     this.#deletion.onCommitted()
     const { leaderId, leaderEpoch } = this.#group
-    const isOver = leaderId !== this.#context.brokerId || leaderEpoch !== this.#leaderTerm
+    const hasLostLeadership = leaderId !== this.#context.brokerId || leaderEpoch !== this.#leaderTerm
     this.#leaderTerm = leaderEpoch
-    if (isOver) this.#failWaiters()
+    if (hasLostLeadership) this.#failWaiters()
     this.#context.onLeadership(this)
     this.#notify()
   }
@@ -472,12 +477,12 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     else if (state.kind === 'failed') this.#failures.onLogFailed(publicError(state.error, this))
     else if (state.kind === 'disk-full') {
       this.#group.pause()
-      this.#appendPath?.answerAll(publicError(state.error, this))
+      this.#appendPath?.failAllInPlace(publicError(state.error, this))
     }
     this.#notify()
   }
 
-  onDamage(error: unknown): void {
+  onCorruption(error: unknown): void {
     this.#failures.onCorruption(error)
   }
 

@@ -36,7 +36,7 @@ export class ProducerStateUpdater implements DerivedState {
   /** Replaces the state with the snapshot, or with an empty state if it is null. */
   onRecoveredSnapshot(snapshot: StateSnapshot | null): void {
     const max = this.state.producerCountMax
-    this.state.become(snapshot === null ? new ProducerState(max) : decodeProducerSnapshot(snapshot.bytes, max))
+    this.state.replaceWith(snapshot === null ? new ProducerState(max) : decodeProducerSnapshot(snapshot.bytes, max))
   }
 
   /** Called for every batch after the snapshot. */

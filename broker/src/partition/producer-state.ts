@@ -56,7 +56,7 @@ export interface ProducerEntry {
   readonly batches: WrittenBatch[]
 }
 
-export interface BatchPlace {
+export interface BatchPosition {
   readonly baseOffset: number
   /** Inclusive. */
   readonly lastOffset: number
@@ -159,17 +159,17 @@ export class ProducerState {
   }
 
   /** Records that the log now ends with `batch`, which was validated or read from the log. */
-  append(batch: ProducerBatch, place: BatchPlace, nowMs: number): void {
+  append(batch: ProducerBatch, position: BatchPosition, nowMs: number): void {
     const openFrom =
-      batch.isTransactional === true ? (this.standOf(batch.producerId)?.openFrom ?? place.baseOffset) : null
+      batch.isTransactional === true ? (this.statusOf(batch.producerId)?.openFrom ?? position.baseOffset) : null
     this.#add(batch, nowMs, {
       producerEpoch: batch.producerEpoch,
       firstSequence: batch.baseSequence,
       lastSequence: addSequence(batch.baseSequence, batch.recordCount - 1),
-      baseOffset: place.baseOffset,
-      lastOffset: place.lastOffset,
-      leaderEpoch: place.leaderEpoch,
-      logAppendTimeMs: place.logAppendTimeMs,
+      baseOffset: position.baseOffset,
+      lastOffset: position.lastOffset,
+      leaderEpoch: position.leaderEpoch,
+      logAppendTimeMs: position.logAppendTimeMs,
       openFrom,
       isMarker: false,
     })
@@ -181,7 +181,7 @@ export class ProducerState {
    */
   endTransaction(
     marker: Pick<ProducerBatch, 'producerId' | 'producerEpoch'>,
-    place: Pick<BatchPlace, 'baseOffset' | 'leaderEpoch'>,
+    position: Pick<BatchPosition, 'baseOffset' | 'leaderEpoch'>,
     nowMs: number,
   ): void {
     const last = this.#producers.get(marker.producerId)?.batches.at(-1)
@@ -192,9 +192,9 @@ export class ProducerState {
       producerEpoch,
       firstSequence: addSequence(lastSequence, 1),
       lastSequence,
-      baseOffset: place.baseOffset,
-      lastOffset: place.baseOffset,
-      leaderEpoch: place.leaderEpoch,
+      baseOffset: position.baseOffset,
+      lastOffset: position.baseOffset,
+      leaderEpoch: position.leaderEpoch,
       logAppendTimeMs: -1,
       openFrom: null,
       isMarker: true,
@@ -202,7 +202,7 @@ export class ProducerState {
   }
 
   /** The first offset of the producer's open transaction, and its current epoch; null for an unknown producer. */
-  standOf(producerId: number): { readonly openFrom: number | null; readonly producerEpoch: number } | null {
+  statusOf(producerId: number): { readonly openFrom: number | null; readonly producerEpoch: number } | null {
     const entry = this.#producers.get(producerId)
     return entry === undefined ? null : { openFrom: openFromOf(entry), producerEpoch: entry.producerEpoch }
   }
@@ -235,7 +235,7 @@ export class ProducerState {
   }
 
   /** Replaces this state with `other`, which must not be used afterwards. */
-  become(other: ProducerState): void {
+  replaceWith(other: ProducerState): void {
     this.#producers = other.#producers
     this.#endOffset = other.#endOffset
     this.#durableEnd = other.#durableEnd
@@ -288,7 +288,7 @@ export class ProducerState {
   }
 
   /** Whether the oldest batch can be dropped, because no possible truncation needs it. */
-  #isOutlived(batches: readonly WrittenBatch[]): boolean {
+  #canDropOldest(batches: readonly WrittenBatch[]): boolean {
     const [oldest, next] = batches
     const sixth = batches[BATCH_COUNT_MAX]
     if (sixth !== undefined && sixth.lastOffset < this.#durableEnd) return true
@@ -309,7 +309,7 @@ export class ProducerState {
     if (last.producerEpoch === producerEpoch && !isConsecutive) entry.batches.length = 0
     entry.producerEpoch = producerEpoch
     entry.batches.push(written)
-    while (this.#isOutlived(entry.batches)) entry.batches.shift()
+    while (this.#canDropOldest(entry.batches)) entry.batches.shift()
     entry.lastSeenMs = nowMs
     if (this.#producers.size === 1) return
     this.#producers.delete(producerId)
@@ -336,14 +336,14 @@ function openFromOf({ batches }: ProducerEntry): number | null {
 /** Checks a batch that does not directly follow the last one of its epoch: it is a duplicate or follows a gap. */
 function checkWritten(entry: ProducerEntry, batch: ProducerBatch, last: WrittenBatch): SequenceCheck {
   const lastSequence = addSequence(batch.baseSequence, batch.recordCount - 1)
-  const remembered = lastOfEpoch(entry.batches)
-  for (const written of remembered) {
+  const retained = lastOfEpoch(entry.batches)
+  for (const written of retained) {
     if (written.firstSequence === batch.baseSequence && written.lastSequence === lastSequence) {
       return { kind: 'duplicate', batch: written }
     }
   }
-  const oldest = remembered[0]!
-  if (remembered.length === BATCH_COUNT_MAX && isBefore(lastSequence, oldest.firstSequence)) {
+  const oldest = retained[0]!
+  if (retained.length === BATCH_COUNT_MAX && isBefore(lastSequence, oldest.firstSequence)) {
     return refused(
       'DUPLICATE_SEQUENCE_NUMBER',
       `producer ${batch.producerId} wrote sequences ${batch.baseSequence}..${lastSequence} before, too long ago to report their offsets`,
@@ -364,9 +364,9 @@ function isBefore(a: number, b: number): boolean {
   return distance > 0 && distance < SEQUENCE_MODULUS / 2
 }
 
-function outOfOrder(batch: ProducerBatch, why: string): SequenceCheck {
+function outOfOrder(batch: ProducerBatch, reason: string): SequenceCheck {
   const { producerId, producerEpoch, baseSequence } = batch
-  const text = `producer ${producerId} epoch ${producerEpoch} sent sequence ${baseSequence}; ${why}`
+  const text = `producer ${producerId} epoch ${producerEpoch} sent sequence ${baseSequence}; ${reason}`
   return refused('OUT_OF_ORDER_SEQUENCE_NUMBER', text)
 }
 

@@ -29,8 +29,8 @@ export function awaitProposal(
       else reject(error)
     }
     const check = (): void => {
-      const refusal = errors.current()
-      if (refusal !== null) end(refusal)
+      const servingError = errors.current()
+      if (servingError !== null) end(servingError)
       else if (group.leaderEpoch !== leaderEpoch) {
         end(new StratalogError('LEADER_NOT_AVAILABLE', undefined, { topic, partition }))
       } else if (isDone()) end(null)

@@ -162,8 +162,8 @@ export class ReadPath {
   }
 
   #assertReadable(): void {
-    const refusal = this.#parts.errors.current()
-    if (refusal !== null) throw refusal
+    const servingError = this.#parts.errors.current()
+    if (servingError !== null) throw servingError
   }
 
   #clientError(error: unknown): StratalogError {
@@ -212,7 +212,7 @@ export async function readData(
     const { chunks, nextOffset } = await log.read(next, end, maxBytes, options)
     if (chunks.length === 0) return new PartitionRead([], nextOffset)
     let hasTransactions = false
-    let shown = piecesOf(chunks, (chunk, at) => {
+    let visible = piecesOf(chunks, (chunk, at) => {
       if (isControl(chunk, at)) return false
       hasTransactions ||= isTransactional(chunk, at)
       return true
@@ -221,9 +221,9 @@ export async function readData(
       const aborted = new AbortedBatches(await log.transactions.aborted(next, nextOffset))
       // Retention or compaction may have removed the abort information; the next read fails or returns other batches.
       if (next < log.logStartOffset || log.replacementCount !== replacementCount) continue
-      shown = piecesOf(shown, (chunk, at) => !aborted.has(chunk, at))
+      visible = piecesOf(visible, (chunk, at) => !aborted.has(chunk, at))
     }
-    if (shown.length > 0) return withoutDeleted(new PartitionRead(shown, nextOffset), log.readableFrom)
+    if (visible.length > 0) return withoutDeleted(new PartitionRead(visible, nextOffset), log.readableFrom)
     next = nextOffset
   }
 }
@@ -251,15 +251,15 @@ function remainderOf(chunk: Buffer, readableFrom: Offset): Buffer | null {
   }
 }
 
-/** The batches that `isShown` accepts, in as few contiguous slices as possible. */
-export function piecesOf(chunks: readonly Buffer[], isShown: (chunk: Buffer, at: number) => boolean): Buffer[] {
+/** The batches that `isVisible` accepts, in as few contiguous slices as possible. */
+export function piecesOf(chunks: readonly Buffer[], isVisible: (chunk: Buffer, at: number) => boolean): Buffer[] {
   const pieces: Buffer[] = []
   for (const chunk of chunks) {
     let start = 0
     let at = 0
     while (at < chunk.length) {
       const end = at + sizeOf(chunk, at)
-      if (!isShown(chunk, at)) {
+      if (!isVisible(chunk, at)) {
         if (at > start) pieces.push(chunk.subarray(start, at))
         start = end
       }

@@ -16,7 +16,7 @@ const GROWTH_BYTES_MAX = 256 * 1024 * 1024
  * Concurrency limits by input. A compressed batch may expand to 256 MiB, so only one is processed at a time. Together
  * the two limits leave one thread of the pool free for disk I/O.
  */
-const LANES = { compressed: new Semaphore(1), uncompressed: new Semaphore(2) }
+const CONCURRENCY_LIMITS = { compressed: new Semaphore(1), uncompressed: new Semaphore(2) }
 
 let growthBytes = 0
 
@@ -54,7 +54,7 @@ export interface Recompression {
  * Errors, as the result: those of `readRecords`; MESSAGE_TOO_LARGE, OVERLOADED, UNSUPPORTED_COMPRESSION_TYPE.
  */
 export function recompress(task: Recompression): Promise<RecompressedBatch | BatchHeader | StratalogError> {
-  return LANES[task.header.codec === 'none' ? 'uncompressed' : 'compressed'].run(async () => {
+  return CONCURRENCY_LIMITS[task.header.codec === 'none' ? 'uncompressed' : 'compressed'].run(async () => {
     const records = await task.readRecords()
     if (isStratalogError(records)) return records
     const result = await rebuild(task, records)

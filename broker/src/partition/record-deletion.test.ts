@@ -58,7 +58,7 @@ test('no replica serves records below the offset, also if it is inside a batch',
   const set = await startSet(4)
   const outcome = await deleteAt(set, 7)
   assert.deepEqual(outcome, { logStartOffset: 7, previousLogStartOffset: 0, visibleEnd: 20 })
-  await set.level()
+  await set.runUntilCaughtUp()
   assert.deepEqual(startsOf(set), [7, 7, 7])
   for (const partition of set.partitions) {
     const refusal = await partition.readCommitted(6, 100).catch((error: unknown) => error)
@@ -70,7 +70,7 @@ test('no replica serves records below the offset, also if it is inside a batch',
   // Readers do not see the control batch of the request.
   assert.equal(set.at(1).bounds().visibleEnd, 20)
   assert.equal((await produce(set, 'next')).kind, 'ok')
-  await set.level()
+  await set.runUntilCaughtUp()
   set.assertIdentical()
   await set.close()
 })
@@ -106,14 +106,14 @@ test('a deletion beyond the visible end is rejected, and one below the log start
 test('all committed records can be deleted, and later ones are served', async () => {
   const set = await startSet(3)
   assert.deepEqual(await deleteAt(set, null), { logStartOffset: 15, previousLogStartOffset: 0, visibleEnd: 15 })
-  await set.level()
+  await set.runUntilCaughtUp()
   for (const partition of set.partitions) {
     const { logStartOffset, visibleEnd } = partition.bounds()
     assert.deepEqual([logStartOffset, visibleEnd], [15, 15])
     assert.equal((await labelsIn(partition)).size, 0)
   }
   await produce(set, 'after')
-  await set.level()
+  await set.runUntilCaughtUp()
   for (const partition of set.partitions) assert.deepEqual(await rangeOf(partition), [16, 20])
   await set.close()
 })
@@ -121,10 +121,10 @@ test('all committed records can be deleted, and later ones are served', async ()
 test('segments with only deleted records are removed on every replica, and the log start survives restarts', async () => {
   const set = await startSet(0, { config: { segmentBytesMax: 1_000 } })
   for (let i = 0; i < 20; i++) await produce(set, `b${i}`, 40)
-  await set.level()
+  await set.runUntilCaughtUp()
   const before = set.at(1).describe()
   await deleteAt(set, 77)
-  await set.level()
+  await set.runUntilCaughtUp()
   await set.run(200)
   for (const partition of set.partitions) {
     const { segmentCount, logBytes } = partition.describe()
@@ -137,19 +137,19 @@ test('segments with only deleted records are removed on every replica, and the l
     await set.elected()
   }
   for (const brokerId of [1, 2, 3]) {
-    await set.level()
+    await set.runUntilCaughtUp()
     set.crash(brokerId, { keep: 'none' })
     await set.open(brokerId)
     assert.equal(set.at(brokerId).bounds().logStartOffset, 77)
   }
-  await set.level()
+  await set.runUntilCaughtUp()
   for (const partition of set.partitions) assert.deepEqual(await rangeOf(partition), [77, 99])
   await set.close()
 })
 
 test('a deletion that is never committed has no effect', async () => {
   const set = await startSet(4)
-  await set.level()
+  await set.runUntilCaughtUp()
   const old = set.leaderId!
   set.isolate(old)
   const outcome = settledOf(set.at(old).deleteRecords(10, false))
@@ -160,7 +160,7 @@ test('a deletion that is never committed has no effect', async () => {
   set.heal()
   await set.until(() => outcome.error !== null, 'a refusal')
   assert.ok(isStratalogError(outcome.error) && outcome.error.retriable, String(outcome.error))
-  await set.level()
+  await set.runUntilCaughtUp()
   assert.deepEqual(startsOf(set), [0, 0, 0])
   assert.deepEqual(await rangeOf(set.at(old)), [0, 19])
   await set.close()
@@ -168,7 +168,7 @@ test('a deletion that is never committed has no effect', async () => {
 
 test('no later leader serves deleted records, not even one that did not know of the commit', async () => {
   const set = await startSet(4)
-  await set.level()
+  await set.runUntilCaughtUp()
   const leader = set.leaderId!
   const others = [1, 2, 3].filter((brokerId) => brokerId !== leader)
   const highWatermark = set.at(leader).bounds().highWatermark
@@ -199,14 +199,14 @@ test('no later leader serves deleted records, not even one that did not know of 
     [],
   )
   await set.open(leader)
-  await set.level()
+  await set.runUntilCaughtUp()
   assert.deepEqual(startsOf(set), [12, 12, 12])
   await set.close()
 })
 
 test('a request that is about to be truncated does not take effect when a batch in its place is committed', async () => {
   const set = await startSet(4)
-  await set.level()
+  await set.runUntilCaughtUp()
   const old = set.leaderId!
   set.isolate(old)
   // The truncation must wait for the sync of the request.
@@ -219,7 +219,7 @@ test('a request that is about to be truncated does not take effect when a batch 
   await set.run(2_000)
   assert.equal(set.at(old).bounds().logStartOffset, 0)
   release()
-  await set.level()
+  await set.runUntilCaughtUp()
   assert.deepEqual(startsOf(set), [0, 0, 0])
   assert.ok(outcome.error !== null)
   await set.close()
@@ -256,7 +256,7 @@ test('a new replica copies the log from the start of the batch, and serves it fr
   await deleteAt(set, 72)
   await set.run(500)
   await set.open(3)
-  await set.level()
+  await set.runUntilCaughtUp()
   assert.deepEqual(startsOf(set), [72, 72, 72])
   assert.deepEqual(await rangeOf(set.at(3)), [72, 99])
   const leader = set.at(set.leaderId!)
@@ -328,7 +328,7 @@ test('through crashes and leader changes acknowledged deletions last, and no oth
       const leader = await set.elected()
       assert.equal(leader.bounds().logStartOffset, deleted, `seed ${seed}, round ${round}: ${set.describe()}`)
     }
-    await set.level()
+    await set.runUntilCaughtUp()
     set.at(set.leaderId!).checkInvariants()
     for (const partition of set.partitions) {
       assert.equal(partition.bounds().logStartOffset, deleted)

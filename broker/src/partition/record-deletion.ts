@@ -14,7 +14,7 @@ import type { Entry } from 'raft-ts'
 import { type DeletionRequest, deletionIn } from '../log/deletion-requests.ts'
 import { LogClosedError } from '../log/log-errors.ts'
 import type { Listeners } from '../runtime/listeners.ts'
-import { outOfRange, publicError, refusalError } from './partition-errors.ts'
+import { outOfRange, proposalError, publicError } from './partition-errors.ts'
 import type { ReplicaParts } from './partition-types.ts'
 import { awaitProposal } from './proposal-wait.ts'
 import type { ReadPath } from './read-path.ts'
@@ -45,7 +45,7 @@ export class RecordDeletion {
    * learns of appends and truncations later than Raft reports commits.
    */
   #uncommitted: DeletionRequest[]
-  #isCarryingOut = false
+  #isDeletingSegments = false
 
   constructor(parts: ReplicaParts, reads: ReadPath, changes: Listeners, listener: DeletionListener) {
     this.#parts = parts
@@ -103,12 +103,12 @@ export class RecordDeletion {
   /** Applies committed deletions after the high watermark or the flushed end has moved. */
   onCommitted(): void {
     const { log } = this.#parts
-    if (this.#uncommitted.length > 0) this.#takeEffect()
+    if (this.#uncommitted.length > 0) this.#hideCommitted()
     // Segments are removed only for requests that are durable on this replica.
-    if (!this.#isCarryingOut && log.hasDeletionsDue(this.#reads.committedEnd)) void this.#carryOut()
+    if (!this.#isDeletingSegments && log.hasDeletionsDue(this.#reads.committedEnd)) void this.#deleteSegments()
   }
 
-  #takeEffect(): void {
+  #hideCommitted(): void {
     const { log, group } = this.#parts
     const { highWatermark } = group
     const committed = this.#uncommitted.filter(({ endOffset }) => endOffset <= highWatermark)
@@ -118,13 +118,13 @@ export class RecordDeletion {
     if (log.deleteRecords(deletedEnd)) this.#listener.onRecordsDeleted()
   }
 
-  async #carryOut(): Promise<void> {
+  async #deleteSegments(): Promise<void> {
     const { log, topic, partition, context } = this.#parts
     const { logger } = context
-    this.#isCarryingOut = true
+    this.#isDeletingSegments = true
     try {
       while (log.hasDeletionsDue(this.#reads.committedEnd)) {
-        const { logStartOffset, segmentCount, sizeBytes } = await log.carryOutDeletions(this.#reads.committedEnd)
+        const { logStartOffset, segmentCount, sizeBytes } = await log.executeDeletions(this.#reads.committedEnd)
         // Log only if segments were removed, because work queues delete their finished jobs every few seconds.
         if (segmentCount > 0) {
           const removed = { logStartOffset, segmentCount, sizeBytes }
@@ -137,7 +137,7 @@ export class RecordDeletion {
         logger.error({ topic, partition, err: error }, 'the segments of deleted records could not be removed')
       }
     } finally {
-      this.#isCarryingOut = false
+      this.#isDeletingSegments = false
     }
   }
 
@@ -154,7 +154,7 @@ export class RecordDeletion {
     const { group, producers } = this.#parts
     const batch = encodeRecordsDeleted({ beforeOffset, batchOffset, timestamp: NO_TIMESTAMP })
     const proposed = group.propose(batch, 1)
-    if (proposed.kind !== 'accepted') throw refusalError(proposed, this.#parts)
+    if (proposed.kind !== 'accepted') throw proposalError(proposed, this.#parts)
     producers.advanceTo(proposed.end)
     group.proposed()
     return proposed.term
@@ -168,7 +168,7 @@ export class RecordDeletion {
   }
 
   #assertServing(): void {
-    const refusal = this.#parts.errors.current()
-    if (refusal !== null) throw refusal
+    const servingError = this.#parts.errors.current()
+    if (servingError !== null) throw servingError
   }
 }

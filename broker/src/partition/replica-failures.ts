@@ -10,7 +10,7 @@ import { replicaOfNode } from '../replication/raft-ids.ts'
 import type { FailedReplica } from './open-replica.ts'
 import { publicError } from './partition-errors.ts'
 import type { PartitionContext, PartitionSpec, ReplicaParts } from './partition-types.ts'
-import { removeStaleReplicas } from './replica-folder.ts'
+import { removeStaleReplicas } from './replica-directory.ts'
 
 export interface FailureListener {
   /** Called once, after the replica has stopped serving. @param error the error for waiting producers. */
@@ -56,10 +56,10 @@ export class ReplicaFailures {
    */
   onLogFailed(error: StratalogError): void {
     const { topic, partition, group, log } = this.#parts
-    const { acknowledgedEnd, isAlone } = group
+    const { acknowledgedEnd, isSoleVoter } = group
     const { flushedEndOffset } = log
     const text = `${error.message}; it has acknowledged up to ${acknowledgedEnd} and is durable up to ${flushedEndOffset}`
-    if (isAlone || acknowledgedEnd <= flushedEndOffset) this.stopServing(error)
+    if (isSoleVoter || acknowledgedEnd <= flushedEndOffset) this.stopServing(error)
     else this.onCorruption(new StratalogError('PARTITION_DAMAGED', text, { topic, partition, cause: error }))
   }
 

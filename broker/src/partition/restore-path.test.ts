@@ -52,7 +52,7 @@ test('batches are restored at their original offsets on all replicas, and produc
   const outcome = await set.produce(clientBatch('new', { recordCount: 2, producerId }))
   assert.ok(outcome.kind === 'ok' && !outcome.duplicate)
   assert.equal(outcome.baseOffset, far + 3)
-  await set.level()
+  await set.runUntilCaughtUp()
   set.assertIdentical()
   for (const brokerId of [1, 2, 3]) {
     const withRecords = (await readAll(set.at(brokerId))).filter(([, , recordCount]) => recordCount > 0)
@@ -65,7 +65,7 @@ test('batches are restored at their original offsets on all replicas, and produc
   }
   await set.stop(2)
   await set.open(2)
-  await set.level()
+  await set.runUntilCaughtUp()
   await set.close()
 })
 

@@ -20,8 +20,8 @@ import {
   validateBatch,
 } from '@stratalog/proto/records'
 import type { Listeners } from '../runtime/listeners.ts'
-import { hasRoom } from './append-path.ts'
-import { type PartitionName, refusalError } from './partition-errors.ts'
+import { hasDiskSpace } from './append-path.ts'
+import { type PartitionName, proposalError } from './partition-errors.ts'
 import type { ReplicaParts } from './partition-types.ts'
 import { awaitProposal } from './proposal-wait.ts'
 
@@ -63,8 +63,8 @@ export class RestorePath {
     const pieces = [...piecesOf(range, this.#parts)]
     const unavailable = errors.current()
     if (unavailable !== null) throw unavailable
-    if (group.endOffset !== range.startOffset) throw this.#endsElsewhere(range.startOffset, group.endOffset)
-    if (log.state.kind === 'disk-full' || !hasRoom(this.#parts)) {
+    if (group.endOffset !== range.startOffset) throw this.#endOffsetMismatch(range.startOffset, group.endOffset)
+    if (log.state.kind === 'disk-full' || !hasDiskSpace(this.#parts)) {
       throw this.#error(
         'DISK_FULL',
         'the disks of this partition are nearly full: it rejects writes until disk space is freed',
@@ -88,16 +88,16 @@ export class RestorePath {
     for (const [index, { batch, offsetCount }] of pieces.entries()) {
       const proposed = group.propose(batch, offsetCount)
       if (proposed.kind !== 'accepted') {
-        if (index === 0 || proposed.kind !== 'overloaded') throw refusalError(proposed, this.#parts)
+        if (index === 0 || proposed.kind !== 'overloaded') throw proposalError(proposed, this.#parts)
         break
       }
-      context.room.spend(batch.length)
+      context.diskSpace.spend(batch.length)
       producers.advanceTo(proposed.end)
     }
     return group.endOffset
   }
 
-  #endsElsewhere(startOffset: number, logEndOffset: number): StratalogError {
+  #endOffsetMismatch(startOffset: number, logEndOffset: number): StratalogError {
     const { topic, partition } = this.#parts
     const text = `the batches begin at offset ${startOffset}, but the log of ${topic}-${partition} ends at ${logEndOffset}`
     const metadata = { offset: String(startOffset), logEndOffset: String(logEndOffset) }

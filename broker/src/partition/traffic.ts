@@ -14,13 +14,13 @@ export interface TrafficCounts {
 }
 
 /** Counters with earlier samples, for computing rates: see service/statistics/traffic-rates.ts. */
-export interface MarkedCounts extends TrafficCounts {
+export interface SampledCounts extends TrafficCounts {
   /** Null while nothing was counted. */
   marks: number[] | null
 }
 
 /** The total traffic of all partitions of a broker. */
-export class BrokerTraffic implements MarkedCounts {
+export class BrokerTraffic implements SampledCounts {
   recordsIn = 0
   bytesIn = 0
   bytesOut = 0
@@ -31,7 +31,7 @@ export class BrokerTraffic implements MarkedCounts {
   readonly reads: Histogram = new Histogram()
 }
 
-export class PartitionTraffic implements MarkedCounts {
+export class PartitionTraffic implements SampledCounts {
   recordsIn = 0
   bytesIn = 0
   bytesOut = 0

@@ -9,7 +9,7 @@ import { encodeTransactionMarker, isTransactional } from '@stratalog/proto/recor
 import type { Entry } from 'raft-ts'
 import type { OpenTransaction } from '../log/log-transactions.ts'
 import type { Listeners } from '../runtime/listeners.ts'
-import { refusalError } from './partition-errors.ts'
+import { proposalError } from './partition-errors.ts'
 import type { ReplicaParts } from './partition-types.ts'
 import { awaitProposal } from './proposal-wait.ts'
 
@@ -27,7 +27,7 @@ export interface TransactionEnd {
 /** Timeout for the commit of a marker, after which the coordinator resends it. */
 const TIMEOUT_MS = 10_000
 
-export function isOfTransaction({ data }: Entry<Buffer>): boolean {
+export function isTransactionalEntry({ data }: Entry<Buffer>): boolean {
   return data !== null && isTransactional(data, 0)
 }
 
@@ -57,15 +57,15 @@ export class TransactionPath {
    * Errors: those of ServingErrors; OVERLOADED, REQUEST_TIMED_OUT. After an error the marker may still be committed;
    * retrying is safe.
    */
-  async end(ending: TransactionEnd): Promise<void> {
+  async end(request: TransactionEnd): Promise<void> {
     const { group, errors, producers } = this.#parts
-    const refusal = errors.current() ?? (producers.isBeingRebuilt ? errors.notLeader() : null)
-    if (refusal !== null) throw refusal
+    const servingError = errors.current() ?? (producers.isBeingRebuilt ? errors.notLeader() : null)
+    if (servingError !== null) throw servingError
     const { leaderEpoch } = group
-    const stand = producers.standOf(ending.producerId)
-    const isOpen = stand !== null && stand.openFrom !== null && stand.producerEpoch <= ending.producerEpoch
-    const isKnown = stand !== null && stand.producerEpoch >= ending.nextEpoch
-    if (isOpen || !isKnown) this.#propose(ending, isOpen ? stand : null)
+    const status = producers.statusOf(request.producerId)
+    const isOpen = status !== null && status.openFrom !== null && status.producerEpoch <= request.producerEpoch
+    const isKnown = status !== null && status.producerEpoch >= request.nextEpoch
+    if (isOpen || !isKnown) this.#propose(request, isOpen ? status : null)
     const { endOffset } = group
     await awaitProposal(this.#parts, this.#changes, {
       leaderEpoch,
@@ -76,23 +76,23 @@ export class TransactionPath {
   }
 
   #propose(
-    ending: TransactionEnd,
+    request: TransactionEnd,
     open: { readonly openFrom: number | null; readonly producerEpoch: number } | null,
   ): void {
     const { group, producers, context } = this.#parts
-    const { producerId, producerEpoch, nextEpoch, coordinatorEpoch } = ending
+    const { producerId, producerEpoch, nextEpoch, coordinatorEpoch } = request
     const nowMs = context.ticks.clock.nowMs()
     const batch = encodeTransactionMarker({
       producerId,
       producerEpoch: nextEpoch,
       // Records left open by an earlier transaction of the producer were never committed.
-      isCommit: ending.isCommit && (open === null || open.producerEpoch === producerEpoch),
+      isCommit: request.isCommit && (open === null || open.producerEpoch === producerEpoch),
       coordinatorEpoch,
       firstOffset: open?.openFrom ?? null,
       timestamp: nowMs,
     })
     const proposed = group.propose(batch, 1)
-    if (proposed.kind !== 'accepted') throw refusalError(proposed, this.#parts)
+    if (proposed.kind !== 'accepted') throw proposalError(proposed, this.#parts)
     const { base: baseOffset, term: leaderEpoch } = proposed
     producers.endTransaction({ producerId, producerEpoch: nextEpoch }, { baseOffset, leaderEpoch }, nowMs)
     group.proposed()

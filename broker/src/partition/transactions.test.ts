@@ -53,7 +53,7 @@ test('records of a transaction are seen when it is committed, and never when it 
   await end(set, 8, false)
   assert.deepEqual(await valuesAt(leader), ['plain-0'])
   await end(set, 7, true)
-  await set.level()
+  await set.runUntilCaughtUp()
   for (const partition of set.partitions) {
     assert.deepEqual(await valuesAt(partition), ['plain-0', 'a-0', 'behind-0'])
     const { visibleEnd, readableEnd, highWatermark } = partition.committedBounds()
@@ -269,7 +269,7 @@ class Run {
     this.#checkEnds()
     await set.elected(others)
     set.heal()
-    await set.level()
+    await set.runUntilCaughtUp()
     this.#checkEnds()
     for (const { transactions } of set.partitions) {
       assert.ok(
@@ -290,7 +290,7 @@ class Run {
     }
     if (set.random() < 0.5) await set.run(3_000)
     await set.open(brokerId)
-    await set.level()
+    await set.runUntilCaughtUp()
   }
 }
 
@@ -302,7 +302,7 @@ for (const seed of fixedSeeds(6)) {
     const run = new Run(set)
     for (let step = 0; step < 150; step++) await run.step()
     await run.endAll()
-    await set.level()
+    await set.runUntilCaughtUp()
     await run.check()
     for (const partition of set.partitions) {
       const { readableEnd, highWatermark } = partition.committedBounds()

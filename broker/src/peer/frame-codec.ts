@@ -19,12 +19,12 @@ import {
   toErrorDetail,
 } from '@stratalog/proto'
 import type { Message } from 'raft-ts'
-import { FEATURE_LEVEL_UNSAID } from '../config/feature-levels.ts'
+import { FEATURE_LEVEL_UNREPORTED } from '../config/feature-levels.ts'
 import { BROKER_ID_MAX } from '../replication/raft-ids.ts'
 import { adoptMemory } from '../runtime/frame-memory.ts'
 import { MalformedFrame, wellFormed } from './malformed-frame.ts'
 import { decodeMessages, encodeMessages } from './message-codec.ts'
-import type { PeerAddress, PeerIdentity } from './peer-port.ts'
+import type { PeerAddress, PeerIdentity } from './peer-network.ts'
 import { agreedVersion, PROTOCOL_VERSIONS, type ProtocolVersions } from './protocol-version.ts'
 
 export const FRAME_PREFIX_BYTES = 8
@@ -177,9 +177,13 @@ function helloFields({ versions, channel, identity, address }: Hello): stratalog
   const { clusterId, brokerId, directoryId, runs, registeredAt, version, featureLevelMax, listeners } = identity
   const channelNumber = CHANNELS.find(([name]) => name === channel)?.[1] ?? 0
   return {
-    ...{ protocolVersion: versions.lowest, protocolVersionMax: versions.highest },
-    ...{ channel: channelNumber, clusterId: clusterId ?? '' },
-    ...{ brokerId, directoryId, version },
+    protocolVersion: versions.lowest,
+    protocolVersionMax: versions.highest,
+    channel: channelNumber,
+    clusterId: clusterId ?? '',
+    brokerId,
+    directoryId,
+    version,
     foundingId: identity.foundingId ?? '',
     runs: [...runs],
     registeredAt: registeredAt ?? 0,
@@ -214,7 +218,7 @@ function helloOf(fields: stratalog.v1.PeerHello.$Properties): Hello {
       runs: [...runs],
       registeredAt: registeredAt === 0 ? null : registeredAt,
       version: version ?? '',
-      featureLevelMax: fields.featureLevelMax ? fields.featureLevelMax : FEATURE_LEVEL_UNSAID,
+      featureLevelMax: fields.featureLevelMax ? fields.featureLevelMax : FEATURE_LEVEL_UNREPORTED,
       ...(fields.listeners?.length ? { listeners: new Map(fields.listeners.map(listenerOf)) } : {}),
     },
     address: host && port ? { host, port } : null,

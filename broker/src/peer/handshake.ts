@@ -2,7 +2,7 @@
 import { peerName } from '../config/peer-name.ts'
 import type { Hello } from './frame-codec.ts'
 import type { PeerCertificate } from './peer-certificate.ts'
-import type { PeerIdentity, PeerListener, Rejection } from './peer-port.ts'
+import type { PeerIdentity, PeerListener, Rejection } from './peer-network.ts'
 import { agreedVersion, noCommonVersion, PROTOCOL_VERSIONS } from './protocol-version.ts'
 
 export type { Rejection }
@@ -29,8 +29,8 @@ export function rejectionOf(hello: Hello, expected: HelloExpectation): Rejection
   // Authenticate first: no other field of the hello can be trusted before that.
   const revoked = revocationRejection(expected.certificate)
   if (revoked !== null) return revoked
-  const impostor = impostureOf(peer, own, expected.certificate)
-  if (impostor !== null) return unavailable(impostor)
+  const mismatch = identityMismatchOf(peer, own, expected.certificate)
+  if (mismatch !== null) return unavailable(mismatch)
   if (agreedVersion(PROTOCOL_VERSIONS, hello.versions) === null) {
     const us = { brokerId: own.brokerId, release: own.version, versions: PROTOCOL_VERSIONS }
     return unavailable(
@@ -85,12 +85,12 @@ export function isFoundingRejection({ code, reason }: Rejection): boolean {
 }
 
 /** Returns why the certificate does not authenticate the broker named in the hello, or null if it does. */
-function impostureOf(peer: PeerIdentity, own: PeerIdentity, certificate: PeerCertificate | null): string | null {
+function identityMismatchOf(peer: PeerIdentity, own: PeerIdentity, certificate: PeerCertificate | null): string | null {
   if (certificate === null) return null
   const clusterId = own.clusterId ?? peer.clusterId
   if (clusterId === null)
     return 'neither side belongs to a cluster yet, which certificates have to name: set cluster.id'
-  if (certificate.isOf(peer.brokerId, clusterId)) return null
+  if (certificate.identifies(peer.brokerId, clusterId)) return null
   return `it claims to be broker ${peer.brokerId}, but its certificate is not for ${peerName(peer.brokerId, clusterId)}`
 }
 

@@ -1,5 +1,5 @@
 /** The addresses of other brokers' additional client listeners, as each broker last advertised them. */
-import type { PeerAddress, PeerIdentity } from './peer-port.ts'
+import type { PeerAddress, PeerIdentity } from './peer-network.ts'
 
 export class ListenerAddresses {
   readonly #byBroker = new Map<number, NonNullable<PeerIdentity['listeners']>>()

@@ -87,7 +87,9 @@ function rarerFieldsOf(message: Rarer): Fields {
       const { length: proposalLength, bytes: proposalBytes, data, change } = message
       return {
         type: Type.RAFT_MESSAGE_TYPE_FORWARD_PROPOSAL,
-        ...{ proposalLength, proposalBytes, hasPayload: data !== null },
+        proposalLength,
+        proposalBytes,
+        hasPayload: data !== null,
         ...(change === null ? {} : { change: JSON.stringify(change) }),
       }
     }
@@ -103,7 +105,10 @@ function rarerFieldsOf(message: Rarer): Fields {
 function snapshotFields({ position, term, confPosition, confState }: Snapshot): stratalog.v1.RaftSnapshot.$Properties {
   const { voters, votersOutgoing, learners, learnersNext, autoLeave } = confState
   return {
-    ...{ position, term, confPosition, autoLeave },
+    position,
+    term,
+    confPosition,
+    autoLeave,
     voters: [...voters],
     votersOutgoing: [...votersOutgoing],
     learners: [...learners],

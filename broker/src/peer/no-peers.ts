@@ -1,11 +1,11 @@
 /** The peer network of a standalone broker, which listens on no peer port. */
 import { invariant, StratalogError } from '@stratalog/proto'
-import type { PeerNetwork } from './peer-port.ts'
+import type { PeerNetwork } from './peer-network.ts'
 import { PeerStats } from './peer-stats.ts'
 
 /** Requests fail, and sending a message violates an invariant. */
 export function noPeers(): PeerNetwork {
-  const nobody = async () => {
+  const unavailable = async () => {
     throw new StratalogError('BROKER_NOT_AVAILABLE')
   }
   return {
@@ -16,8 +16,8 @@ export function noPeers(): PeerNetwork {
     announcePause: () => undefined,
     setPeers: () => undefined,
     send: () => invariant(false, 'a group of one voter has no peers to send to'),
-    request: nobody,
-    requestAt: nobody,
+    request: unavailable,
+    requestAt: unavailable,
     broadcast: () => undefined,
     isUp: () => false,
     close: async () => undefined,

@@ -10,13 +10,13 @@ import { identityOf } from '../runtime/certificate-identity.ts'
 
 export interface PeerCertificate {
   /** Whether the certificate is valid for this broker of this cluster. */
-  isOf(brokerId: number, clusterId: string): boolean
+  identifies(brokerId: number, clusterId: string): boolean
   /** May change while the connection is open. */
   isRevoked(): boolean
 }
 
 /** Ignore the common name, and reject wildcards, which would match every broker. */
-const EXACTLY = { subject: 'never', wildcards: false } as const
+const EXACT_MATCH = { subject: 'never', wildcards: false } as const
 
 /** @param isShared whether all brokers of a cluster may use one certificate, which lets them impersonate each other. */
 export function peerCertificate(
@@ -27,16 +27,16 @@ export function peerCertificate(
   const identity = identityOf(certificate)
   return {
     isRevoked: () => revoked?.has(identity) === true,
-    isOf: (brokerId, clusterId) =>
+    identifies: (brokerId, clusterId) =>
       isShared
-        ? isOfSomeBroker(certificate, clusterId)
-        : certificate.checkHost(peerName(brokerId, clusterId), EXACTLY) !== undefined,
+        ? identifiesAnyBroker(certificate, clusterId)
+        : certificate.checkHost(peerName(brokerId, clusterId), EXACT_MATCH) !== undefined,
   }
 }
 
 /** @param clusterId null accepts any cluster. */
-export function isOfSomeBroker(certificate: X509Certificate, clusterId: string | null): boolean {
+export function identifiesAnyBroker(certificate: X509Certificate, clusterId: string | null): boolean {
   const name = peerName(0, clusterId ?? '')
   const domain = name.slice(clusterId === null ? name.lastIndexOf('.') : name.indexOf('.'))
-  return certificate.checkHost(domain, EXACTLY) !== undefined
+  return certificate.checkHost(domain, EXACT_MATCH) !== undefined
 }

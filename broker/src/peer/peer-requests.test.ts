@@ -2,19 +2,25 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as v from '@badrap/valita'
 import { StratalogError } from '@stratalog/proto'
-import type { PeerIdentity } from './peer-port.ts'
+import type { PeerIdentity } from './peer-network.ts'
 import { EMPTY_BODY, jsonBody, PeerRequests, type PeerRequestType } from './peer-requests.ts'
 
 const DOUBLE: PeerRequestType<{ number: number }, { doubled: number }> = {
   kind: 'double',
   timeoutMs: 1000,
   request: jsonBody(v.object({ number: v.number() })),
-  answer: jsonBody(v.object({ doubled: v.number() })),
+  response: jsonBody(v.object({ doubled: v.number() })),
 }
 
 const PEER: PeerIdentity = {
-  ...{ clusterId: null, brokerId: 2, directoryId: 'd', runs: ['r'], registeredAt: null, foundingId: null },
-  ...{ version: '0.1.0', featureLevelMax: 1 },
+  clusterId: null,
+  brokerId: 2,
+  directoryId: 'd',
+  runs: ['r'],
+  registeredAt: null,
+  foundingId: null,
+  version: '0.1.0',
+  featureLevelMax: 1,
 }
 
 /** Requests to a broker that responds through its handlers, or with the given bytes. */
@@ -28,10 +34,10 @@ function requests(answer: string | null = null): PeerRequests {
 }
 
 test('requests and responses survive a round trip, without fields of later releases', async () => {
-  assert.deepEqual(await requests().ask(2, DOUBLE, { number: 21 }), { doubled: 42 })
-  assert.deepEqual(await requests().askAt({ host: 'b', port: 1 }, DOUBLE, { number: 4 }), { doubled: 8 })
-  assert.deepEqual(await requests('{"doubled":1,"later":true}').ask(2, DOUBLE, { number: 0 }), { doubled: 1 })
-  assert.deepEqual(await requests('not asked').ask(1, DOUBLE, { number: 5 }), { doubled: 10 }, 'by this broker itself')
+  assert.deepEqual(await requests().send(2, DOUBLE, { number: 21 }), { doubled: 42 })
+  assert.deepEqual(await requests().sendToAddress({ host: 'b', port: 1 }, DOUBLE, { number: 4 }), { doubled: 8 })
+  assert.deepEqual(await requests('{"doubled":1,"later":true}').send(2, DOUBLE, { number: 0 }), { doubled: 1 })
+  assert.deepEqual(await requests('not asked').send(1, DOUBLE, { number: 5 }), { doubled: 10 }, 'by this broker itself')
   assert.equal(EMPTY_BODY.encode(null).length, 0)
 })
 
@@ -46,6 +52,6 @@ test('malformed bodies and unknown kinds are refused by name', async () => {
   }
   assert.equal(await codeOf(requests().receive('triple', Buffer.from('{}'), PEER)), 'INVALID_REQUEST')
   for (const body of ['', '[]', '{"doubled":null}']) {
-    assert.equal(await codeOf(requests(body).ask(2, DOUBLE, { number: 1 })), 'UNKNOWN_SERVER_ERROR', body)
+    assert.equal(await codeOf(requests(body).send(2, DOUBLE, { number: 1 })), 'UNKNOWN_SERVER_ERROR', body)
   }
 })

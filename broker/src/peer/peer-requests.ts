@@ -6,7 +6,7 @@
  */
 import type * as v from '@badrap/valita'
 import { InvariantError, invariant, isStratalogError, StratalogError } from '@stratalog/proto'
-import type { PeerAddress, PeerIdentity, Peers } from './peer-port.ts'
+import type { PeerAddress, PeerIdentity, Peers } from './peer-network.ts'
 
 export interface BodyCodec<Body> {
   encode(body: Body): Buffer
@@ -14,13 +14,13 @@ export interface BodyCodec<Body> {
   decode(bytes: Buffer): Body
 }
 
-export interface PeerRequestType<Request, Answer> {
+export interface PeerRequestType<Request, Response> {
   /** The name on the wire, listed in docs/peer-protocol.md. */
   readonly kind: string
   /** Time that the requesting broker waits for the response. */
   readonly timeoutMs: number
   readonly request: BodyCodec<Request>
-  readonly answer: BodyCodec<Answer>
+  readonly response: BodyCodec<Response>
 }
 
 /** JSON that matches a schema. */
@@ -58,41 +58,41 @@ export class PeerRequests {
    * Sends a request to a broker, which may be this one. Errors: BROKER_NOT_AVAILABLE, REQUEST_TIMED_OUT, after which
    * the request may have taken effect; UNKNOWN_SERVER_ERROR for a malformed response; the other broker's errors.
    */
-  async ask<Request, Answer>(
+  async send<Request, Response>(
     brokerId: number,
-    type: PeerRequestType<Request, Answer>,
+    type: PeerRequestType<Request, Response>,
     request: Request,
     timeoutMs: number = type.timeoutMs,
-  ): Promise<Answer> {
+  ): Promise<Response> {
     const identity = this.#identity()
     if (brokerId === identity.brokerId) {
-      return (await this.#handler(type.kind).handle(request as never, identity)) as Answer
+      return (await this.#handler(type.kind).handle(request as never, identity)) as Response
     }
     const bytes = await this.#peers.request(brokerId, type.kind, type.request.encode(request), timeoutMs)
-    return decodeAnswer(type, bytes, `broker ${brokerId}`)
+    return decodeResponse(type, bytes, `broker ${brokerId}`)
   }
 
-  /** Sends a request to the broker at an address, on a dedicated connection. Errors: as {@link ask}. */
-  async askAt<Request, Answer>(
+  /** Sends a request to the broker at an address, on a dedicated connection. Errors: as {@link send}. */
+  async sendToAddress<Request, Response>(
     address: PeerAddress,
-    type: PeerRequestType<Request, Answer>,
+    type: PeerRequestType<Request, Response>,
     request: Request,
-  ): Promise<Answer> {
+  ): Promise<Response> {
     const { body, peer } = await this.#peers.requestAt(address, type.kind, type.request.encode(request), type.timeoutMs)
-    return decodeAnswer(type, body, `broker ${peer.brokerId}`)
+    return decodeResponse(type, body, `broker ${peer.brokerId}`)
   }
 
   /**
    * Registers the handler of a request kind. A StratalogError that `handle` throws is returned to the requesting
    * broker.
    */
-  serve<Request, Answer>(
-    type: PeerRequestType<Request, Answer>,
-    handle: (request: Request, from: PeerIdentity) => Answer | Promise<Answer>,
+  serve<Request, Response>(
+    type: PeerRequestType<Request, Response>,
+    handle: (request: Request, from: PeerIdentity) => Response | Promise<Response>,
   ): void {
     const receive = async (body: Buffer, from: PeerIdentity): Promise<Buffer> => {
       const request = decoded(type.request, body, 'INVALID_REQUEST', `the request ${type.kind}`)
-      return type.answer.encode(await handle(request, from))
+      return type.response.encode(await handle(request, from))
     }
     invariant(!this.#handlers.has(type.kind), () => `${type.kind} is served twice`)
     this.#handlers.set(type.kind, { handle, receive })
@@ -122,12 +122,12 @@ export function isUnknownRequest(error: unknown, { kind }: { readonly kind: stri
   return isStratalogError(error, 'INVALID_REQUEST') && error.message.endsWith(unknownKind(kind))
 }
 
-function decodeAnswer<Answer>(
-  { kind, answer }: Pick<PeerRequestType<unknown, Answer>, 'kind' | 'answer'>,
+function decodeResponse<Response>(
+  { kind, response }: Pick<PeerRequestType<unknown, Response>, 'kind' | 'response'>,
   bytes: Buffer,
   from: string,
-): Answer {
-  return decoded(answer, bytes, 'UNKNOWN_SERVER_ERROR', `the response of ${from} to ${kind}`)
+): Response {
+  return decoded(response, bytes, 'UNKNOWN_SERVER_ERROR', `the response of ${from} to ${kind}`)
 }
 
 function decoded<Body>(codec: BodyCodec<Body>, bytes: Buffer, code: StratalogError['code'], what: string): Body {

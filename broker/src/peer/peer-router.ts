@@ -9,7 +9,7 @@ import type { RaftGroupTable } from '../replication/raft-group-table.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import type { TickLoop } from '../runtime/tick-loop.ts'
 import type { ListenerAddresses } from './listener-addresses.ts'
-import type { ForeignPeer, PeerIdentity, PeerListener, Rejection } from './peer-port.ts'
+import type { ForeignPeer, PeerIdentity, PeerListener, Rejection } from './peer-network.ts'
 import type { PeerRequests } from './peer-requests.ts'
 
 /** Handles one kind of request. */

@@ -39,13 +39,13 @@ export class PendingRequests {
   }
 
   /** Settles a request with its response; ignored after its timeout. */
-  settle(id: number, answer: Buffer | StratalogError): void {
+  settle(id: number, response: Buffer | StratalogError): void {
     const pending = this.#pending.get(id)
     if (pending === undefined) return
     this.#pending.delete(id)
     pending.cancelTimer()
-    if (answer instanceof StratalogError) pending.reject(answer)
-    else pending.resolve(answer)
+    if (response instanceof StratalogError) pending.reject(response)
+    else pending.resolve(response)
   }
 
   failAll(error: () => StratalogError): void {

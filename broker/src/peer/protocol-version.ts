@@ -27,7 +27,7 @@ export function agreedVersion(ours: ProtocolVersions, theirs: ProtocolVersions):
   return version >= Math.max(ours.lowest, theirs.lowest) ? version : null
 }
 
-export interface Speaker {
+export interface VersionedBroker {
   readonly brokerId: number
   /** Its release, such as 0.1.0. */
   readonly release: string
@@ -35,7 +35,7 @@ export interface Speaker {
 }
 
 /** Why two brokers without a common version cannot connect, and which to upgrade first. A clause without a full stop. */
-export function noCommonVersion(one: Speaker, other: Speaker): string {
+export function noCommonVersion(one: VersionedBroker, other: VersionedBroker): string {
   const [older, newer] = one.versions.highest < other.versions.highest ? [one, other] : [other, one]
   const needed = newer.versions.lowest
   return (

@@ -1,7 +1,7 @@
 /** Errors of requests to peers, the same on every network. */
 import { InvariantError, isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
 import type { Rejection } from './handshake.ts'
-import type { PeerAddress } from './peer-port.ts'
+import type { PeerAddress } from './peer-network.ts'
 
 /** The error of a request whose connection was refused or failed. */
 export function unreachable(
@@ -14,7 +14,7 @@ export function unreachable(
 }
 
 /** The connection closed before the response arrived: the request may have taken effect. */
-export class LostAnswer extends StratalogError {
+export class ResponseLostError extends StratalogError {
   constructor(peerName: string, refusal: Rejection, address: PeerAddress | null) {
     const { code, message, metadata } = unreachable(peerName, refusal, address)
     super(code, message, { metadata })

@@ -55,9 +55,9 @@ export class CommittedOffsetsFile {
   async load(): Promise<void> {
     const { fileSystem, topicsDirectory, logger } = this.#options
     try {
-      const folders = new Set(await fileSystem.readDirectory(topicsDirectory))
+      const directories = new Set(await fileSystem.readDirectory(topicsDirectory))
       for (const offsets of decodeCommittedOffsets(await fileSystem.readFile(this.#path)) ?? []) {
-        if (folders.has(keyOf(offsets))) this.#lines.set(keyOf(offsets), encodeCommittedOffsetsLine(offsets))
+        if (directories.has(keyOf(offsets))) this.#lines.set(keyOf(offsets), encodeCommittedOffsetsLine(offsets))
       }
     } catch (error) {
       if (fileErrorCode(error) !== 'ENOENT') logger.warn({ err: error }, 'the committed offsets could not be read')

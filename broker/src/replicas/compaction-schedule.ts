@@ -25,7 +25,7 @@ interface ReplicaState {
   tombstonesNotBeforeMs: number
 }
 
-const PENALTY_MS_MAX = 600_000
+const BACKOFF_MS_MAX = 600_000
 const TOMBSTONE_PAUSE_MS_MAX = 3_600_000
 
 /** Holds replicas weakly, so closed ones need not be removed. */
@@ -58,8 +58,8 @@ export class CompactionSchedule<Replica extends object> {
 
   failed({ replica }: CompactionCandidate<Replica>, nowMs: number): void {
     const failureCount = (this.#states.get(replica)?.failureCount ?? 0) + 1
-    const penaltyMs = Math.min(PENALTY_MS_MAX, current(this.#backoffMs) * 2 ** (failureCount - 1))
-    const notBeforeMs = nowMs + penaltyMs
+    const delayMs = Math.min(BACKOFF_MS_MAX, current(this.#backoffMs) * 2 ** (failureCount - 1))
+    const notBeforeMs = nowMs + delayMs
     this.#states.set(replica, { failureCount, notBeforeMs, tombstonesNotBeforeMs: notBeforeMs })
   }
 }

@@ -7,7 +7,7 @@ import { InvariantError, StratalogError } from '@stratalog/proto'
 import type { CompactionEngine } from '../log/compaction/compaction-work.ts'
 import { LogClosedError, LogCompactionOvertakenError } from '../log/log-errors.ts'
 import type { PartitionCompaction } from '../partition/partition-compaction.ts'
-import { type Clock, pauseOn } from '../runtime/clock.ts'
+import { type Clock, sleepOn } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import { current, type Live } from '../runtime/live.ts'
 import type { TokenBucket } from '../runtime/token-bucket.ts'
@@ -88,7 +88,7 @@ export class Compactor {
         if (!(err instanceof LogClosedError))
           logger.error({ topic, partition, err }, 'rolling a segment for compaction has failed')
       }
-      if (compaction.awaitsJobs) await compaction.followJobs((wantedEnd) => finishedEnd(replica, wantedEnd))
+      if (compaction.awaitsJobs) await compaction.refreshFinishedJobs((wantedEnd) => finishedEnd(replica, wantedEnd))
     }
   }
 
@@ -159,6 +159,6 @@ export class Compactor {
       throw new StratalogError('DISK_FULL', 'there is not enough disk space to compact', { topic, partition })
     rate.spend(bytes)
     const { delayMs } = rate
-    if (delayMs > 0) await pauseOn(clock, delayMs)
+    if (delayMs > 0) await sleepOn(clock, delayMs)
   }
 }

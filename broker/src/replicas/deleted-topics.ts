@@ -6,19 +6,19 @@
  */
 import { DELETED_DIRECTORY_SUFFIX } from '../log/file-names.ts'
 import {
-  folderOfReplica,
-  folderTopicId,
+  directoryTopicId,
   namesIn,
   partitionDirectory,
   removeStaleReplicas,
-} from '../partition/replica-folder.ts'
+  withoutStaleSuffix,
+} from '../partition/replica-directory.ts'
 import { type RaftGroupStateStore, raftGroupKey } from '../replication/raft-group-state-store.ts'
 import { runBounded } from '../runtime/run-bounded.ts'
 import type { FileSystem } from '../storage/file-system.ts'
 import { type KeyValueStore, keysWithPrefix, type StoreOperation } from '../storage/key-value-store.ts'
 
 const PREFIX = 'local/deleted/'
-const REMOVED_AT_ONCE = 16
+const CONCURRENT_REMOVALS_MAX = 16
 
 export interface DeletedTopic {
   readonly topic: string
@@ -26,7 +26,7 @@ export interface DeletedTopic {
   readonly partitionCount: number
 }
 
-export interface CleanUp {
+export interface CleanUpContext {
   readonly store: KeyValueStore
   readonly groupStates: RaftGroupStateStore
   readonly fileSystem: FileSystem
@@ -53,12 +53,12 @@ export async function loadDeletedTopics(store: KeyValueStore): Promise<DeletedTo
 }
 
 /** Deletes the topic's directories, then its Raft state, and finally the row. Idempotent. */
-export async function cleanUpTopic(deleted: DeletedTopic, cleanUp: CleanUp): Promise<void> {
+export async function cleanUpTopic(deleted: DeletedTopic, cleanUp: CleanUpContext): Promise<void> {
   const { topic, topicId, partitionCount } = deleted
   const { store, groupStates, fileSystem, topicsDirectory } = cleanUp
-  const written = foldersByPartition(topic, await namesIn(fileSystem, topicsDirectory))
-  await runBounded(written, REMOVED_AT_ONCE, ([partition, folders]) =>
-    removeFolders({ topic, topicId, partition }, folders, cleanUp),
+  const written = directoriesByPartition(topic, await namesIn(fileSystem, topicsDirectory))
+  await runBounded(written, CONCURRENT_REMOVALS_MAX, ([partition, directories]) =>
+    removeDirectories({ topic, topicId, partition }, directories, cleanUp),
   )
   // Also syncs the removal of directories before this call.
   await fileSystem.syncDirectory(topicsDirectory)
@@ -68,41 +68,41 @@ export async function cleanUpTopic(deleted: DeletedTopic, cleanUp: CleanUp): Pro
 }
 
 /** @param names the entries of the topics directory. */
-function foldersByPartition(topic: string, names: readonly string[]): ReadonlyMap<number, readonly string[]> {
-  const folders = new Map<number, string[]>()
+function directoriesByPartition(topic: string, names: readonly string[]): ReadonlyMap<number, readonly string[]> {
+  const directories = new Map<number, string[]>()
   for (const name of names) {
-    const folder = folderOfReplica(name.replace(DELETED_DIRECTORY_SUFFIX, ''))
-    const partition = folder.slice(topic.length + 1)
-    if (!folder.startsWith(`${topic}-`) || !/^\d+$/.test(partition)) continue
-    const known = folders.get(Number(partition))
-    if (known === undefined) folders.set(Number(partition), [name])
+    const directoryName = withoutStaleSuffix(name.replace(DELETED_DIRECTORY_SUFFIX, ''))
+    const partition = directoryName.slice(topic.length + 1)
+    if (!directoryName.startsWith(`${topic}-`) || !/^\d+$/.test(partition)) continue
+    const known = directories.get(Number(partition))
+    if (known === undefined) directories.set(Number(partition), [name])
     else known.push(name)
   }
-  return folders
+  return directories
 }
 
 /** Deletes the directories and then the Raft state of a replica that is no longer assigned here. Idempotent. */
-export async function cleanUpReplica(replica: ReplicaName, cleanUp: Omit<CleanUp, 'store'>): Promise<void> {
+export async function cleanUpReplica(replica: ReplicaName, cleanUp: Omit<CleanUpContext, 'store'>): Promise<void> {
   const { topic, topicId, partition } = replica
   const names = await namesIn(cleanUp.fileSystem, cleanUp.topicsDirectory)
-  await removeFolders(replica, foldersByPartition(topic, names).get(partition) ?? [], cleanUp)
+  await removeDirectories(replica, directoriesByPartition(topic, names).get(partition) ?? [], cleanUp)
   await cleanUp.fileSystem.syncDirectory(cleanUp.topicsDirectory)
   await cleanUp.groupStates.put(raftGroupKey(topicId, partition), null)
 }
 
-/** @param folders the directory names of the current and earlier generations of the replica. */
-async function removeFolders(
+/** @param directories the directory names of the current and earlier generations of the replica. */
+async function removeDirectories(
   { topic, topicId, partition }: ReplicaName,
-  folders: readonly string[],
-  { fileSystem, topicsDirectory }: Omit<CleanUp, 'store'>,
+  directories: readonly string[],
+  { fileSystem, topicsDirectory }: Omit<CleanUpContext, 'store'>,
 ): Promise<void> {
   const directory = partitionDirectory(topicsDirectory, topic, partition)
   const renamed = directory + DELETED_DIRECTORY_SUFFIX
   await fileSystem.removeDirectory(renamed)
-  if ((await folderTopicId(fileSystem, directory)) === topicId) {
+  if ((await directoryTopicId(fileSystem, directory)) === topicId) {
     // Renamed first, so that the next start deletes the rest after a crash.
     await fileSystem.rename(directory, renamed)
     await fileSystem.removeDirectory(renamed)
   }
-  await removeStaleReplicas(fileSystem, directory, folders)
+  await removeStaleReplicas(fileSystem, directory, directories)
 }

@@ -2,11 +2,11 @@
 import { join } from 'node:path'
 import { InvariantError, topicPartitionKey } from '@stratalog/proto'
 import type { PartitionContext } from '../partition/partition-types.ts'
-import { folderOfReplica, isDeletedFolder, namesIn } from '../partition/replica-folder.ts'
+import { isDeletedDirectory, namesIn, withoutStaleSuffix } from '../partition/replica-directory.ts'
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import type { KeyValueStore } from '../storage/key-value-store.ts'
-import { type CleanUp, cleanUpReplica, cleanUpTopic, loadDeletedTopics } from './deleted-topics.ts'
+import { type CleanUpContext, cleanUpReplica, cleanUpTopic, loadDeletedTopics } from './deleted-topics.ts'
 import { replicaOn } from './own-replica.ts'
 import type { TopicAssignment } from './topic-assignment.ts'
 
@@ -41,7 +41,9 @@ export async function reportStrayDirectories(
   const known = new Set(
     assignments.flatMap(({ topic, partitions }) => partitions.map((p) => topicPartitionKey(topic, p.partition))),
   )
-  const stray = (await namesIn(context.fileSystem, topicsDirectory)).filter((name) => !known.has(folderOfReplica(name)))
+  const stray = (await namesIn(context.fileSystem, topicsDirectory)).filter(
+    (name) => !known.has(withoutStaleSuffix(name)),
+  )
   if (stray.length > 0) {
     const hint = 'Nothing was removed. Move the directories away if they are not needed.'
     context.logger.warn({ folders: stray, hint }, 'found directories of unknown topics')
@@ -49,7 +51,7 @@ export async function reportStrayDirectories(
   return stray
 }
 
-export function cleanUpContext({ store, topicsDirectory, context }: ReplicaCleanupOptions): CleanUp {
+export function cleanUpContext({ store, topicsDirectory, context }: ReplicaCleanupOptions): CleanUpContext {
   const { groupStates, fileSystem } = context
   return { store, groupStates, fileSystem, topicsDirectory }
 }
@@ -95,7 +97,7 @@ async function removeLeftovers(options: ReplicaCleanupOptions): Promise<void> {
   const { topicsDirectory, context } = options
   const { fileSystem } = context
   for (const name of await namesIn(fileSystem, topicsDirectory)) {
-    if (!isDeletedFolder(name)) continue
+    if (!isDeletedDirectory(name)) continue
     await logOnFailure(options.context.logger, { topic: name }, NOT_REMOVED, () =>
       fileSystem.removeDirectory(join(topicsDirectory, name)),
     )

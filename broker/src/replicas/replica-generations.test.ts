@@ -107,7 +107,7 @@ test('the directory of an abandoned replica is renamed and kept until the next o
   await registry.close()
   const next = await registryOn(fileSystem, store.crash())
   await next.registry.start([assignment([1], false)])
-  assert.deepEqual(next.registry.strayFolders, [])
+  assert.deepEqual(next.registry.strayDirectories, [])
   assert.deepEqual(await fileSystem.readDirectory('/data/topics'), ['orders-0.stale-g0'])
   await next.registry.converge(assignment([null]))
   assert.deepEqual(await fileSystem.readDirectory('/data/topics'), [])

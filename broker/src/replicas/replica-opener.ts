@@ -4,7 +4,7 @@ import type { FailedReplica } from '../partition/open-replica.ts'
 import { Partition } from '../partition/partition.ts'
 import { openingError } from '../partition/partition-errors.ts'
 import { forInternalTopic, type PartitionContext } from '../partition/partition-types.ts'
-import { partitionDirectory } from '../partition/replica-folder.ts'
+import { partitionDirectory } from '../partition/replica-directory.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import { initialVotersFor } from './own-replica.ts'
 import type { PartitionAssignment, TopicAssignment } from './topic-assignment.ts'
@@ -28,12 +28,12 @@ export interface ReplicaToOpen {
   /** The state that the replica left when it failed; null if it has not failed. */
   readonly failed: FailedReplica | null
   /** Whether the partition directory exists; undefined if that has not been checked. */
-  readonly hasFolder: boolean | undefined
+  readonly hasDirectory: boolean | undefined
 }
 
 /** Logs a failure and returns it as a {@link ClosedReplica} instead of throwing. */
 export async function openAssignedReplica(
-  { assignment, partitionAssignment, topicIdBytes, own, failed, hasFolder }: ReplicaToOpen,
+  { assignment, partitionAssignment, topicIdBytes, own, failed, hasDirectory }: ReplicaToOpen,
   topicsDirectory: string,
   sharedContext: PartitionContext,
 ): Promise<Partition | ClosedReplica> {
@@ -45,7 +45,7 @@ export async function openAssignedReplica(
   const initialVoters = isOnInitialBrokers ? initialVotersFor(own, replicas) : null
   const directory = partitionDirectory(topicsDirectory, topic, partition)
   try {
-    const location = { directory, ...(hasFolder !== undefined && { hasFolder }) }
+    const location = { directory, ...(hasDirectory !== undefined && { hasDirectory }) }
     const leader = { initialVoters, preferredLeaderId: replicas[0]?.brokerId }
     const spec = { ...name, ...location, topicId, topicIdBytes, generation, ...leader, config }
     const opened = await Partition.open(spec, context, failed?.generation === generation ? failed : null)

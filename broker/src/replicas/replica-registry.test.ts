@@ -107,7 +107,7 @@ test('a deletion that a crash interrupts at any step has not happened or is fini
     } else {
       gone++
       assert.equal(codeAt(restarted, 'orders', 0), 'UNKNOWN_TOPIC_OR_PARTITION')
-      assert.deepEqual(restarted.registry.strayFolders, [])
+      assert.deepEqual(restarted.registry.strayDirectories, [])
       await restarted.createTopic('orders', 2)
       assert.equal(restarted.partition('orders').bounds().logEndOffset, 0)
     }
@@ -208,7 +208,7 @@ test('directories of unknown topics are reported and not changed', async () => {
   await world.fileSystem.makeDirectory('/data/topics/stranger-0')
   await world.fileSystem.writeFileAtomic('/data/topics/stranger-0/keep', Buffer.from('me'))
   const core = await BrokerCore.start(world)
-  assert.deepEqual(core.registry.strayFolders, ['stranger-0'])
+  assert.deepEqual(core.registry.strayDirectories, ['stranger-0'])
   assert.equal(core.logged.filter(({ level }) => level === 'warn').length, 1)
   assert.ok(world.fileSystem.paths.includes('/data/topics/stranger-0/keep'))
   await core.stop()

@@ -8,9 +8,9 @@ import { invariant, StratalogError, topicPartitionKey } from '@stratalog/proto'
 import type { FailedReplica } from '../partition/open-replica.ts'
 import { Partition } from '../partition/partition.ts'
 import type { PartitionContext } from '../partition/partition-types.ts'
-import { isUnwritten, namesIn } from '../partition/replica-folder.ts'
+import { isUnwritten, namesIn } from '../partition/replica-directory.ts'
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
-import { pauseOn } from '../runtime/clock.ts'
+import { sleepOn } from '../runtime/clock.ts'
 import { KeyedQueue } from '../runtime/keyed-queue.ts'
 import { Listeners } from '../runtime/listeners.ts'
 import { runBounded } from '../runtime/run-bounded.ts'
@@ -36,7 +36,7 @@ const OPENING_COUNT_MAX = 16
 /**
  * Limit on concurrent opens for one topic, so that a small topic need not wait for one with thousands of partitions.
  */
-const OPENING_COUNT_OF_CHANGE_MAX = 12
+const OPENING_COUNT_PER_TOPIC_MAX = 12
 
 /** Limit on concurrent opens of partitions that were never written, which need no disk I/O. */
 const OPENING_NEW_COUNT_MAX = 50
@@ -71,7 +71,7 @@ interface TopicEntry {
   assignment: TopicAssignment
   readonly topicId: Buffer
   /** By partition id; absent without a replica on this broker. */
-  readonly places: Map<number, Partition | ClosedReplica>
+  readonly replicasByPartition: Map<number, Partition | ClosedReplica>
   /** The generations of replicas that are open or failed to open, by partition id. */
   readonly generations: Map<number, number>
   /** Replicas that failed after opening and have not been reopened. */
@@ -79,10 +79,10 @@ interface TopicEntry {
 }
 
 /** A replica to be opened. */
-interface DueReplica {
+interface PendingReplica {
   readonly assignment: TopicAssignment
   readonly entry: TopicEntry
-  readonly placed: PartitionAssignment
+  readonly partitionAssignment: PartitionAssignment
 }
 
 export class ReplicaRegistry {
@@ -93,7 +93,7 @@ export class ReplicaRegistry {
   readonly #changes = new KeyedQueue()
   readonly #opening = new Semaphore(OPENING_COUNT_MAX)
   readonly #reopenings: ReopenSchedule
-  #strayFolders: readonly string[] = []
+  #strayDirectories: readonly string[] = []
 
   constructor(options: ReplicaRegistryOptions) {
     const { context, committedOffsets } = options
@@ -102,8 +102,8 @@ export class ReplicaRegistry {
   }
 
   /** Directories below `topics/` that belong to no known topic. */
-  get strayFolders(): readonly string[] {
-    return this.#strayFolders
+  get strayDirectories(): readonly string[] {
+    return this.#strayDirectories
   }
 
   /**
@@ -121,22 +121,22 @@ export class ReplicaRegistry {
     if (topicId !== undefined && topicId.length > 0 && !entry.topicId.equals(topicId)) {
       return new StratalogError('UNKNOWN_TOPIC_ID', `topic ${topic} now has a different id`, { topic, partition })
     }
-    const place = entry.places.get(partition) ?? notAssignedError(entry, topic, partition)
-    return place instanceof Partition || place instanceof StratalogError ? place : place.clientError
+    const replica = entry.replicasByPartition.get(partition) ?? notAssignedError(entry, topic, partition)
+    return replica instanceof Partition || replica instanceof StratalogError ? replica : replica.clientError
   }
 
   /** Open replicas. */
   *all(): Generator<Partition> {
     for (const entry of this.#topics.values()) {
-      for (const place of entry.places.values()) if (place instanceof Partition) yield place
+      for (const replica of entry.replicasByPartition.values()) if (replica instanceof Partition) yield replica
     }
   }
 
   /** Assigned replicas that are closed or unhealthy. */
   *problems(): Generator<PartitionProblem> {
     for (const [topic, entry] of this.#topics) {
-      for (const [partition, place] of entry.places) {
-        const error = place instanceof Partition ? place.problem() : place.error
+      for (const [partition, replica] of entry.replicasByPartition) {
+        const error = replica instanceof Partition ? replica.problem() : replica.error
         if (error !== null) yield { topic, partition, error }
       }
     }
@@ -155,16 +155,16 @@ export class ReplicaRegistry {
    * opens them.
    */
   start(assignments: readonly TopicAssignment[]): Promise<ReadonlySet<string>> {
-    return this.#changes.runAlone(() => this.#start(assignments))
+    return this.#changes.runExclusive(() => this.#start(assignments))
   }
 
   async #start(assignments: readonly TopicAssignment[]): Promise<ReadonlySet<string>> {
     const { topicsDirectory, context } = this.#options
     await context.fileSystem.makeDirectory(topicsDirectory)
     await finishDeletions(assignments, this.#options)
-    const leftOut = await this.#openAll(assignments, NEW_AT_START_MAX)
-    this.#strayFolders = await reportStrayDirectories(assignments, this.#options)
-    return leftOut
+    const deferredTopicIds = await this.#openAll(assignments, NEW_AT_START_MAX)
+    this.#strayDirectories = await reportStrayDirectories(assignments, this.#options)
+    return deferredTopicIds
   }
 
   /**
@@ -183,12 +183,12 @@ export class ReplicaRegistry {
     const reason = new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${deleted.topic} was deleted`, {
       topic: deleted.topic,
     })
-    const open = [...entry.places.values()].filter((place) => place instanceof Partition)
+    const open = [...entry.replicasByPartition.values()].filter((replica) => replica instanceof Partition)
     await Promise.all(open.map((partition) => this.#attempt(deleted, NOT_REMOVED, () => partition.stop(reason))))
     await runBounded(open, OPENING_COUNT_MAX, (partition) =>
       this.#attempt(deleted, NOT_REMOVED, () => partition.delete(reason)),
     )
-    this.#options.committedOffsets?.removed(deleted.topic, new Set(entry.places.keys()))
+    this.#options.committedOffsets?.removed(deleted.topic, new Set(entry.replicasByPartition.keys()))
     await this.#attempt(deleted, NOT_REMOVED, () => cleanUpTopic(deleted, cleanUpContext(this.#options)))
   }
 
@@ -207,34 +207,35 @@ export class ReplicaRegistry {
 
   async #converge(assignment: TopicAssignment): Promise<void> {
     const { brokerId } = this.#options.context
-    const { places, generations } = this.#entryOf(assignment)
+    const { replicasByPartition, generations } = this.#entryOf(assignment)
     const wanted = new Map(
       assignment.partitions.flatMap(({ partition, replicas, target }) => {
         const own = replicaOn(brokerId, replicas, target)
         return own === null ? [] : [[partition, own.generation] as const]
       }),
     )
-    for (const partition of [...places.keys()]) {
+    for (const partition of [...replicasByPartition.keys()]) {
       const generation = wanted.get(partition)
       if (generation === undefined) await this.#removeReplica(assignment, partition)
       else if (generation !== generations.get(partition)) await this.#replaceReplica(assignment, partition)
     }
     await this.#openAll([assignment])
-    for (const place of places.values()) if (place instanceof Partition) place.updateConfig(assignment.config)
+    for (const replica of replicasByPartition.values())
+      if (replica instanceof Partition) replica.updateConfig(assignment.config)
   }
 
   /** Closes a replica that is not assigned to this broker any more, and removes its data. */
   async #removeReplica(assignment: TopicAssignment, partition: number): Promise<void> {
     const { topic, topicId } = assignment
     const entry = this.#entryOf(assignment)
-    const place = entry.places.get(partition)
-    entry.places.delete(partition)
+    const replica = entry.replicasByPartition.get(partition)
+    entry.replicasByPartition.delete(partition)
     entry.failed.delete(partition)
     this.#reopenings.forget(raftGroupKey(topicId, partition))
     this.#listeners.notify()
     const reason = new StratalogError('NOT_LEADER_OR_FOLLOWER', undefined, { topic, partition })
     const name = { topic, topicId, partition }
-    if (place instanceof Partition) await this.#attempt(name, NOT_REMOVED, () => place.delete(reason))
+    if (replica instanceof Partition) await this.#attempt(name, NOT_REMOVED, () => replica.delete(reason))
     this.#options.committedOffsets?.removed(topic, new Set([partition]))
     await this.#attempt(name, NOT_REMOVED, () => cleanUpReplica(name, cleanUpContext(this.#options)))
   }
@@ -243,17 +244,17 @@ export class ReplicaRegistry {
   async #replaceReplica(assignment: TopicAssignment, partition: number): Promise<void> {
     const { topic } = assignment
     const entry = this.#entryOf(assignment)
-    const place = entry.places.get(partition)
+    const replica = entry.replicasByPartition.get(partition)
     const text = 'this replica is being rebuilt'
     const reason = new StratalogError('NOT_LEADER_OR_FOLLOWER', text, { topic, partition })
-    entry.places.set(partition, { error: reason, clientError: reason, isTransient: false })
+    entry.replicasByPartition.set(partition, { error: reason, clientError: reason, isTransient: false })
     entry.failed.delete(partition)
     this.#listeners.notify()
-    if (place instanceof Partition) {
-      await this.#attempt({ topic }, 'an abandoned replica was not closed cleanly', () => place.close(reason))
+    if (replica instanceof Partition) {
+      await this.#attempt({ topic }, 'an abandoned replica was not closed cleanly', () => replica.close(reason))
     }
     this.#options.committedOffsets?.removed(topic, new Set([partition]))
-    entry.places.delete(partition)
+    entry.replicasByPartition.delete(partition)
     await this.#openAll([assignment])
   }
 
@@ -263,7 +264,7 @@ export class ReplicaRegistry {
    */
   stop(): Promise<void> {
     const reason = new StratalogError('SHUTTING_DOWN')
-    return this.#changes.runAlone(async () => {
+    return this.#changes.runExclusive(async () => {
       await Promise.all(Array.from(this.all(), (each) => this.#attempt(each, NOT_CLOSED, () => each.stop(reason))))
     })
   }
@@ -271,7 +272,7 @@ export class ReplicaRegistry {
   /** Closes all replicas, stopped or not. Failures are logged; such a replica recovers at the next start. */
   close(): Promise<void> {
     const reason = new StratalogError('SHUTTING_DOWN')
-    return this.#changes.runAlone(async () => {
+    return this.#changes.runExclusive(async () => {
       await runBounded([...this.all()], OPENING_COUNT_MAX, async (partition) => {
         await this.#attempt(partition, NOT_CLOSED, () => partition.close(reason))
         this.#options.committedOffsets?.closed(partition)
@@ -286,7 +287,9 @@ export class ReplicaRegistry {
    * every few seconds.
    */
   async repair(): Promise<void> {
-    const affected = [...this.#topics].filter(([, { places }]) => [...places.values()].some(canBeReopened))
+    const affected = [...this.#topics].filter(([, { replicasByPartition }]) =>
+      [...replicasByPartition.values()].some(canBeReopened),
+    )
     await Promise.all(affected.map(([topic]) => this.#changes.run(topic, () => this.#repair(topic))))
   }
 
@@ -295,31 +298,31 @@ export class ReplicaRegistry {
     if (entry === undefined) return
     const nowMs = this.#options.context.ticks.clock.monotonicMs()
     let isAnyDue = false
-    for (const [partition, place] of [...entry.places]) {
-      if (!canBeReopened(place) || !this.#isDue(entry, partition, place, nowMs)) continue
-      if (place instanceof Partition) await this.#closeFailed(entry, place)
-      entry.places.delete(partition)
+    for (const [partition, replica] of [...entry.replicasByPartition]) {
+      if (!canBeReopened(replica) || !this.#isDue(entry, partition, replica, nowMs)) continue
+      if (replica instanceof Partition) await this.#closeFailed(entry, replica)
+      entry.replicasByPartition.delete(partition)
       isAnyDue = true
     }
     if (isAnyDue) await this.#openAll([entry.assignment])
   }
 
   /** DISK_FULL is retried on every call, because space may be freed at any time. Other errors back off. */
-  #isDue({ assignment }: TopicEntry, partition: number, place: Partition | ClosedReplica, nowMs: number): boolean {
-    if (!(place instanceof Partition) && place.error.code === 'DISK_FULL') return true
+  #isDue({ assignment }: TopicEntry, partition: number, replica: Partition | ClosedReplica, nowMs: number): boolean {
+    if (!(replica instanceof Partition) && replica.error.code === 'DISK_FULL') return true
     return this.#reopenings.isDue(raftGroupKey(assignment.topicId, partition), nowMs)
   }
 
-  async #closeFailed(entry: TopicEntry, place: Partition): Promise<void> {
-    const failed = place.failedReplica()
+  async #closeFailed(entry: TopicEntry, replica: Partition): Promise<void> {
+    const failed = replica.failedReplica()
     invariant(failed !== null, 'a replica that has not failed stays open')
-    const error = place.problem() ?? new StratalogError('STORAGE_ERROR')
-    const { topic, partition } = place
+    const error = replica.problem() ?? new StratalogError('STORAGE_ERROR')
+    const { topic, partition } = replica
     entry.failed.set(partition, failed)
-    entry.places.set(partition, { error, clientError: error, isTransient: true })
+    entry.replicasByPartition.set(partition, { error, clientError: error, isTransient: true })
     this.#listeners.notify()
-    await this.#attempt({ topic }, 'a failed replica was not closed cleanly', () => place.close(error))
-    this.#options.committedOffsets?.closed(place)
+    await this.#attempt({ topic }, 'a failed replica was not closed cleanly', () => replica.close(error))
+    this.#options.committedOffsets?.closed(replica)
   }
 
   /**
@@ -333,53 +336,65 @@ export class ReplicaRegistry {
     const due = assignments.flatMap((assignment) => {
       const entry = this.#entryOf(assignment)
       return assignment.partitions
-        .filter(({ partition }) => !entry.places.has(partition))
-        .map((placed) => ({ assignment, entry, placed }))
+        .filter(({ partition }) => !entry.replicasByPartition.has(partition))
+        .map((partitionAssignment) => ({ assignment, entry, partitionAssignment }))
     })
-    const fresh = new Set(due.filter((replica) => this.#isUnwritten(replica)))
-    const written = due.filter((replica) => !fresh.has(replica))
-    const leftOut = new Set(fresh.size > newCountMax ? [...fresh].map(({ assignment }) => assignment.topicId) : [])
-    if (leftOut.size > 0) fresh.clear()
+    const unwritten = new Set(due.filter((replica) => this.#isUnwritten(replica)))
+    const written = due.filter((replica) => !unwritten.has(replica))
+    const deferredTopicIds = new Set(
+      unwritten.size > newCountMax ? [...unwritten].map(({ assignment }) => assignment.topicId) : [],
+    )
+    if (deferredTopicIds.size > 0) unwritten.clear()
     const { topicsDirectory, context } = this.#options
     // One directory listing costs as much as a few dozen individual checks.
-    const folders = fresh.size < LISTED_COUNT_MIN ? null : new Set(await namesIn(context.fileSystem, topicsDirectory))
-    const unopened = [...fresh]
+    const directories =
+      unwritten.size < LISTED_COUNT_MIN ? null : new Set(await namesIn(context.fileSystem, topicsDirectory))
+    const unopened = [...unwritten]
     while (unopened.length > 0) {
-      const some = unopened.splice(0, OPENING_NEW_COUNT_MAX)
-      await runBounded(some, OPENING_NEW_COUNT_MAX, (replica) => this.#openDue(replica, folders))
+      const chunk = unopened.splice(0, OPENING_NEW_COUNT_MAX)
+      await runBounded(chunk, OPENING_NEW_COUNT_MAX, (replica) => this.#openPending(replica, directories))
       // Yield, because these opens do no I/O and would block the event loop until other brokers consider this one dead.
-      if (unopened.length > 0) await pauseOn(context.ticks.clock, 0)
+      if (unopened.length > 0) await sleepOn(context.ticks.clock, 0)
     }
-    await runBounded(written, OPENING_COUNT_OF_CHANGE_MAX, (replica) => this.#opening.run(() => this.#openDue(replica)))
+    await runBounded(written, OPENING_COUNT_PER_TOPIC_MAX, (replica) =>
+      this.#opening.run(() => this.#openPending(replica)),
+    )
     this.#listeners.notify()
-    return leftOut
+    return deferredTopicIds
   }
 
   /** Whether the replica can be opened without disk I/O. */
-  #isUnwritten({ assignment, placed }: DueReplica): boolean {
+  #isUnwritten({ assignment, partitionAssignment }: PendingReplica): boolean {
     const { features, groupStates } = this.#options.context
     return (
       features.allows('late-folders') &&
-      isUnwritten(groupStates.get(raftGroupKey(assignment.topicId, placed.partition)))
+      isUnwritten(groupStates.get(raftGroupKey(assignment.topicId, partitionAssignment.partition)))
     )
   }
 
-  /** @param folders all partition directories; null if unknown. */
-  async #openDue(due: DueReplica, folders: ReadonlySet<string> | null = null): Promise<void> {
-    const { assignment, entry, placed } = due
-    const { partition } = placed
+  /** @param directories all partition directories; null if unknown. */
+  async #openPending(due: PendingReplica, directories: ReadonlySet<string> | null = null): Promise<void> {
+    const { assignment, entry, partitionAssignment } = due
+    const { partition } = partitionAssignment
     const { topicsDirectory, context } = this.#options
-    const own = replicaOn(context.brokerId, placed.replicas, placed.target)
+    const own = replicaOn(context.brokerId, partitionAssignment.replicas, partitionAssignment.target)
     if (own === null) return
     entry.generations.set(partition, own.generation)
-    const hasFolder = folders?.has(topicPartitionKey(assignment.topic, partition))
+    const hasDirectory = directories?.has(topicPartitionKey(assignment.topic, partition))
     const failed = entry.failed.get(partition) ?? null
-    const toOpen = { assignment, partitionAssignment: placed, topicIdBytes: entry.topicId, own, failed, hasFolder }
-    const place = await openAssignedReplica(toOpen, topicsDirectory, context)
-    entry.places.set(partition, place)
-    if (!(place instanceof Partition)) return
+    const toOpen = {
+      assignment,
+      partitionAssignment: partitionAssignment,
+      topicIdBytes: entry.topicId,
+      own,
+      failed,
+      hasDirectory,
+    }
+    const replica = await openAssignedReplica(toOpen, topicsDirectory, context)
+    entry.replicasByPartition.set(partition, replica)
+    if (!(replica instanceof Partition)) return
     entry.failed.delete(partition)
-    this.#options.committedOffsets?.advanced(place)
+    this.#options.committedOffsets?.advanced(replica)
   }
 
   #entryOf(assignment: TopicAssignment): TopicEntry {
@@ -389,7 +404,13 @@ export class ReplicaRegistry {
       return known
     }
     const topicId = Buffer.from(assignment.topicId, 'hex')
-    const entry: TopicEntry = { assignment, topicId, places: new Map(), generations: new Map(), failed: new Map() }
+    const entry: TopicEntry = {
+      assignment,
+      topicId,
+      replicasByPartition: new Map(),
+      generations: new Map(),
+      failed: new Map(),
+    }
     this.#topics.set(assignment.topic, entry)
     return entry
   }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ScrubSchedule } from './scrub-schedule.ts'
 
-const replica = (name: string, foundEmptyMs: number | null = null) => ({ name, inspection: { foundEmptyMs } })
+const replica = (name: string, openedEmptyMs: number | null = null) => ({ name, inspection: { openedEmptyMs } })
 const [a, b, c] = [replica('a'), replica('b'), replica('c')]
 
 test('replicas that were never checked come first, then the one checked longest ago', () => {

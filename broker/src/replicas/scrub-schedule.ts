@@ -11,7 +11,7 @@ const PLANNED_MAX = 1000
 export interface ScheduledReplica {
   readonly inspection: {
     /** When the replica was opened with an empty log, ms since 1970; null if it had batches. */
-    readonly foundEmptyMs: number | null
+    readonly openedEmptyMs: number | null
   }
 }
 
@@ -47,7 +47,7 @@ export class ScrubSchedule<Replica extends ScheduledReplica> {
   }
 
   #lastEndMs(replica: Replica): number {
-    return this.#endedMs.get(replica) ?? replica.inspection.foundEmptyMs ?? Number.NEGATIVE_INFINITY
+    return this.#endedMs.get(replica) ?? replica.inspection.openedEmptyMs ?? Number.NEGATIVE_INFINITY
   }
 
   ended(replica: Replica, nowMs: number): void {

@@ -9,7 +9,7 @@ import { Scrubber } from './scrubber.ts'
 
 /** A fake replica whose log takes a given number of buffer-sized chunks to check. */
 class PiecedReplica {
-  readonly inspection = { foundEmptyMs: null }
+  readonly inspection = { openedEmptyMs: null }
   stepCount = 0
   readonly #pieces: number
 
@@ -42,7 +42,7 @@ test('replicas are checked one after another, each once per interval, within the
   await clock.advance(40_000, turn)
   assert.deepEqual(counts(), [80, 80])
   await scrubber.stop()
-  assert.equal(clock.alarmCount, 0)
+  assert.equal(clock.timerCount, 0)
 })
 
 test('closed replicas are not checked any more, new ones are', async () => {
@@ -62,7 +62,7 @@ test('a flipped bit in an unread replica is found, and only that replica is repo
   const set = await ReplicaSet.start({ brokerIds: [1, 2, 3] })
   await set.elected()
   for (let i = 0; i < 50; i++) await set.produce(clientBatch(`b${i}`, { valueBytes: 100 }))
-  await set.level()
+  await set.runUntilCaughtUp()
   const host = set.host(3)
   host.fileSystem.flipBit(`${REPLICA_DIRECTORY}/00000000000000000000.log`, 300)
   const scrubbers = [1, 2, 3].map((id) => {

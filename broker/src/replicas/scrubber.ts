@@ -27,11 +27,11 @@ export interface ScrubberOptions {
 }
 
 /** Small enough that the CRC takes a fraction of a millisecond. */
-const PIECE_BYTES = 256 * 1024
+const CHUNK_BYTES = 256 * 1024
 /** Interval between searches for a due check, ms. Each search scans all replicas. */
 const IDLE_MS_MAX = 5000
 /** Minimum cost charged for a chunk, because opening and seeking take longer than reading a few bytes. */
-const PIECE_COST_BYTES_MIN = 16 * 1024
+const CHUNK_COST_BYTES_MIN = 16 * 1024
 
 export class Scrubber {
   readonly #options: ScrubberOptions
@@ -86,9 +86,9 @@ export class Scrubber {
 
   async #step(pass: { readonly replica: ScrubbedReplica; next: ScrubCursor | null }): Promise<void> {
     const { clock, rate } = this.#options
-    this.#buffer ??= Buffer.allocUnsafeSlow(PIECE_BYTES)
+    this.#buffer ??= Buffer.allocUnsafeSlow(CHUNK_BYTES)
     const { readBytes, next } = await pass.replica.scrub(pass.next, this.#buffer)
-    rate.spend(readBytes === 0 ? 0 : Math.max(readBytes, PIECE_COST_BYTES_MIN))
+    rate.spend(readBytes === 0 ? 0 : Math.max(readBytes, CHUNK_COST_BYTES_MIN))
     pass.next = next
     if (next !== null) return
     this.#schedule.ended(pass.replica, clock.nowMs())

@@ -20,7 +20,7 @@ const EARLY_INTERVAL_TICKS = 2
 
 interface CampaigningGroup extends Candidate, DormantGroup {
   /** Whether this node is the only voter. */
-  readonly isAlone: boolean
+  readonly isSoleVoter: boolean
 }
 
 export class CampaignPolicy {
@@ -45,11 +45,11 @@ export class CampaignPolicy {
     const { groups, dormant } = this.#context
     const group = this.#group
     if (isNew && group.isPreferred && this.#node.term === 0) this.#earlyTicksLeft = EARLY_TICKS
-    const mayCampaign = !isNew && !isRecovering && !group.isAlone
+    const mayCampaign = !isNew && !isRecovering && !group.isSoleVoter
     const isDormant = mayCampaign && dormant?.add(group) === true
-    this.#members.lookAround(groups, mayCampaign && !isDormant)
+    this.#members.reportReachability(groups, mayCampaign && !isDormant)
     if (isDormant) return false
-    if (group.isAlone || this.#earlyTicksLeft > 0) this.#node.campaign()
+    if (group.isSoleVoter || this.#earlyTicksLeft > 0) this.#node.campaign()
     return true
   }
 

@@ -5,7 +5,7 @@ export class Confirmations {
   readonly #waiting = new Map<number, () => void>()
   #nextContext = 0
 
-  ask(node: Pick<RawNode<Buffer>, 'readIndex'>, confirmed: () => void): void {
+  request(node: Pick<RawNode<Buffer>, 'readIndex'>, confirmed: () => void): void {
     const context = this.#nextContext++
     if (node.readIndex(context).kind === 'pending') this.#waiting.set(context, confirmed)
   }

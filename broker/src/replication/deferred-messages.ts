@@ -2,7 +2,7 @@
  * Delays Raft messages until the batch boundaries that they refer to have been read from the log; see raft-storage.ts.
  */
 import type { Message } from 'raft-ts'
-import type { LookUp, RaftStorage } from './raft-storage.ts'
+import type { BoundaryLookup, RaftStorage } from './raft-storage.ts'
 
 /** Limit on deferred messages per group. Further ones are dropped, and Raft resends them. */
 const DEFERRED_COUNT_MAX = 64
@@ -18,14 +18,14 @@ export class DeferredMessages {
     this.#deliver = deliver
   }
 
-  add(message: Message<Buffer>, lookups: readonly LookUp[]): void {
+  add(message: Message<Buffer>, lookups: readonly BoundaryLookup[]): void {
     if (this.#count < DEFERRED_COUNT_MAX) void this.#deliverAfter(message, lookups)
   }
 
-  async #deliverAfter(message: Message<Buffer>, lookups: readonly LookUp[]): Promise<void> {
+  async #deliverAfter(message: Message<Buffer>, lookups: readonly BoundaryLookup[]): Promise<void> {
     this.#count++
     try {
-      for (const lookup of lookups) await this.#storage.learn(lookup)
+      for (const lookup of lookups) await this.#storage.loadBoundary(lookup)
       this.#deliver(message)
     } catch {
       // The log reports corruption itself. After a truncation or retention, the message is outdated and can be dropped.

@@ -19,9 +19,9 @@ export interface ReplicaDiskSpace {
   /** Called when accepted bytes were written to the disk. */
   written(bytes: number): void
   /** Whether the broker accepts client records. */
-  takesRecords(brokerId: number): boolean
+  acceptsRecords(brokerId: number): boolean
   /** Whether the broker accepts replicated client records. */
-  takesReplicatedRecords(brokerId: number): boolean
+  acceptsReplicatedRecords(brokerId: number): boolean
 }
 
 /** For logs that may use the reserve: metadata and consumer groups. */
@@ -29,19 +29,19 @@ export const AMPLE_DISK_SPACE: ReplicaDiskSpace = {
   isAmple: true,
   spend: () => undefined,
   written: () => undefined,
-  takesRecords: () => true,
-  takesReplicatedRecords: () => true,
+  acceptsRecords: () => true,
+  acceptsReplicatedRecords: () => true,
 }
 
 /** Whether the receiver has disk space for the message's entries. */
-function hasRoomFor(message: Message<Buffer>, room: ReplicaDiskSpace): boolean {
-  return room.isAmple || room.takesReplicatedRecords(brokerOfNode(message.to)) || !carriesRecords(message)
+function hasSpaceFor(message: Message<Buffer>, diskSpace: ReplicaDiskSpace): boolean {
+  return diskSpace.isAmple || diskSpace.acceptsReplicatedRecords(brokerOfNode(message.to)) || !carriesRecords(message)
 }
 
 /** Whether `self` and a majority of the voters accept client records. */
-export function canAcceptRecords(room: ReplicaDiskSpace, self: NodeId, voters: readonly NodeId[]): boolean {
-  const withRoom = voters.filter((node) => room.takesRecords(brokerOfNode(node)))
-  return room.takesRecords(brokerOfNode(self)) && 2 * withRoom.length > voters.length
+export function canAcceptRecords(diskSpace: ReplicaDiskSpace, self: NodeId, voters: readonly NodeId[]): boolean {
+  const withSpace = voters.filter((node) => diskSpace.acceptsRecords(brokerOfNode(node)))
+  return diskSpace.acceptsRecords(brokerOfNode(self)) && 2 * withSpace.length > voters.length
 }
 
 function bytesIn(message: Message<Buffer>): number {
@@ -52,10 +52,10 @@ function bytesIn(message: Message<Buffer>): number {
 }
 
 function carriesRecords(message: Message<Buffer>): boolean {
-  return message.type === 'append' && message.entries.some(isOfClient)
+  return message.type === 'append' && message.entries.some(isClientBatch)
 }
 
-function isOfClient({ kind, data }: Entry<Buffer>): boolean {
+function isClientBatch({ kind, data }: Entry<Buffer>): boolean {
   return kind === 'data' && data !== null && !isControl(data, 0)
 }
 
@@ -70,49 +70,49 @@ const NONE: readonly NodeId[] = []
  */
 export class DiskSpaceGate {
   readonly #node: RawNode<Buffer>
-  readonly #room: ReplicaDiskSpace
+  readonly #diskSpace: ReplicaDiskSpace
   readonly #transport: PeerTransport
   readonly #log: Pick<PartitionLog, 'state'>
   /** Followers to which replication is paused for lack of disk space. */
-  #heldOff: readonly NodeId[] = NONE
+  #pausedFollowers: readonly NodeId[] = NONE
 
   constructor(
     node: RawNode<Buffer>,
-    room: ReplicaDiskSpace,
+    diskSpace: ReplicaDiskSpace,
     transport: PeerTransport,
     log: Pick<PartitionLog, 'state'>,
   ) {
     this.#node = node
-    this.#room = room
+    this.#diskSpace = diskSpace
     this.#transport = transport
     this.#log = log
   }
 
   /** Sends the message unless its receiver lacks disk space. */
   send(message: Message<Buffer>): void {
-    if (hasRoomFor(message, this.#room)) {
+    if (hasSpaceFor(message, this.#diskSpace)) {
       holdSent(message)
       this.#transport.send(message)
       return
     }
-    if (!this.#heldOff.includes(message.to)) this.#heldOff = [...this.#heldOff, message.to]
+    if (!this.#pausedFollowers.includes(message.to)) this.#pausedFollowers = [...this.#pausedFollowers, message.to]
     this.#node.holdOff(message.to, true)
   }
 
   /** Whether a received message is accepted; if so, its bytes are counted. */
-  takes(message: Message<Buffer>): boolean {
-    if (!hasRoomFor(message, this.#room)) return false
+  accepts(message: Message<Buffer>): boolean {
+    if (!hasSpaceFor(message, this.#diskSpace)) return false
     // The disk filled up between two measurements, so further entries would only queue in memory.
     if (this.#log.state.kind === 'disk-full' && carriesRecords(message)) return false
-    this.#room.spend(bytesIn(message))
+    this.#diskSpace.spend(bytesIn(message))
     return true
   }
 
   tick(): void {
-    if (this.#heldOff.length === 0) return
-    for (const node of this.#heldOff) {
-      if (!this.#room.takesReplicatedRecords(brokerOfNode(node))) continue
-      this.#heldOff = this.#heldOff.filter((other) => other !== node)
+    if (this.#pausedFollowers.length === 0) return
+    for (const node of this.#pausedFollowers) {
+      if (!this.#diskSpace.acceptsReplicatedRecords(brokerOfNode(node))) continue
+      this.#pausedFollowers = this.#pausedFollowers.filter((other) => other !== node)
       this.#node.holdOff(node, false)
     }
   }

@@ -22,7 +22,7 @@ test('dormant groups are woken gradually, those with the preferred replica first
   await clock.advance(5000, turn)
   assert.equal(woken.length, 99, 'all but the one that did not wait any more')
   assert.ok(woken.slice(0, 49).every((i) => i % 2 === 1))
-  assert.equal(clock.alarmCount, 0, 'nothing is left to do')
+  assert.equal(clock.timerCount, 0, 'nothing is left to do')
 })
 
 test('a broker with few groups defers no elections', () => {
@@ -39,7 +39,7 @@ test('each group that a client wakes replaces one background wake-up', async () 
   })
   for (const group of groups) dormant.add(group)
   await clock.advance(1000, turn)
-  for (const group of [...groups.slice(80), groups[99]!]) dormant.wanted(group)
+  for (const group of [...groups.slice(80), groups[99]!]) dormant.wakeOnDemand(group)
   await clock.advance(200, turn)
   assert.deepEqual([woken.length, Math.min(...woken)], [20, 80])
   await clock.advance(100, turn)

@@ -14,12 +14,12 @@ import type { Tickable, TickLoop } from '../runtime/tick-loop.ts'
 /** A broker with at most this many groups holds all elections concurrently, which takes a second or two. */
 const AWAKE_COUNT_MAX = 1000
 /** Groups woken in the background per tick. */
-const TURNS_PER_TICK = 10
+const WAKEUPS_PER_TICK = 10
 /**
  * Limit on skipped wake-ups. Background wake-ups begin after ten ticks, during which clients discover which broker to
  * contact, and pause for at most as long after a burst of client requests.
  */
-const TAKEN_TURNS_MAX = 10 * TURNS_PER_TICK
+const SKIPPED_WAKEUPS_MAX = 10 * WAKEUPS_PER_TICK
 
 export interface DormantGroup {
   /** Whether this broker has the preferred replica. */
@@ -35,7 +35,7 @@ export class DormantGroups implements Tickable {
   readonly #preferred = new Set<DormantGroup>()
   readonly #others = new Set<DormantGroup>()
   /** Upcoming background wake-ups to skip, one for each group that a client has woken. */
-  #takenTurnCount = 0
+  #skippedWakeupCount = 0
 
   /** @param groupCount returns the number of groups on the broker, including those not yet open. */
   constructor(ticks: TickLoop, groupCount: () => number, awakeCountMax: number = AWAKE_COUNT_MAX) {
@@ -45,14 +45,14 @@ export class DormantGroups implements Tickable {
   }
 
   /** Whether this broker has enough groups to defer elections. */
-  get isUsed(): boolean {
+  get isEnabled(): boolean {
     return this.#groupCount() > this.#awakeCountMax
   }
 
   /** Makes the group dormant if elections are deferred. @returns whether it did. */
   add(group: DormantGroup): boolean {
-    if (!this.isUsed) return false
-    if (this.#preferred.size + this.#others.size === 0) this.#takenTurnCount = TAKEN_TURNS_MAX
+    if (!this.isEnabled) return false
+    if (this.#preferred.size + this.#others.size === 0) this.#skippedWakeupCount = SKIPPED_WAKEUPS_MAX
     if (group.isPreferred) this.#preferred.add(group)
     else this.#others.add(group)
     this.#ticks.add(this)
@@ -69,16 +69,16 @@ export class DormantGroups implements Tickable {
   }
 
   /** Wakes the group if it is dormant, because a client needs it. */
-  wanted(group: DormantGroup): void {
+  wakeOnDemand(group: DormantGroup): void {
     if (!this.remove(group)) return
-    this.#takenTurnCount = Math.min(this.#takenTurnCount + 1, TAKEN_TURNS_MAX)
+    this.#skippedWakeupCount = Math.min(this.#skippedWakeupCount + 1, SKIPPED_WAKEUPS_MAX)
     group.wakeUp()
   }
 
   tick(): boolean {
-    const turnCount = TURNS_PER_TICK - this.#takenTurnCount
-    this.#takenTurnCount = Math.max(0, -turnCount)
-    for (let i = 0; i < turnCount; i++) {
+    const wakeupCount = WAKEUPS_PER_TICK - this.#skippedWakeupCount
+    this.#skippedWakeupCount = Math.max(0, -wakeupCount)
+    for (let i = 0; i < wakeupCount; i++) {
       const [next] = this.#preferred.size > 0 ? this.#preferred : this.#others
       if (next === undefined) return false
       this.remove(next)

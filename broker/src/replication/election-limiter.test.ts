@@ -7,7 +7,7 @@ class Group implements Candidate {
   isNeeded = true
   standsAgain = 0
 
-  standAfterWait(): boolean {
+  startDeferredElection(): boolean {
     if (this.isNeeded) this.standsAgain++
     return this.isNeeded
   }

@@ -11,7 +11,7 @@ import { NEVER_STALLED, type WriteStall } from '../storage/recovering-store.ts'
 /** A group that campaigns. */
 export interface Candidate {
   /** Called when a slot is free for the deferred election. @returns whether the election starts. */
-  standAfterWait(): boolean
+  startDeferredElection(): boolean
 }
 
 /** Enough elections to keep the disks busy with votes, and few enough to finish within a tick or two. */
@@ -56,7 +56,7 @@ export class ElectionLimiter {
     for (const next of this.#waiting) {
       if (this.#candidates.size >= ELECTION_COUNT_MAX || this.#stall.stalledBy !== null) return
       this.#waiting.delete(next)
-      if (next.standAfterWait()) this.#candidates.add(next)
+      if (next.startDeferredElection()) this.#candidates.add(next)
     }
   }
 }

@@ -232,8 +232,8 @@ function entryDefect({ base, end, term, kind, data }: Entry<Buffer>): string | n
     if (baseOffsetOf(data, 0) !== base || lastOffsetOf(data, 0) + 1 !== end)
       return `the offsets of the batch at ${base} do not match its entry`
     if (leaderEpochOf(data, 0) !== term) return `the batch at ${base} has another leader epoch`
-    const isOfKind = isControl(data, 0) ? kindAt(data, 0).kind === kind : kind === 'data'
-    return isOfKind ? null : `the kind of the batch at ${base} does not match its entry`
+    const matchesKind = isControl(data, 0) ? kindAt(data, 0).kind === kind : kind === 'data'
+    return matchesKind ? null : `the kind of the batch at ${base} does not match its entry`
   } catch (error) {
     if (error instanceof CorruptMessageError) return `the batch at ${base}: ${error.reason}`
     throw error

@@ -34,7 +34,7 @@ test('groups share a synced batch, rotate if there are very many, and cause no w
   const { clock, disk, store, marks, groups } = await marked(1000)
   await clock.advance(60_000, turn)
   assert.equal(disk.syncCount, 0)
-  assert.equal(clock.alarmCount, 0)
+  assert.equal(clock.timerCount, 0)
   for (const group of groups) {
     group.flushedEnd = 7
     marks.advanced(group)
@@ -48,7 +48,7 @@ test('groups share a synced batch, rotate if there are very many, and cause no w
   assert.equal(store.get('raft/t-999')?.flushedEnd, 7)
   await clock.advance(60_000, turn)
   assert.equal(disk.syncCount, 5)
-  assert.equal(clock.alarmCount, 0)
+  assert.equal(clock.timerCount, 0)
 })
 
 test('a busy group is stored once a second, and a closed one is not', async () => {
@@ -76,9 +76,9 @@ test('nothing is stored while the store is stalled, and all afterwards', async (
   marks.advanced(group)
   await clock.advance(60_000, turn)
   assert.equal(count, 0)
-  assert.equal(clock.alarmCount, 1)
+  assert.equal(clock.timerCount, 1)
   rows.stalledBy = null
   await clock.advance(FLUSHED_MARK_INTERVAL_MS, turn)
   assert.equal(count, 1)
-  assert.equal(clock.alarmCount, 0)
+  assert.equal(clock.timerCount, 0)
 })

@@ -36,7 +36,7 @@ export class GroupMembers {
   }
 
   /** The other members on the given broker. There are two while a replica is being replaced. */
-  on(brokerId: number): NodeId[] {
+  onBroker(brokerId: number): NodeId[] {
     return this.others().filter((node) => brokerOfNode(node) === brokerId)
   }
 
@@ -52,7 +52,7 @@ export class GroupMembers {
   }
 
   /** Exclusive end of the log prefix that every member has; on the leader only. */
-  copiedEnd(): Offset {
+  replicatedEnd(): Offset {
     return endOffsetAt(Math.min(...this.#node.progress.map(({ match }) => match)))
   }
 
@@ -70,12 +70,12 @@ export class GroupMembers {
 
   /**
    * Reports the reachable members to the node at startup. A member that was never reached may never be, so the group
-   * becomes quiescent without it. @param mayStand whether the node campaigns as soon as a majority is reachable.
+   * becomes quiescent without it. @param mayCampaign whether the node campaigns as soon as a majority is reachable.
    */
-  lookAround(groups: RaftGroupTable, mayStand: boolean): void {
+  reportReachability(groups: RaftGroupTable, mayCampaign: boolean): void {
     for (const node of this.others()) {
       if (!groups.isUp(brokerOfNode(node))) this.#node.peerLost(node)
-      else if (mayStand) this.#node.peerFound(node)
+      else if (mayCampaign) this.#node.peerFound(node)
     }
   }
 

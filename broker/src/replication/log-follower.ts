@@ -27,7 +27,7 @@ export interface ReplicatedState {
   /** Exclusive end of the batches that are applied and stored. */
   readonly appliedEnd: number
   /** Whether batches that were read together are also applied together. */
-  readonly gathersBatches: boolean
+  readonly appliesInBulk: boolean
   /** Applies one or more batches. Their effect and the end offset of the last one are stored in one atomic write. */
   apply(batches: readonly DecodedBatch[]): Promise<void>
   /** Advances to `offset` past a range that has only control batches. The new position need not be stored. */
@@ -39,7 +39,7 @@ export interface ReplicatedState {
   restartAt?(logStartOffset: number): Promise<void>
 }
 
-export interface ApplyPace {
+export interface ApplyPacing {
   readonly clock: Pick<Clock, 'schedule'>
   /**
    * Batches are collected for this many ms and applied together, unless a caller is waiting for them. With 0 they are
@@ -61,7 +61,7 @@ export interface LogFollowerListener {
 const READ_BYTES_MAX = 1024 * 1024
 
 /** Retry delay after a disk error. */
-const READ_AGAIN_MS = 1000
+const READ_RETRY_MS = 1000
 
 /** Errors after which the replica may still recover, or is reopened. */
 const TRANSIENT_ERRORS: ReadonlySet<string> = new Set([
@@ -88,22 +88,22 @@ export class LogFollower {
   #running: Promise<void> | null = null
   #hasChanged = false
   #stoppedBy: StratalogError | null = null
-  readonly #pace: ApplyPace | null
+  readonly #pacing: ApplyPacing | null
   #isUnreadable = false
   /** Set while a catch-up is scheduled. */
   #cancelTimer: (() => void) | null = null
 
-  /** @param pace default: batches are applied as they are committed, and a disk error stops the follower. */
+  /** @param pacing default: batches are applied as they are committed, and a disk error stops the follower. */
   constructor(
     log: ReplicatedLog,
     state: ReplicatedState,
     listener: LogFollowerListener,
-    pace: ApplyPace | null = null,
+    pacing: ApplyPacing | null = null,
   ) {
     this.#log = log
     this.#state = state
     this.#listener = listener
-    this.#pace = pace
+    this.#pacing = pacing
   }
 
   /** The replica of the log that is read. */
@@ -121,7 +121,7 @@ export class LogFollower {
     this.#stopListening()
     this.#log = log
     this.#stopListening = log.onAdvance(() => {
-      this.#catchUpInTime()
+      this.#scheduleCatchUp()
       this.#listener.onAdvance()
     })
     this.#beginCatchUp()
@@ -170,11 +170,11 @@ export class LogFollower {
     this.#listener.onAdvance()
   }
 
-  #catchUpInTime(): void {
-    if (this.#pace === null || this.#pace.everyMs === 0 || this.#waiters.size > 0) this.#beginCatchUp()
+  #scheduleCatchUp(): void {
+    if (this.#pacing === null || this.#pacing.everyMs === 0 || this.#waiters.size > 0) this.#beginCatchUp()
     else if (this.#running !== null) this.#hasChanged = true
     else if (this.#cancelTimer === null && this.#stoppedBy === null && this.#isBehind) {
-      const { clock, everyMs } = this.#pace
+      const { clock, everyMs } = this.#pacing
       this.#cancelTimer = clock.schedule(everyMs, () => this.#beginCatchUp())
     }
   }
@@ -196,7 +196,7 @@ export class LogFollower {
     this.#running = null
     if (!this.#hasChanged) return
     this.#hasChanged = false
-    this.#catchUpInTime()
+    this.#scheduleCatchUp()
   }
 
   get #isBehind(): boolean {
@@ -216,14 +216,14 @@ export class LogFollower {
       const read = await this.#read(from)
       if (read === null || read.nextOffset <= from) return
       const batches = read.chunks.flatMap((chunk) => [...decodeBatches(chunk)])
-      if (state.gathersBatches && batches.length > 0) await this.#apply(batches)
+      if (state.appliesInBulk && batches.length > 0) await this.#apply(batches)
       else for (const batch of batches) await this.#apply([batch])
       if (this.#stoppedBy === null && state.appliedEnd < read.nextOffset) {
         state.skipTo(read.nextOffset)
         this.#onApplied()
       }
       // Batches committed in the meantime wait for the next interval.
-      if (this.#hasChanged && this.#pace !== null && this.#waiters.size === 0 && !isLarge(read)) return
+      if (this.#hasChanged && this.#pacing !== null && this.#waiters.size === 0 && !isLarge(read)) return
     }
   }
 
@@ -251,16 +251,17 @@ export class LogFollower {
     } catch (error) {
       // The log was trimmed after the check, so the next catch-up restarts the state.
       if (isStratalogError(error, 'OFFSET_OUT_OF_RANGE') && this.#mustRestart) this.#hasChanged = true
-      else if (isStratalogError(error, 'STORAGE_ERROR') && this.#pace !== null) this.#readAgain(error, this.#pace)
+      else if (isStratalogError(error, 'STORAGE_ERROR') && this.#pacing !== null)
+        this.#scheduleReadRetry(error, this.#pacing)
       else if (!isStratalogError(error) || !TRANSIENT_ERRORS.has(error.code)) throw error
       return null
     }
   }
 
-  #readAgain(error: StratalogError, { clock }: ApplyPace): void {
+  #scheduleReadRetry(error: StratalogError, { clock }: ApplyPacing): void {
     if (!this.#isUnreadable) this.#listener.onUnreadable?.(error)
     this.#isUnreadable = true
-    if (this.#stoppedBy === null) this.#cancelTimer ??= clock.schedule(READ_AGAIN_MS, () => this.#beginCatchUp())
+    if (this.#stoppedBy === null) this.#cancelTimer ??= clock.schedule(READ_RETRY_MS, () => this.#beginCatchUp())
   }
 }
 

@@ -125,9 +125,9 @@ export class LogPersister {
     if (hardState === null || this.#failed) return
     const latest = { ...hardState, commit: this.#durableCommit(hardState) }
     const isSynced = log.state.kind === 'open' && log.flushedEndOffset === log.logEndOffset
-    const mustForget = memoryBoot && isSynced && state.memoryBootAtClose === null
-    if (latest.commit === hardState.commit && flushedEnd === log.flushedEndOffset && !mustForget) return
-    const change = { hardState: latest, flushedEnd: log.flushedEndOffset, ...(mustForget && { memoryBoot: null }) }
+    const mustClearBoot = memoryBoot && isSynced && state.memoryBootAtClose === null
+    if (latest.commit === hardState.commit && flushedEnd === log.flushedEndOffset && !mustClearBoot) return
+    const change = { hardState: latest, flushedEnd: log.flushedEndOffset, ...(mustClearBoot && { memoryBoot: null }) }
     // Errors are ignored, because this write only saves work at the next startup and must not keep the log open.
     await state.update(change).catch(() => undefined)
   }

@@ -9,7 +9,7 @@ import type { Message, NodeId, Position, RawNode, StepResult } from 'raft-ts'
 import type { Clock } from '../runtime/clock.ts'
 
 /** How long a contradiction must persist, in ms. */
-const LASTING_MS = 3_000
+const DURATION_MS_MIN = 3_000
 /** How often it must occur in that time. */
 const SEEN_COUNT_MIN = 3
 /** Longest gap between two occurrences, in ms. After a longer one, tracking starts again. */
@@ -82,7 +82,7 @@ export class LostLogDetector {
     const count = isFresh ? 1 : known.count + 1
     const agreedEnd = isFresh ? agreed : Math.max(agreed, known.agreedEnd)
     this.#contradictions.set(key, { sinceMs, seenMs: nowMs, count, agreedEnd })
-    return nowMs - sinceMs >= LASTING_MS && count >= SEEN_COUNT_MIN
+    return nowMs - sinceMs >= DURATION_MS_MIN && count >= SEEN_COUNT_MIN
   }
 }
 

@@ -27,7 +27,7 @@ export interface OpenGroupState {
   /** Boot id of the host, see FileSystem; default: unknown. */
   readonly boot?: string | undefined
   /** Whether entries are acknowledged before they are synced. Default false. */
-  readonly mayForget?: boolean
+  readonly acksBeforeSync?: boolean
   /** Whether the log has no directory yet. Default false. */
   readonly isUnwritten?: boolean
   /** Stores the row even if unchanged, as its last put may have failed. Default false. */
@@ -73,11 +73,13 @@ export class RaftGroupState {
     else if (stored !== null) checkNothingLost(log, stored)
     const row = {
       ...before,
-      ...{ conf: confInLog(conf, log, before), flushedEnd: log.flushedEndOffset, resetTo: null },
+      conf: confInLog(conf, log, before),
+      flushedEnd: log.flushedEndOffset,
+      resetTo: null,
       ...((before.isUnwritten || options.isUnwritten) && { isUnwritten: options.isUnwritten === true }),
       ...memoryBootAfter(before, options),
     }
-    const state = new RaftGroupState(options, row, stored === null, isOfEarlierBoot(before, bootOf(options)))
+    const state = new RaftGroupState(options, row, stored === null, isFromEarlierBoot(before, bootOf(options)))
     const isStored = stored !== null && JSON.stringify(stored) === JSON.stringify(row)
     if (!isStored || options.mustStore === true) await store.put(key, row)
     return state
@@ -102,17 +104,17 @@ export class RaftGroupState {
   }
 
   /** Whether entries may be acknowledged before they are synced. */
-  get mayForget(): boolean {
+  get acksBeforeSync(): boolean {
     return Boolean(this.#row.memoryBoot)
   }
 
-  /** Makes {@link mayForget} true. Errors: as {@link update}. */
-  async allowForgetting(): Promise<void> {
-    if (!this.mayForget) await this.update({ memoryBoot: this.#boot })
+  /** Makes {@link acksBeforeSync} true. Errors: as {@link update}. */
+  async enableAcksBeforeSync(): Promise<void> {
+    if (!this.acksBeforeSync) await this.update({ memoryBoot: this.#boot })
   }
 
   /** Records that the log has a directory, so a missing one is an error from now on. Errors: as {@link update}. */
-  async folderMade(): Promise<void> {
+  async markDirectoryCreated(): Promise<void> {
     if (this.#row.isUnwritten === true) await this.update({ isUnwritten: false })
   }
 
@@ -181,18 +183,18 @@ export class RaftGroupState {
   }
 }
 
-/** The host's boot id, or `unknown`, which {@link isOfEarlierBoot} treats as a different boot. */
+/** The host's boot id, or `unknown`, which {@link isFromEarlierBoot} treats as a different boot. */
 function bootOf({ boot }: OpenGroupState): string {
   return boot || 'unknown'
 }
 
-function isOfEarlierBoot({ memoryBoot }: Pick<GroupStateRow, 'memoryBoot'>, boot: string): boolean {
+function isFromEarlierBoot({ memoryBoot }: Pick<GroupStateRow, 'memoryBoot'>, boot: string): boolean {
   return Boolean(memoryBoot) && (memoryBoot !== boot || boot === 'unknown')
 }
 
 /** The row's new `memoryBoot`, if it needs one. Most replicas never acknowledge unsynced entries. */
 function memoryBootAfter(before: GroupStateRow, options: OpenGroupState): Pick<GroupStateRow, 'memoryBoot'> {
-  if (before.memoryBoot || !options.mayForget) return {}
+  if (before.memoryBoot || !options.acksBeforeSync) return {}
   return { memoryBoot: bootOf(options) }
 }
 

@@ -59,7 +59,7 @@ test('a group that is needed before its turn learns of the loss immediately, and
   const clock = new ManualClock()
   const { table, heard } = tableOf(clock)
   table.peerLost(2)
-  table.inform(table.get('900')!)
+  table.deliverPeerEvents(table.get('900')!)
   table.step({ type: 'timeout-now', group: '901', from: 3, to: 1, term: 1 })
   assert.deepEqual(heard.slice(-2), ['900 lost 2', '901 lost 2'])
   for (let i = 0; i < 10; i++) await clock.advance(100, turn)

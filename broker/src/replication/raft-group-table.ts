@@ -5,7 +5,7 @@
  * this broker long enough for others to consider it lost too. A group that is needed earlier is notified on demand.
  */
 import type { Message, StepResult } from 'raft-ts'
-import { type Clock, pauseOn } from '../runtime/clock.ts'
+import { type Clock, sleepOn } from '../runtime/clock.ts'
 
 export interface AddressedGroup {
   readonly key: string
@@ -27,9 +27,9 @@ export interface AddressedGroup {
 }
 
 /** The loss or connection of a broker, with the groups that have not been notified of it yet. */
-interface News {
-  readonly untold: Set<AddressedGroup>
-  readonly tell: (group: AddressedGroup) => void
+interface PeerEvent {
+  readonly pending: Set<AddressedGroup>
+  readonly notify: (group: AddressedGroup) => void
 }
 
 /** Groups notified per turn of the event loop. */
@@ -43,7 +43,7 @@ export class RaftGroupTable {
   /** Connected brokers. */
   readonly #up = new Set<number>()
   /** The latest event of each broker, until all groups have been notified. */
-  readonly #news = new Map<number, News>()
+  readonly #peerEvents = new Map<number, PeerEvent>()
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -56,7 +56,7 @@ export class RaftGroupTable {
   /** Does nothing if another group has taken the key. */
   unregister(group: AddressedGroup): void {
     if (this.#groups.get(group.key) === group) this.#groups.delete(group.key)
-    for (const { untold } of this.#news.values()) untold.delete(group)
+    for (const { pending } of this.#peerEvents.values()) pending.delete(group)
   }
 
   get(key: string): AddressedGroup | undefined {
@@ -69,14 +69,14 @@ export class RaftGroupTable {
     if (group === undefined) {
       return { kind: 'refused', reason: 'wrong-group', detail: `group ${String(message.group)} is not here` }
     }
-    this.inform(group)
+    this.deliverPeerEvents(group)
     return group.step(message)
   }
 
   /** Delivers pending broker events to one group immediately. */
-  inform(group: AddressedGroup): void {
-    if (this.#news.size === 0) return
-    for (const { untold, tell } of this.#news.values()) if (untold.delete(group)) tell(group)
+  deliverPeerEvents(group: AddressedGroup): void {
+    if (this.#peerEvents.size === 0) return
+    for (const { pending, notify } of this.#peerEvents.values()) if (pending.delete(group)) notify(group)
   }
 
   sendFailed(message: Message<Buffer>): void {
@@ -90,13 +90,13 @@ export class RaftGroupTable {
   /** Wakes quiescent groups that need the broker. */
   peerLost(brokerId: number): void {
     this.#up.delete(brokerId)
-    void this.#tellAll(brokerId, (group) => group.peerLost(brokerId), IDLE_LOSS_PAUSE_MS)
+    void this.#notifyAll(brokerId, (group) => group.peerLost(brokerId), IDLE_LOSS_PAUSE_MS)
   }
 
   /** Wakes groups that became quiescent while their replica on that broker was unreachable. */
   peerUp(brokerId: number): void {
     this.#up.add(brokerId)
-    void this.#tellAll(brokerId, (group) => group.peerUp(brokerId), 0)
+    void this.#notifyAll(brokerId, (group) => group.peerUp(brokerId), 0)
   }
 
   all(): Iterable<AddressedGroup> {
@@ -104,18 +104,18 @@ export class RaftGroupTable {
   }
 
   /** Notifies all groups. Stops early if a newer event for the broker supersedes this one. */
-  async #tellAll(brokerId: number, tell: (group: AddressedGroup) => void, idlePauseMs: number): Promise<void> {
+  async #notifyAll(brokerId: number, notify: (group: AddressedGroup) => void, idlePauseMs: number): Promise<void> {
     const all = [...this.#groups.values()]
-    const news = { untold: new Set([...all.filter(({ isQuiescent }) => !isQuiescent), ...all]), tell }
-    this.#news.set(brokerId, news)
+    const event = { pending: new Set([...all.filter(({ isQuiescent }) => !isQuiescent), ...all]), notify }
+    this.#peerEvents.set(brokerId, event)
     let count = 0
-    for (const group of news.untold) {
-      news.untold.delete(group)
+    for (const group of event.pending) {
+      event.pending.delete(group)
       const pauseMs = group.isQuiescent ? idlePauseMs : 0
-      tell(group)
-      if (++count % SLICE_COUNT === 0) await pauseOn(this.#clock, pauseMs)
-      if (this.#news.get(brokerId) !== news) return
+      notify(group)
+      if (++count % SLICE_COUNT === 0) await sleepOn(this.#clock, pauseMs)
+      if (this.#peerEvents.get(brokerId) !== event) return
     }
-    this.#news.delete(brokerId)
+    this.#peerEvents.delete(brokerId)
   }
 }

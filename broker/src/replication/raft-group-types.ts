@@ -49,7 +49,7 @@ export interface RaftGroupContext {
   readonly flushedEnds: FlushedEndRecorder
   readonly meters: RaftMeters
   /** Free disk space of the brokers; AMPLE_DISK_SPACE for partitions that must be writable to free space. */
-  readonly room: ReplicaDiskSpace
+  readonly diskSpace: ReplicaDiskSpace
   /** Throttles file reads for lagging followers. */
   readonly catchUp: TokenBucket
   /** Returns numbers in [0, 1). */

@@ -45,7 +45,7 @@ import type { AddressedGroup } from './raft-group-table.ts'
 import type { RaftGroupContext, RaftGroupListener, RaftGroupOptions } from './raft-group-types.ts'
 import { brokerOfNode, endOffsetAt, leaderEpochOfTerm } from './raft-ids.ts'
 import { ELECTION_TICKS, raftSettings } from './raft-settings.ts'
-import { type LoadingNode, type LookUp, positionsToLookUp, RaftStorage } from './raft-storage.ts'
+import { type BoundaryLookup, type LoadingNode, positionsToLookUp, RaftStorage } from './raft-storage.ts'
 import { ResignationNotice } from './resignation-notice.ts'
 
 /** Proposals of this many bytes are persisted immediately instead of at the end of the turn. */
@@ -119,7 +119,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     this.#liveness = new ReplicaLiveness(ELECTION_TICKS, this.#node.endPosition)
     this.#members = new GroupMembers(this.#node, this.#liveness)
     this.#lostLogs = new LostLogDetector(ticks.clock)
-    this.#gate = new DiskSpaceGate(this.#node, context.room, context.transport, log)
+    this.#gate = new DiskSpaceGate(this.#node, context.diskSpace, context.transport, log)
     this.#campaigns = new CampaignPolicy(this, this.#node, this.#members, context)
   }
 
@@ -178,7 +178,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   }
 
   /** Whether this node is the only voter. */
-  get isAlone(): boolean {
+  get isSoleVoter(): boolean {
     const { voters, votersOutgoing } = this.members
     return voters.length === 1 && voters[0] === this.nodeId && votersOutgoing.length === 0
   }
@@ -196,9 +196,9 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   }
 
   /** Called when a client needs the partition. Delivers pending broker events and wakes the group if it is dormant. */
-  wanted(): void {
-    this.#context.groups.inform(this)
-    this.#context.dormant?.wanted(this)
+  wakeOnDemand(): void {
+    this.#context.groups.deliverPeerEvents(this)
+    this.#context.dormant?.wakeOnDemand(this)
   }
 
   wakeUp(): void {
@@ -234,8 +234,10 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     if (this.#stopped) return { kind: 'refused', reason: 'wrong-group', detail: 'the group has stopped' }
     const defect = message.type === 'append' ? entriesDefect(message.entries) : null
     if (defect !== null) return { kind: 'refused', reason: 'malformed', detail: defect }
-    if (!this.#gate.takes(message)) return null
-    const unknown = positionsToLookUp(message, this.#node, this.#storage).filter((at) => !this.#storage.knows(at))
+    if (!this.#gate.accepts(message)) return null
+    const unknown = positionsToLookUp(message, this.#node, this.#storage).filter(
+      (at) => !this.#storage.isBoundaryKnown(at),
+    )
     if (unknown.length === 0) return this.#step(message)
     this.#defer(message, unknown)
     return null
@@ -254,7 +256,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   peerLost(brokerId: number): void {
     if (this.#stopped) return
     const wasQuiescent = this.isQuiescent
-    for (const node of this.#members.on(brokerId)) {
+    for (const node of this.#members.onBroker(brokerId)) {
       this.#liveness.lost(node)
       this.#node.peerLost(node)
     }
@@ -267,11 +269,11 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
    */
   peerUp(brokerId: number): void {
     if (this.#stopped) return
-    for (const node of this.#members.on(brokerId)) this.#node.peerFound(node)
+    for (const node of this.#members.onBroker(brokerId)) this.#node.peerFound(node)
     this.#resumeIfWoken()
   }
 
-  standAfterWait(): boolean {
+  startDeferredElection(): boolean {
     const hasStarted = !this.#stopped && this.#campaigns.startDeferred()
     if (hasStarted) this.#scheduleDrain()
     return hasStarted
@@ -295,7 +297,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
    */
   confirmLeadership(confirmed: () => void): void {
     this.#confirmations ??= new Confirmations()
-    this.#confirmations.ask(this.#node, confirmed)
+    this.#confirmations.request(this.#node, confirmed)
     this.#scheduleDrain()
   }
 
@@ -305,7 +307,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
    */
   announceCommitsTo(brokerId: number): void {
     if (this.#stopped) return
-    for (const node of this.#members.on(brokerId)) this.#node.announceCommitsTo(node)
+    for (const node of this.#members.onBroker(brokerId)) this.#node.announceCommitsTo(node)
     this.#resumeIfWoken()
   }
 
@@ -409,7 +411,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
     return result
   }
 
-  #defer(message: Message<Buffer>, lookups: readonly LookUp[]): void {
+  #defer(message: Message<Buffer>, lookups: readonly BoundaryLookup[]): void {
     this.#deferred ??= new DeferredMessages(this.#storage, (deferred) => {
       if (!this.#stopped) this.#step(deferred)
     })
@@ -453,7 +455,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
       this.#node.applied(committed.to)
       this.#highWatermark = endOffsetAt(Math.max(this.#highWatermark, committed.to))
       this.#context.meters.committed(this, this.#highWatermark)
-      if (this.#isBulkProposed && this.#node.isLeader) this.#log.dropUnread(this.#members.copiedEnd())
+      if (this.#isBulkProposed && this.#node.isLeader) this.#log.dropUnread(this.#members.replicatedEnd())
     }
     if (leaderReady !== null) this.#ready = true
     if (softState !== null || leaderReady !== null) listener.onLeadership()
@@ -512,7 +514,7 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   onPersisted(request: PersistRequest<Buffer>): void {
     if (this.#stopped) return
     this.#node.persisted(request)
-    if (!this.#node.isLeader) this.#log.onCopied()
+    if (!this.#node.isLeader) this.#log.onFollowerWrite()
     this.#scheduleDrain()
     releasePersisted(request.entries, this.#node.persistedPosition)
   }

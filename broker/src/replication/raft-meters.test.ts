@@ -42,5 +42,5 @@ test('elections count once, also those that a single replica decides in one step
   meters.entered(payments, state('leader'), 'follower')
   meters.entered(payments, state('follower'), 'leader')
   meters.entered(orders, state('leader'), 'leader')
-  assert.deepEqual([meters.standCount, meters.winCount], [2, 2])
+  assert.deepEqual([meters.campaignCount, meters.winCount], [2, 2])
 })

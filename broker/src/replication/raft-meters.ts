@@ -12,7 +12,7 @@ const COMMIT_MS_MAX = 30_000
 
 export class RaftMeters {
   /** Elections in which a replica of this broker campaigned. */
-  standCount = 0
+  campaignCount = 0
   /** Elections that it won. */
   winCount = 0
   /** Latency from a leader's proposal until a majority has persisted it. */
@@ -54,7 +54,7 @@ export class RaftMeters {
     if (role !== 'leader') this.abandoned(group)
     if (role === before) return
     // A group of one replica elects itself in one step.
-    if (role === 'candidate' || (role === 'leader' && before !== 'candidate')) this.standCount++
+    if (role === 'candidate' || (role === 'leader' && before !== 'candidate')) this.campaignCount++
     if (role === 'leader') this.winCount++
   }
 }

@@ -25,13 +25,13 @@ const MESSAGE_BYTES_MAX = 1024 * 1024
 const INFLIGHT_BYTES_MAX = 16 * 1024 * 1024
 const INFLIGHT_COUNT_MAX = 256
 
-type Given = Pick<RaftGroupContext, 'random'> & Pick<RaftGroupOptions, 'uncommittedBytesMax' | 'commitNews'>
+type SettingsInput = Pick<RaftGroupContext, 'random'> & Pick<RaftGroupOptions, 'uncommittedBytesMax' | 'commitNews'>
 
 export function raftSettings({
   random,
   uncommittedBytesMax,
   commitNews,
-}: Given): Omit<RaftOptions<Buffer>, 'id' | 'group' | 'storage'> {
+}: SettingsInput): Omit<RaftOptions<Buffer>, 'id' | 'group' | 'storage'> {
   return {
     electionTicks: ELECTION_TICKS,
     heartbeatTicks: HEARTBEAT_TICKS,

@@ -181,13 +181,13 @@ test('old boundaries are exact after a look-up', async () => {
   await log.flush()
   const { storage } = await storageOver(log)
   const at = (position: number) => ({ position, isEnd: false })
-  assert.deepEqual([storage.knows(at(55)), storage.boundaryAtOrBelow(55)], [false, 0])
-  await storage.learn(at(55))
-  const found = [storage.knows(at(55)), storage.boundaryAtOrBelow(55), storage.boundaryAtOrBelow(50)]
+  assert.deepEqual([storage.isBoundaryKnown(at(55)), storage.boundaryAtOrBelow(55)], [false, 0])
+  await storage.loadBoundary(at(55))
+  const found = [storage.isBoundaryKnown(at(55)), storage.boundaryAtOrBelow(55), storage.boundaryAtOrBelow(50)]
   assert.deepEqual(found, [true, 50, 50])
-  assert.equal(storage.knows(at(60)), false)
+  assert.equal(storage.isBoundaryKnown(at(60)), false)
   storage.noteTruncated(50)
-  assert.equal(storage.knows(at(55)), false)
+  assert.equal(storage.isBoundaryKnown(at(55)), false)
   await log.close()
 })
 
@@ -201,12 +201,12 @@ test('a merged batch is split where the log of another replica ends', async () =
     const { storage } = await storageOver(log)
     for (const end of [10, 60]) storage.noteAppended(end)
     // The last boundary before a position is never made up.
-    await storage.learn({ position: 34, isEnd: false })
+    await storage.loadBoundary({ position: 34, isEnd: false })
     assert.equal(storage.boundaryAtOrBelow(34), 10)
-    await storage.learn({ position: 35, isEnd: true })
+    await storage.loadBoundary({ position: 35, isEnd: true })
     assert.deepEqual([storage.boundaryAtOrBelow(35), storage.boundaryAtOrBelow(34)], [35, 10])
     // A batch with records is never split.
-    await storage.learn({ position: 65, isEnd: true })
+    await storage.loadBoundary({ position: 65, isEnd: true })
     assert.equal(storage.boundaryAtOrBelow(65), 60)
     storage.entries(35, 70, 1e6)
     await settled()

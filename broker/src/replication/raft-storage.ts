@@ -6,7 +6,7 @@
  * retry.
  *
  * The boundaries of old batches are not in memory. Those that a message needs are looked up before the core handles it
- * ({@link RaftStorage.learn}); any other old position is rounded down to the start of its leader epoch.
+ * ({@link RaftStorage.loadBoundary}); any other old position is rounded down to the start of its leader epoch.
  *
  * Compaction merges empty batches (log/compaction/compaction-merge.ts). Another replica's log may end inside a merged
  * batch if it copied the original batches from an earlier leader. The logs match up to that offset, so the merged batch
@@ -58,9 +58,9 @@ export interface LoadingNode {
 }
 
 /** Limit on pending reads, of which there is about one per lagging follower. */
-const WANTED_COUNT_MAX = 8
+const PENDING_READS_MAX = 8
 
-interface Wanted {
+interface PendingRead {
   readonly from: Position
   readonly to: Position
   readonly maxBytes: number
@@ -74,7 +74,7 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
   readonly #node: LoadingNode
   readonly #boundaries = new BatchBoundaries()
   readonly #pages = new CatchUpCache()
-  readonly #wanted: Wanted[] = []
+  readonly #pendingReads: PendingRead[] = []
   #loading = false
   /** The log's replacement count when the pages were read. Pages from before a compaction are dropped. */
   #pagesAsOf = 0
@@ -102,7 +102,7 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
     this.#dropReplaced()
     const loaded = this.#pages.take(from, to, maxBytes)
     if (loaded === null) {
-      this.#want({ from, to, maxBytes })
+      this.#requestRead({ from, to, maxBytes })
       return 'pending'
     }
     // Cache this boundary, because the follower will acknowledge it.
@@ -138,9 +138,9 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
   }
 
   /** Whether {@link boundaryAtOrBelow} is exact at the position; reads memory, not files. */
-  knows(lookUp: LookUp): boolean {
+  isBoundaryKnown(lookup: BoundaryLookup): boolean {
     const log = this.#log
-    const { position, isEnd } = lookUp
+    const { position, isEnd } = lookup
     if (position <= this.startPosition() || position >= this.endPosition()) return true
     if (this.#boundaries.atOrBelow(position) === position || log.epochs.startOffsetAt(position) === position)
       return true
@@ -148,16 +148,16 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
     if (!isEnd && this.#boundaries.covers(position)) return true
     const cached = log.readCached(toOffset(position), log.logEndOffset, 1)
     if (cached === null) return false
-    this.#learnFrom(cached[0]!, lookUp)
+    this.#cacheBoundaries(cached[0]!, lookup)
     return true
   }
 
   /** Looks the batch up, after which {@link boundaryAtOrBelow} is exact. Errors: those of PartitionLog.read. */
-  async learn(lookUp: LookUp): Promise<void> {
+  async loadBoundary(lookup: BoundaryLookup): Promise<void> {
     const log = this.#log
-    if (this.knows(lookUp)) return
-    const { bytes } = await log.read(toOffset(lookUp.position), log.logEndOffset, 1)
-    if (bytes.length > 0) this.#learnFrom(bytes, lookUp)
+    if (this.isBoundaryKnown(lookup)) return
+    const { bytes } = await log.read(toOffset(lookup.position), log.logEndOffset, 1)
+    if (bytes.length > 0) this.#cacheBoundaries(bytes, lookup)
   }
 
   snapshot(): Snapshot {
@@ -188,33 +188,33 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
     this.#pages.clear()
   }
 
-  #learnFrom(batch: Buffer, { position, isEnd }: LookUp): void {
+  #cacheBoundaries(batch: Buffer, { position, isEnd }: BoundaryLookup): void {
     this.#boundaries.learn(baseOffsetOf(batch, 0), lastOffsetOf(batch, 0) + 1)
     if (isEnd && isSplittable(batch, position)) this.#boundaries.learn(position, position + 1)
   }
 
-  #want(wanted: Wanted): void {
-    if (this.#wanted.some(({ from }) => from === wanted.from)) return
-    if (this.#wanted.length < WANTED_COUNT_MAX) this.#wanted.push(wanted)
+  #requestRead(request: PendingRead): void {
+    if (this.#pendingReads.some(({ from }) => from === request.from)) return
+    if (this.#pendingReads.length < PENDING_READS_MAX) this.#pendingReads.push(request)
     if (!this.#loading) this.#loadNext()
   }
 
   #loadNext(): void {
-    const wanted = this.#wanted[0]
-    this.#loading = wanted !== undefined
-    if (wanted === undefined) return
+    const request = this.#pendingReads[0]
+    this.#loading = request !== undefined
+    if (request === undefined) return
     const { delayMs } = this.#catchUp
     if (delayMs > 0) {
       this.#clock.schedule(delayMs, () => this.#loadNext())
       return
     }
-    this.#load(wanted).then(
+    this.#load(request).then(
       () => this.#loadNext(),
       (error: unknown) => this.#node.onStorageFailed(error),
     )
   }
 
-  async #load({ from, to, maxBytes }: Wanted): Promise<void> {
+  async #load({ from, to, maxBytes }: PendingRead): Promise<void> {
     this.#truncatedWhileLoading = Number.POSITIVE_INFINITY
     try {
       const endOffset: Offset = toOffset(Math.min(to, this.endPosition()))
@@ -226,22 +226,22 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
       // Retention or a truncation removed the entries during the read. The Raft core retries.
       if (!(error instanceof LogOffsetOutOfRangeError || error instanceof LogClosedError)) throw error
     }
-    this.#wanted.shift()
+    this.#pendingReads.shift()
     this.#node.onLoaded()
   }
 }
 
 /** A position that Raft rounds down to a boundary. */
-export interface LookUp {
+export interface BoundaryLookup {
   readonly position: Position
   /** Whether a follower's log ends here. It is sent the entries that follow, so a merged batch must be split. */
   readonly isEnd: boolean
 }
 
-const NONE: readonly LookUp[] = []
+const NONE: readonly BoundaryLookup[] = []
 
-const endAt = (position: Position): LookUp => ({ position, isEnd: true })
-const at = (position: Position): LookUp => ({ position, isEnd: false })
+const endAt = (position: Position): BoundaryLookup => ({ position, isEnd: true })
+const at = (position: Position): BoundaryLookup => ({ position, isEnd: false })
 
 /**
  * Positions that the node will round to a batch boundary when it handles the message; usually none.
@@ -253,11 +253,11 @@ export function positionsToLookUp(
   message: Message<Buffer>,
   node: RawNode<Buffer>,
   storage: RaftStorage,
-): readonly LookUp[] {
+): readonly BoundaryLookup[] {
   switch (message.type) {
     case 'append':
       // Usually the append continues at the end. Committed entries are never compared.
-      return message.prev >= node.endPosition || message.prev < node.commit ? NONE : ofAppend(message, storage)
+      return message.prev >= node.endPosition || message.prev < node.commit ? NONE : lookupsForAppend(message, storage)
     case 'append-accepted':
       return message.end >= node.endPosition ? NONE : [endAt(message.end)]
     case 'append-rejected':
@@ -276,7 +276,7 @@ export function positionsToLookUp(
 }
 
 /** The position at which the follower checks for a match, and the start of the first entry that it lacks. */
-function ofAppend({ prev, entries }: AppendMessage<Buffer>, storage: RaftStorage): readonly LookUp[] {
+function lookupsForAppend({ prev, entries }: AppendMessage<Buffer>, storage: RaftStorage): readonly BoundaryLookup[] {
   const end = storage.endPosition()
   const differing = entries.find((entry) => entry.end > end || storage.termAt(entry.end) !== entry.term)
   return differing === undefined ? [at(prev)] : [at(prev), at(differing.base)]

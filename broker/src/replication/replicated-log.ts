@@ -53,7 +53,7 @@ export interface LogRead {
 
 export interface PendingAppend {
   /** The position of the batch in the log; null if it was rejected. */
-  readonly place: { readonly endOffset: number; readonly leaderEpoch: number } | null
+  readonly position: { readonly endOffset: number; readonly leaderEpoch: number } | null
   /**
    * Rejects with a StratalogError if the batch was rejected, or if its outcome is unknown and it may still be
    * committed.

@@ -48,7 +48,7 @@ export class BufferPool {
   }
 
   /** @param buffer a whole buffer from {@link take} that is no longer in use. */
-  give(buffer: Buffer): void {
+  release(buffer: Buffer): void {
     if (this.#keptBytes + buffer.length > this.#keptBytesMax) return
     const size = sizeClassOf(buffer.length)
     this.#free[size] ??= []
@@ -109,7 +109,7 @@ export class PooledMemory {
 
   /** Returns the memory to the pool. Data that was read into it must no longer be used. */
   release(): void {
-    if (this.#buffer !== null) this.#pool.give(this.#buffer)
+    if (this.#buffer !== null) this.#pool.release(this.#buffer)
     this.#buffer = null
   }
 }

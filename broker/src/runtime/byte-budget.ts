@@ -33,12 +33,12 @@ export class ByteBudget {
     return this.#isFull || (this.#parent?.isOver ?? false)
   }
 
-  take(bytes: number): void {
+  acquire(bytes: number): void {
     this.#usedBytes += bytes
-    this.#parent?.take(bytes)
+    this.#parent?.acquire(bytes)
   }
 
-  give(bytes: number): void {
+  release(bytes: number): void {
     this.#usedBytes -= bytes
     invariant(this.#usedBytes >= 0, () => `${-this.#usedBytes} bytes were released twice`)
     if (this.#usedBytes <= this.limitBytes / 2 && this.#waiters.length > 0) {
@@ -46,19 +46,19 @@ export class ByteBudget {
       this.#waiters = []
       for (const wake of woken) wake()
     }
-    this.#parent?.give(bytes)
+    this.#parent?.release(bytes)
   }
 
   /**
    * Calls `wake` once, when the exceeded budget (this one or its parent) falls to half of its limit. Call it only while
    * {@link isOver}.
    */
-  whenHalf(wake: () => void): void {
+  onHalfFree(wake: () => void): void {
     if (this.#isFull || this.#parent === null) {
       invariant(this.#isFull, 'waiting for a budget that is not exhausted')
       this.#waiters.push(wake)
     } else {
-      this.#parent.whenHalf(wake)
+      this.#parent.onHalfFree(wake)
     }
   }
 

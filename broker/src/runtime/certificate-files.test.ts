@@ -73,11 +73,11 @@ test('invalid files are ignored and reported until they are fixed', async (t) =>
 
 test('a certificate that is about to expire is a problem', async (t) => {
   const { files, clock } = await open(t)
-  clock.standStill(59 * DAY_MS)
+  clock.suspend(59 * DAY_MS)
   assert.deepEqual(files.problems(), [])
-  clock.standStill(2 * DAY_MS)
+  clock.suspend(2 * DAY_MS)
   assert.match(files.problems().join(), /expires in 28 days, on 20\d\d-\d\d-\d\d: replace the file/)
-  clock.standStill(30 * DAY_MS)
+  clock.suspend(30 * DAY_MS)
   assert.match(files.problems().join(), /expired on 20/)
 })
 

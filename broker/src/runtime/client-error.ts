@@ -3,7 +3,7 @@ import { InvariantError, isStratalogError, StratalogError } from '@stratalog/pro
 import type { EventLog } from './event-log.ts'
 
 /** @param during the failed operation: a method path or a description. */
-export type NameError = (error: unknown, during: string) => StratalogError
+export type ErrorConverter = (error: unknown, during: string) => StratalogError
 
 /**
  * Creates the converter, which logs unexpected errors.
@@ -11,10 +11,10 @@ export type NameError = (error: unknown, during: string) => StratalogError
  * @param onInvariantBroken must exit the process, because its state can no longer be trusted. Tests may record the
  * error instead.
  */
-export function errorNamer(
+export function createErrorConverter(
   logger: Pick<EventLog, 'error'>,
   onInvariantBroken: (error: InvariantError) => void,
-): NameError {
+): ErrorConverter {
   return (error, during) => {
     if (isStratalogError(error)) return error
     if (error instanceof InvariantError) onInvariantBroken(error)

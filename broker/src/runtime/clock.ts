@@ -30,7 +30,7 @@ export const SYSTEM_CLOCK: Clock = {
 }
 
 /** Resolves after `ms`. */
-export function pauseOn(clock: { schedule(delayMs: number, task: () => void): unknown }, ms: number): Promise<void> {
+export function sleepOn(clock: { schedule(delayMs: number, task: () => void): unknown }, ms: number): Promise<void> {
   return new Promise((resolve) => clock.schedule(ms, resolve))
 }
 

@@ -91,7 +91,7 @@ test('only while readers wait, stalled connections are closed after 5 s and slow
   connect('slow', 10).chargeSending(4 * MIB)
   connect('still reading', 0).open().add(MIB)
   await clock.advance(100_000)
-  assert.equal(clock.alarmCount, 0)
+  assert.equal(clock.timerCount, 0)
   queue('waiting', MIB)
   await clock.advance(4_000)
   assert.deepEqual([...closed], [])

@@ -3,30 +3,30 @@
 export class KeyedQueue {
   readonly #last = new Map<string, Promise<unknown>>()
   /** The most recent exclusive task. */
-  #alone: Promise<unknown> = Promise.resolve()
+  #exclusive: Promise<unknown> = Promise.resolve()
 
-  /** Starts once all earlier tasks of the key have settled; settles as `step` does. */
-  run<T>(topic: string, step: () => Promise<T>): Promise<T> {
-    const result = (this.#last.get(topic) ?? this.#alone).then(step)
+  /** Starts once all earlier tasks of the key have settled; settles as `task` does. */
+  run<T>(key: string, task: () => Promise<T>): Promise<T> {
+    const result = (this.#last.get(key) ?? this.#exclusive).then(task)
     const settled = result
       .catch(() => undefined)
       .then(() => {
-        if (this.#last.get(topic) === settled) this.#last.delete(topic)
+        if (this.#last.get(key) === settled) this.#last.delete(key)
       })
-    this.#last.set(topic, settled)
+    this.#last.set(key, settled)
     return result
   }
 
-  /** Runs `step` exclusively, after all earlier tasks of all keys and before later ones. */
-  runAlone<T>(step: () => Promise<T>): Promise<T> {
-    const result = Promise.all([this.#alone, ...this.#last.values()]).then(step)
-    this.#alone = result.catch(() => undefined)
+  /** Runs `task` exclusively, after all earlier tasks of all keys and before later ones. */
+  runExclusive<T>(task: () => Promise<T>): Promise<T> {
+    const result = Promise.all([this.#exclusive, ...this.#last.values()]).then(task)
+    this.#exclusive = result.catch(() => undefined)
     this.#last.clear()
     return result
   }
 
   /** Resolves when the current tasks of the key have settled. */
-  async settled(topic: string): Promise<void> {
-    await (this.#last.get(topic) ?? this.#alone)
+  async settled(key: string): Promise<void> {
+    await (this.#last.get(key) ?? this.#exclusive)
   }
 }

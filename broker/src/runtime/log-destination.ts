@@ -36,16 +36,16 @@ export class LogDestination {
 
   /** @param to a file descriptor, or a path to append to. */
   constructor(to: number | string, notice: LossNotice) {
-    this.#descriptor = typeof to === 'string' ? openSync(to, 'a') : withoutBlocking(to)
+    this.#descriptor = typeof to === 'string' ? openSync(to, 'a') : nonBlockingDescriptor(to)
     this.#notice = notice
   }
 
   /** @param line ends with a newline. */
   write(line: string): void {
-    if (this.#tellLoss() && this.#attempt(line)) return
+    if (this.#reportLoss() && this.#attempt(line)) return
     this.#lostCount++
     this.#lastLost = line
-    this.#retry ??= setInterval(() => this.#tellLoss(), RETRY_MS).unref()
+    this.#retry ??= setInterval(() => this.#reportLoss(), RETRY_MS).unref()
   }
 
   /** Called by pino after a `fatal` line. Only that line is worth waiting for, because the process is about to exit. */
@@ -56,13 +56,13 @@ export class LogDestination {
       Atomics.wait(pause, 0, 0, LAST_LINE_PAUSE_MS)
       if (!this.#attempt(this.#lastLost)) continue
       this.#lostCount--
-      this.#tellLoss()
+      this.#reportLoss()
       return
     }
   }
 
   /** @returns whether no loss is left to report. */
-  #tellLoss(): boolean {
+  #reportLoss(): boolean {
     if (this.#lostCount === 0) return true
     if (!this.#attempt(this.#notice(this.#lostCount, this.#reason))) return false
     this.#lostCount = 0
@@ -93,7 +93,7 @@ export class LogDestination {
  * Returns a non-blocking descriptor. Node makes pipes and sockets non-blocking when their stream is first created; a
  * terminal has to be reopened.
  */
-function withoutBlocking(descriptor: number): number {
+function nonBlockingDescriptor(descriptor: number): number {
   if (descriptor === 1) void process.stdout
   if (descriptor === 2) void process.stderr
   if (process.platform !== 'linux' || !isatty(descriptor)) return descriptor

@@ -11,7 +11,7 @@ test('an accepted socket is read into the given buffer, from the first byte to t
   let eventCount = 0
   const server = createServer((socket) => {
     readSocket(socket, {
-      place: () => received.subarray(filled < received.length ? filled : 0),
+      nextReadBuffer: () => received.subarray(filled < received.length ? filled : 0),
       onRead: (count) => {
         filled += count
       },
@@ -40,7 +40,7 @@ test('data that arrived before the first read comes first', async () => {
   while (socket.readableLength === 0) await new Promise((resolve) => setImmediate(resolve))
   const place = Buffer.alloc(16)
   readSocket(socket, {
-    place: () => place,
+    nextReadBuffer: () => place,
     onRead: (count) => chunks.push(Buffer.from(place.subarray(0, count))),
     onData: (chunk) => chunks.push(chunk),
   })

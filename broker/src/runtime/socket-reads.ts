@@ -11,8 +11,8 @@ export interface SocketReader {
   /**
    * Returns the non-empty buffer for the next read. Called after every read; the memory is in use until the next call.
    */
-  place(): Buffer
-  /** Called when `count` bytes were read into the buffer from the last `place()`. */
+  nextReadBuffer(): Buffer
+  /** Called when `count` bytes were read into the buffer from the last `nextReadBuffer()`. */
   onRead(count: number): void
   /** Called with bytes that arrived in a `data` event. */
   onData(chunk: Buffer): void
@@ -30,10 +30,10 @@ export function readSocket(socket: Socket, reader: SocketReader): void {
     fields.find(({ description }) => description === name),
   )
   if (typeof handle?.useUserBuffer !== 'function' || !buffer || !nextBuffer || !callback) return
-  const first = reader.place()
+  const first = reader.nextReadBuffer()
   Object.assign(socket, {
     [buffer]: first,
-    [nextBuffer]: () => reader.place(),
+    [nextBuffer]: () => reader.nextReadBuffer(),
     [callback]: (count: number) => {
       reader.onRead(count)
       return true

@@ -13,12 +13,12 @@ test('members are ticked until they are done; with no members left there is no t
       return --count > 0
     },
   })
-  assert.equal(clock.alarmCount, 0)
+  assert.equal(clock.timerCount, 0)
   ticks.add(member('a', 2))
   ticks.add(member('b', 1))
   await clock.advance(1000)
   assert.deepEqual(seen, ['a@100', 'b@100', 'a@200'])
-  assert.deepEqual([ticks.memberCount, clock.alarmCount], [0, 0])
+  assert.deepEqual([ticks.memberCount, clock.timerCount], [0, 0])
   ticks.add(member('c', 1))
   await clock.advance(100)
   assert.equal(seen.at(-1), 'c@1100')
@@ -28,7 +28,7 @@ test('a tick can be brought forward, and later ticks follow at the usual interva
   const clock = new ManualClock(0)
   const ticks = new TickLoop(clock, 100)
   ticks.tickWithin(10)
-  assert.equal(clock.alarmCount, 0, 'there are no members to tick')
+  assert.equal(clock.timerCount, 0, 'there are no members to tick')
   const seen: number[] = []
   ticks.add({ tick: (nowMs) => seen.push(nowMs) < 5 })
   await clock.advance(120)
@@ -39,5 +39,5 @@ test('a tick can be brought forward, and later ticks follow at the usual interva
   await clock.advance(100)
   assert.deepEqual(seen, [100, 130, 230, 330])
   await clock.advance(1000)
-  assert.deepEqual([seen.at(-1), ticks.memberCount, clock.alarmCount], [430, 0, 0])
+  assert.deepEqual([seen.at(-1), ticks.memberCount, clock.timerCount], [430, 0, 0])
 })

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Acl, EMPTY_SECURITY } from '../metadata/security-image.ts'
-import { AccessControl, type RightsSettings } from './access-control.ts'
+import { AccessControl, type AuthorizerSettings } from './access-control.ts'
 import type { AuditEvent } from './audit-log.ts'
 
 const ALICE = {
@@ -20,7 +20,7 @@ class Cluster {
   security = EMPTY_SECURITY
   readonly events: AuditEvent[] = []
 
-  open(mode: RightsSettings['mode']): AccessControl {
+  open(mode: AuthorizerSettings['mode']): AccessControl {
     return new AccessControl({
       rights: { mode, superUsers: new Set(), allowsWithoutRules: false },
       image: () => this,

@@ -23,14 +23,14 @@ export interface AccessCaller extends Revocable {
 }
 
 /** Permission for an operation on a resource. */
-export interface Right {
+export interface RequiredPermission {
   readonly operation: Operation
   readonly type: ResourceType
   /** Null = any resource of the type. */
   readonly name: string | null
 }
 
-export interface RightsSettings extends AccessSettings {
+export interface AuthorizerSettings extends AccessSettings {
   /** `log` allows everything and logs what `on` would deny. */
   readonly mode: 'off' | 'log' | 'on'
 }
@@ -44,7 +44,7 @@ export interface Explanation {
 }
 
 export interface AccessControlOptions {
-  readonly rights: RightsSettings
+  readonly rights: AuthorizerSettings
   readonly image: () => Pick<MetadataImage, 'security'>
   readonly audit: Pick<AuditLog, 'write'>
 }
@@ -53,7 +53,7 @@ export interface AccessControlOptions {
 export const CLUSTER = 'kafka-cluster'
 
 /** The alternative permissions for creating a topic: on the cluster or on the topic name. */
-export function creationRights(topic: string): readonly Right[] {
+export function creationPermissions(topic: string): readonly RequiredPermission[] {
   return [
     { operation: 'create', type: 'cluster', name: CLUSTER },
     { operation: 'create', type: 'topic', name: topic },
@@ -100,15 +100,15 @@ export class AccessControl {
 
   /** Returns the authorization error, or null if allowed. Denials are written to the audit log. */
   refusal(caller: AccessCaller, operation: Operation, type: ResourceType, name: string): StratalogError | null {
-    return this.isEnabled ? this.refusalOfAll(caller, [{ operation, type, name }]) : null
+    return this.isEnabled ? this.refusalUnlessAny(caller, [{ operation, type, name }]) : null
   }
 
   /** Like {@link refusal}, but any one of the alternatives suffices. The error and the audit log name the last one. */
-  refusalOfAll(caller: AccessCaller, alternatives: readonly Right[]): StratalogError | null {
+  refusalUnlessAny(caller: AccessCaller, alternatives: readonly RequiredPermission[]): StratalogError | null {
     const { rights, audit } = this.#options
     const { mode } = rights
     if (mode === 'off') return null
-    const decisions = alternatives.map((right) => this.#decide(caller, right))
+    const decisions = alternatives.map((permission) => this.#decide(caller, permission))
     if (decisions.some(({ isAllowed }) => isAllowed)) return null
     const { operation, type, name } = alternatives.at(-1)!
     const decision = decisions.at(-1)!
@@ -146,11 +146,11 @@ export class AccessControl {
    * @param caller with `principal` in ACL notation. Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST.
    */
   explain(
-    asker: AccessCaller,
+    requester: AccessCaller,
     caller: Caller,
-    { operation, type, name }: Right & { readonly name: string },
+    { operation, type, name }: RequiredPermission & { readonly name: string },
   ): Explanation {
-    this.assertOnCluster(asker, 'describe')
+    this.assertOnCluster(requester, 'describe')
     if (!caller.principal.startsWith('User:'))
       throw invalid('principal', `${JSON.stringify(caller.principal)}: it must be User:NAME`)
     if (isIP(caller.address) === 0) throw invalid('host', `${JSON.stringify(caller.address)}: it must be an address`)
@@ -163,7 +163,7 @@ export class AccessControl {
     return !this.isEnforced || this.#decide(caller, { operation, type, name }).isAllowed
   }
 
-  #decide(caller: AccessCaller, { operation, type, name }: Right): Decision {
+  #decide(caller: AccessCaller, { operation, type, name }: RequiredPermission): Decision {
     const rules = this.#current()
     const { principal, address } = callerOf(caller)
     if (name === null) return rules.decideAny({ principal, address }, operation, type)

@@ -11,8 +11,13 @@ const SETTINGS = { superUsers: new Set(['User:root']), allowsWithoutRules: false
 
 function rule(fields: Partial<AccessRule>): AccessRule {
   return {
-    ...{ resourceType: 'topic', pattern: 'literal', name: 't', principal: 'User:alice', address: EVERYWHERE },
-    ...{ operation: 'read', permission: 'allow' },
+    resourceType: 'topic',
+    pattern: 'literal',
+    name: 't',
+    principal: 'User:alice',
+    address: EVERYWHERE,
+    operation: 'read',
+    permission: 'allow',
     ...fields,
   }
 }

@@ -37,7 +37,7 @@ export interface AccessSettings {
 }
 
 const EVERY_NAME = '*'
-const EVERYBODY = 'User:*'
+const WILDCARD_PRINCIPAL = 'User:*'
 /** Maps an allowed operation to the operation that it implies. */
 const IMPLIED: Partial<Record<Operation | 'all', Operation>> = {
   read: 'describe',
@@ -100,15 +100,15 @@ export class AccessRules {
     const { superUsers, allowsWithoutRules } = this.#settings
     if (superUsers.has(caller.principal)) return SUPER_USER
     let allowing: AccessRule | null = null
-    let isNamed = false
+    let hasRules = false
     for (const rule of this.#byType.get(type)?.matching(name) ?? []) {
-      isNamed = true
-      if (!concerns(rule, caller, operation)) continue
+      hasRules = true
+      if (!appliesTo(rule, caller, operation)) continue
       if (rule.permission === 'deny') return { isAllowed: false, by: rule }
       allowing ??= rule
     }
     if (allowing !== null) return { isAllowed: true, by: allowing }
-    return !isNamed && allowsWithoutRules ? EVERYONE : NO_RULE
+    return !hasRules && allowsWithoutRules ? EVERYONE : NO_RULE
   }
 
   /**
@@ -119,8 +119,8 @@ export class AccessRules {
     const { superUsers, allowsWithoutRules } = this.#settings
     if (superUsers.has(caller.principal)) return SUPER_USER
     const rules = this.#byType.get(type)
-    const denies = (rule: AccessRule): boolean => rule.permission === 'deny' && concerns(rule, caller, operation)
-    const allows = (rule: AccessRule): boolean => rule.permission === 'allow' && concerns(rule, caller, operation)
+    const denies = (rule: AccessRule): boolean => rule.permission === 'deny' && appliesTo(rule, caller, operation)
+    const allows = (rule: AccessRule): boolean => rule.permission === 'allow' && appliesTo(rule, caller, operation)
     const denying = rules?.everyName.find(denies)
     if (denying !== undefined) return { isAllowed: false, by: denying }
     if (allowsWithoutRules && (rules?.everyName ?? []).length === 0) return EVERYONE
@@ -137,13 +137,13 @@ export class AccessRules {
   }
 }
 
-function concerns(rule: AccessRule, { principal, address }: Caller, operation: Operation): boolean {
-  if (rule.principal !== principal && rule.principal !== EVERYBODY) return false
-  const isMeant =
+function appliesTo(rule: AccessRule, { principal, address }: Caller, operation: Operation): boolean {
+  if (rule.principal !== principal && rule.principal !== WILDCARD_PRINCIPAL) return false
+  const matchesOperation =
     rule.operation === 'all' ||
     rule.operation === operation ||
     (rule.permission === 'allow' && IMPLIED[rule.operation] === operation)
-  return isMeant && rule.address.matches(address)
+  return matchesOperation && rule.address.matches(address)
 }
 
 function push(map: Map<string, AccessRule[]>, key: string, rule: AccessRule): void {

@@ -6,7 +6,7 @@ import { exportJWK, generateKeyPair, SignJWT } from 'jose'
 import { ManualClock } from '../testing/manual-clock.ts'
 import { AccessTokens, readTokenMessage } from './access-tokens.ts'
 import { TOKEN_ALGORITHMS } from './json-web-token.ts'
-import { LoginError } from './scram.ts'
+import { AuthenticationError } from './scram.ts'
 
 const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 })
 const ec = generateKeyPairSync('ec', { namedCurve: 'P-256' })
@@ -38,8 +38,13 @@ async function start(keys: object[] = KEYS) {
   const reads: object[][] = []
   const source = { keys, isDown: false, delay: Promise.resolve() }
   const tokens = new AccessTokens({
-    ...{ issuer: 'https://issuer', audiences: ['stratalog'], userClaim: 'sub', clockSkewMs: 30_000 },
-    ...{ refreshMs: 3_600_000, clock, logger: { warn: () => undefined } },
+    issuer: 'https://issuer',
+    audiences: ['stratalog'],
+    userClaim: 'sub',
+    clockSkewMs: 30_000,
+    refreshMs: 3_600_000,
+    clock,
+    logger: { warn: () => undefined },
     readKeys: async () => {
       reads.push(source.keys)
       await source.delay
@@ -168,6 +173,6 @@ test('the message of OAUTHBEARER', () => {
     'y,,^auth=Bearer t^^',
     'n,,^auth=Bearer t^',
   ]) {
-    assert.throws(() => read(text), LoginError, text)
+    assert.throws(() => read(text), AuthenticationError, text)
   }
 })

@@ -8,7 +8,7 @@ import { messageOf } from '@stratalog/proto'
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import type { TokenKeySet, TokenResult, TokenRules } from './json-web-token.ts'
-import { LoginError, unescapeName } from './scram.ts'
+import { AuthenticationError, unescapeName } from './scram.ts'
 
 export interface AccessTokensOptions extends TokenRules {
   /** Returns the JWKS document. */
@@ -18,7 +18,7 @@ export interface AccessTokensOptions extends TokenRules {
   readonly logger: Pick<EventLog, 'warn'>
 }
 
-const READ_AGAIN_MS = 10_000
+const RELOAD_INTERVAL_MS_MIN = 10_000
 const NO_KEYS: TokenResult = { refusal: "the broker cannot read the token issuer's keys", isKeyUnknown: true }
 
 export class AccessTokens {
@@ -45,7 +45,7 @@ export class AccessTokens {
     const keys = this.#keys
     const result = await this.#verify(token)
     if (!('refusal' in result) || !result.isKeyUnknown) return result
-    const isReadDue = this.#options.clock.monotonicMs() - this.#readAtMs >= READ_AGAIN_MS
+    const isReadDue = this.#options.clock.monotonicMs() - this.#readAtMs >= RELOAD_INTERVAL_MS_MIN
     await (isReadDue ? this.#readKeys() : this.#reading)
     return this.#keys === keys ? result : await this.#verify(token)
   }
@@ -83,7 +83,7 @@ export class AccessTokens {
 const SEPARATOR = '\u0001'
 const FIELD = 'auth='
 
-/** Reads `n,[a=USER],^Aauth=Bearer TOKEN^A[KEY=VALUE^A]^A`. Errors: LoginError. */
+/** Reads `n,[a=USER],^Aauth=Bearer TOKEN^A[KEY=VALUE^A]^A`. Errors: AuthenticationError. */
 export function readTokenMessage(message: Buffer): { readonly token: string; readonly authorizationId: string } {
   const text = message.toString()
   const [head = '', ...pairs] = text.split(SEPARATOR)
@@ -91,7 +91,7 @@ export function readTokenMessage(message: Buffer): { readonly token: string; rea
   const value = pairs.find((pair) => pair.startsWith(FIELD))?.slice(FIELD.length) ?? ''
   const token = /^bearer +([\w.-]+)$/i.exec(value)?.[1]
   if (header === null || token === undefined || !text.endsWith(SEPARATOR + SEPARATOR)) {
-    throw new LoginError('Authentication failed: the message of OAUTHBEARER is malformed')
+    throw new AuthenticationError('Authentication failed: the message of OAUTHBEARER is malformed')
   }
   return { token, authorizationId: unescapeName(header[1] ?? '') }
 }

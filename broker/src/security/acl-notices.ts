@@ -1,8 +1,11 @@
 /** Warns operators about ACLs that exist but are not enforced by a broker's settings. */
 import type { MetadataImage } from '../metadata/metadata-image.ts'
-import type { RightsSettings } from './access-control.ts'
+import type { AuthorizerSettings } from './access-control.ts'
 
-export function aclNotices({ security }: Pick<MetadataImage, 'security'>, { mode }: RightsSettings): readonly string[] {
+export function aclNotices(
+  { security }: Pick<MetadataImage, 'security'>,
+  { mode }: AuthorizerSettings,
+): readonly string[] {
   const { size } = security.acls
   if (size === 0 || mode === 'on') return []
   const what = size === 1 ? 'the ACL is' : `the ${size} ACLs are`

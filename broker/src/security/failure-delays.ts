@@ -15,7 +15,7 @@ const ADDRESSES_MAX = 10_000
 export class FailureDelays {
   readonly #delayMs: number
   /** End of the time charged to each address, ordered by most recent failure. */
-  readonly #takenUntilMs = new Map<string, number>()
+  readonly #chargedUntilMs = new Map<string, number>()
 
   /** @param delayMs the base delay, for an address that rarely fails. */
   constructor(delayMs: number) {
@@ -24,16 +24,16 @@ export class FailureDelays {
 
   /** Records a failure. @returns the delay of its response, in ms. */
   failed(address: string, nowMs: number): number {
-    const takenMs = Math.max(0, (this.#takenUntilMs.get(address) ?? 0) - nowMs) + FAILURE_MS
-    const waitMs = Math.min(DELAY_MS_MAX, Math.max(0, takenMs - FREE_MS))
-    this.#takenUntilMs.delete(address)
-    this.#takenUntilMs.set(address, nowMs + Math.min(takenMs, FREE_MS + DELAY_MS_MAX))
-    if (this.#takenUntilMs.size > ADDRESSES_MAX) this.#forgetOldest()
+    const chargedMs = Math.max(0, (this.#chargedUntilMs.get(address) ?? 0) - nowMs) + FAILURE_MS
+    const waitMs = Math.min(DELAY_MS_MAX, Math.max(0, chargedMs - FREE_MS))
+    this.#chargedUntilMs.delete(address)
+    this.#chargedUntilMs.set(address, nowMs + Math.min(chargedMs, FREE_MS + DELAY_MS_MAX))
+    if (this.#chargedUntilMs.size > ADDRESSES_MAX) this.#evictOldest()
     return this.#delayMs + waitMs
   }
 
-  #forgetOldest(): void {
-    const [oldest] = this.#takenUntilMs.keys()
-    if (oldest !== undefined) this.#takenUntilMs.delete(oldest)
+  #evictOldest(): void {
+    const [oldest] = this.#chargedUntilMs.keys()
+    if (oldest !== undefined) this.#chargedUntilMs.delete(oldest)
   }
 }

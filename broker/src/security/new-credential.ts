@@ -6,7 +6,9 @@ import { ITERATIONS_MIN } from './scram.ts'
 export async function newCredential(user: string, mechanism: ScramMechanism, password: string): Promise<Credential> {
   const { salt, storedKey, serverKey, iterations } = await newScramVerifier(mechanism, password, ITERATIONS_MIN)
   return {
-    ...{ user, mechanism, iterations },
+    user,
+    mechanism,
+    iterations,
     salt: salt.toString('base64'),
     storedKey: storedKey.toString('base64'),
     serverKey: serverKey.toString('base64'),

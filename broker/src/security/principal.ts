@@ -12,7 +12,7 @@ export interface Principal {
 export const ANONYMOUS: Principal = { kind: 'User', name: 'ANONYMOUS' }
 
 /** The program that embeds this broker. It is allowed everything and needs no authentication. */
-export const OWN_PROGRAM: Principal = { kind: 'User', name: IN_PROCESS_USER }
+export const IN_PROCESS_PRINCIPAL: Principal = { kind: 'User', name: IN_PROCESS_USER }
 
 /** Formats a principal in ACL notation: `User:NAME`. */
 export function principalText({ kind, name }: Principal): string {

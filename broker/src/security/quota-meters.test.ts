@@ -30,7 +30,7 @@ test('without a quota of its kind nothing is counted', () => {
   assert.equal(meters.isUsed, false)
   assert.equal(meters.spend(user('alice'), 1e9), 0)
   assert.equal(meters.size, 0)
-  assert.equal(meters.freeMax(user('alice')), Number.POSITIVE_INFINITY)
+  assert.equal(meters.burstMax(user('alice')), Number.POSITIVE_INFINITY)
 })
 
 test('all connections of an entity share its quota, and other entities are unaffected', () => {
@@ -111,7 +111,7 @@ test("of several quotas the first in Kafka's order counts", () => {
             return cluster.quotas.get(key)?.value
           })
           const expected = values.find((value) => value !== undefined) ?? Number.POSITIVE_INFINITY
-          assert.equal(cluster.meters().freeMax(user(name, clientId)), expected * 10)
+          assert.equal(cluster.meters().burstMax(user(name, clientId)), expected * 10)
         }
       }
     }),

@@ -76,8 +76,8 @@ export class QuotaMeters {
   }
 
   /** Returns the burst that the client can use after being idle. */
-  freeMax(user: QuotaUser): number {
-    return this.#meterOf(user)?.freeMax ?? Number.POSITIVE_INFINITY
+  burstMax(user: QuotaUser): number {
+    return this.#meterOf(user)?.burstMax ?? Number.POSITIVE_INFINITY
   }
 
   #meterOf({ principal, clientId }: QuotaUser): RateQuota | null {
@@ -99,7 +99,7 @@ export class QuotaMeters {
     const key = `${user === null ? '' : user.length}:${user}:${clientId?.slice(0, CLIENT_ID_LENGTH_MAX) ?? ''}`
     let meter = this.#meters.get(key)
     if (meter === undefined) {
-      if (this.#meters.size >= METERS_MAX) this.#forget()
+      if (this.#meters.size >= METERS_MAX) this.#evict()
       meter = new RateQuota(limitPerSecond)
       this.#meters.set(key, meter)
     }
@@ -108,7 +108,7 @@ export class QuotaMeters {
   }
 
   /** Evicts at least a tenth of the meters, to amortize the full scan. */
-  #forget(): void {
+  #evict(): void {
     const nowMs = this.#options.clock.monotonicMs()
     for (const [key, meter] of this.#meters) if (meter.isUnused(nowMs)) this.#meters.delete(key)
     for (const key of this.#meters.keys()) {

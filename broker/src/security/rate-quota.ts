@@ -7,7 +7,7 @@
  */
 
 /** Burst window. A consumer can receive this much unused quota in one response. */
-const UNUSED_MS_MAX = 10_000
+const BURST_WINDOW_MS = 10_000
 
 export class RateQuota {
   /** May change at any time. */
@@ -18,12 +18,12 @@ export class RateQuota {
 
   constructor(limitPerSecond: number) {
     this.limitPerSecond = limitPerSecond
-    this.#debt = -this.freeMax
+    this.#debt = -this.burstMax
   }
 
   /** The burst that is available after being idle. */
-  get freeMax(): number {
-    return (this.limitPerSecond * UNUSED_MS_MAX) / 1000
+  get burstMax(): number {
+    return (this.limitPerSecond * BURST_WINDOW_MS) / 1000
   }
 
   /** Records an amount, which is always admitted; a negative amount is a refund. @returns as {@link waitMs}. */
@@ -42,12 +42,12 @@ export class RateQuota {
   /** Whether the state equals that of a new quota. */
   isUnused(nowMs: number): boolean {
     this.#payOff(nowMs)
-    return this.#debt <= -this.freeMax
+    return this.#debt <= -this.burstMax
   }
 
   #payOff(nowMs: number): void {
     const elapsedMs = Math.max(0, nowMs - this.#countedMs)
     this.#countedMs = nowMs
-    this.#debt = Math.max(-this.freeMax, this.#debt - (elapsedMs * this.limitPerSecond) / 1000)
+    this.#debt = Math.max(-this.burstMax, this.#debt - (elapsedMs * this.limitPerSecond) / 1000)
   }
 }

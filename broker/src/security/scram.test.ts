@@ -2,14 +2,14 @@ import assert from 'node:assert/strict'
 import { createHash, createHmac } from 'node:crypto'
 import { test } from 'node:test'
 import { type ScramVerifier, saltPassword, scramVerifierOf } from '@stratalog/proto'
-import { isPassword, LoginError, ScramLogin } from './scram.ts'
+import { AuthenticationError, isPassword, ScramServer } from './scram.ts'
 
 const MECHANISM = 'SCRAM-SHA-256'
 const SALT = { salt: Buffer.from('W22ZaJ0SNY7soEsUEjb6gQ==', 'base64'), iterations: 4096 }
 const verifier: ScramVerifier = scramVerifierOf(MECHANISM, await saltPassword(MECHANISM, 'pencil', SALT), SALT)
 
-function login(serverNonce = '%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0'): ScramLogin {
-  return new ScramLogin({ mechanism: MECHANISM, serverNonce, verifierOfUser: () => verifier })
+function login(serverNonce = '%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0'): ScramServer {
+  return new ScramServer({ mechanism: MECHANISM, serverNonce, verifierOfUser: () => verifier })
 }
 
 const FIRST = 'n,,n=user,r=rOprNGfwEbeRWgbNEkqO'
@@ -19,9 +19,9 @@ const PROOF = 'dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ='
 test('the exchange of RFC 7677', () => {
   const exchange = login()
   assert.equal(String(exchange.begin(Buffer.from(FIRST))), `r=${NONCE},s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096`)
-  const { user, answer } = exchange.finish(Buffer.from(`c=biws,r=${NONCE},p=${PROOF}`))
+  const { user, response } = exchange.finish(Buffer.from(`c=biws,r=${NONCE},p=${PROOF}`))
   assert.equal(user, 'user')
-  assert.equal(String(answer), 'v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=')
+  assert.equal(String(response), 'v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=')
 })
 
 test('a client that repeats its own nonce is accepted, as librdkafka before 2.6.1 does', async () => {
@@ -57,16 +57,20 @@ test('a last message with another nonce, binding or proof fails', () => {
   for (const [what, last] of Object.entries(bad)) {
     const exchange = login()
     exchange.begin(Buffer.from(FIRST))
-    assert.throws(() => exchange.finish(Buffer.from(last)), LoginError, what)
-    assert.throws(() => exchange.finish(Buffer.from(`c=biws,r=${NONCE},p=${PROOF}`)), LoginError, 'it has ended')
+    assert.throws(() => exchange.finish(Buffer.from(last)), AuthenticationError, what)
+    assert.throws(
+      () => exchange.finish(Buffer.from(`c=biws,r=${NONCE},p=${PROOF}`)),
+      AuthenticationError,
+      'it has ended',
+    )
   }
-  assert.throws(() => login().finish(Buffer.from(`c=biws,r=${NONCE},p=${PROOF}`)), LoginError)
+  assert.throws(() => login().finish(Buffer.from(`c=biws,r=${NONCE},p=${PROOF}`)), AuthenticationError)
 })
 
 test('a client that computes its own proof is authenticated, with either digest', () => {
   const users: string[] = []
   const begin = (text: string): Buffer =>
-    new ScramLogin({
+    new ScramServer({
       mechanism: MECHANISM,
       serverNonce: 's',
       verifierOfUser: (user) => {
@@ -89,7 +93,7 @@ test('a client that computes its own proof is authenticated, with either digest'
     'n,,n=user',
     '',
   ]) {
-    assert.throws(() => begin(text), LoginError, text)
+    assert.throws(() => begin(text), AuthenticationError, text)
   }
 })
 
@@ -99,7 +103,7 @@ test('a client that computes its own proof gets in, with either digest', async (
     ['SCRAM-SHA-512', 'sha512'],
   ] as const) {
     const salted = await saltPassword(mechanism, 'geheim ü', SALT)
-    const exchange = new ScramLogin({
+    const exchange = new ScramServer({
       mechanism,
       serverNonce: 'server',
       verifierOfUser: () => scramVerifierOf(mechanism, salted, SALT),

@@ -13,8 +13,8 @@ import { type ScramVerifier, saltPassword, scramDigest, scramHmac, scramVerifier
 import type { ScramMechanism } from '../metadata/security-image.ts'
 
 /** An authentication failure. The message is sent to the client and must not reveal whether the user exists. */
-export class LoginError extends Error {
-  override readonly name = 'LoginError'
+export class AuthenticationError extends Error {
+  override readonly name = 'AuthenticationError'
   /** The claimed user name, for the log; empty if none was given. */
   readonly user: string
 
@@ -46,7 +46,7 @@ export interface ScramOptions {
   readonly verifierOfUser: (user: string) => ScramVerifier
 }
 
-interface Begun {
+interface ExchangeState {
   readonly user: string
   readonly verifier: ScramVerifier
   /** The header as the client must repeat it. */
@@ -57,10 +57,10 @@ interface Begun {
   readonly signed: string
 }
 
-/** One SCRAM exchange. Its methods throw {@link LoginError}, which ends it. */
-export class ScramLogin {
+/** One SCRAM exchange. Its methods throw {@link AuthenticationError}, which ends it. */
+export class ScramServer {
   readonly #options: ScramOptions
-  #begun: Begun | null = null
+  #state: ExchangeState | null = null
 
   constructor(options: ScramOptions) {
     this.#options = options
@@ -72,59 +72,60 @@ export class ScramLogin {
     const { header, authorizationId, rest } = readHeader(message.toString())
     const [name = '', clientNonce = '', ...extensions] = rest.split(',')
     if (!name.startsWith('n=') || !/^r=[\x21-\x2b\x2d-\x7e]+$/.test(clientNonce)) {
-      throw new LoginError(`the first message of ${mechanism} is malformed`)
+      throw new AuthenticationError(`the first message of ${mechanism} is malformed`)
     }
     for (const extension of extensions) {
-      if (extension.startsWith('m=')) throw new LoginError(`an extension of ${mechanism} is not supported`)
-      if (extension === 'tokenauth=true') throw new LoginError('delegation tokens are not supported')
+      if (extension.startsWith('m=')) throw new AuthenticationError(`an extension of ${mechanism} is not supported`)
+      if (extension === 'tokenauth=true') throw new AuthenticationError('delegation tokens are not supported')
     }
     const user = unescapeName(name.slice(2))
     if (authorizationId !== '' && authorizationId !== user) {
-      throw new LoginError(
+      throw new AuthenticationError(
         'Authentication failed: Client requested an authorization id that is different from username',
       )
     }
     const verifier = verifierOfUser(user)
     const nonce = clientNonce.slice(2) + serverNonce
-    const answer = `r=${nonce},s=${verifier.salt.toString('base64')},i=${verifier.iterations}`
-    this.#begun = { user, verifier, header, nonces: [`r=${nonce}`, clientNonce + nonce], signed: `${rest},${answer}` }
-    return Buffer.from(answer)
+    const response = `r=${nonce},s=${verifier.salt.toString('base64')},i=${verifier.iterations}`
+    this.#state = { user, verifier, header, nonces: [`r=${nonce}`, clientNonce + nonce], signed: `${rest},${response}` }
+    return Buffer.from(response)
   }
 
   /** @returns the user and the response to the client's final message. */
-  finish(message: Buffer): { readonly user: string; readonly answer: Buffer } {
+  finish(message: Buffer): { readonly user: string; readonly response: Buffer } {
     const { mechanism } = this.#options
-    const begun = this.#begun
-    if (begun === null) throw new LoginError(`the last message of ${mechanism} came first`)
-    this.#begun = null
+    const state = this.#state
+    if (state === null) throw new AuthenticationError(`the last message of ${mechanism} came first`)
+    this.#state = null
     const text = message.toString()
     const proofAt = text.lastIndexOf(',p=')
     const [binding, nonce = ''] = text.slice(0, Math.max(0, proofAt)).split(',')
-    if (binding !== `c=${Buffer.from(begun.header).toString('base64')}` || !begun.nonces.includes(nonce)) {
-      throw new LoginError(`the last message of ${mechanism} does not belong to the first`)
+    if (binding !== `c=${Buffer.from(state.header).toString('base64')}` || !state.nonces.includes(nonce)) {
+      throw new AuthenticationError(`the last message of ${mechanism} does not belong to the first`)
     }
-    const signed = `${begun.signed},${text.slice(0, proofAt)}`
-    const { storedKey, serverKey } = begun.verifier
+    const signed = `${state.signed},${text.slice(0, proofAt)}`
+    const { storedKey, serverKey } = state.verifier
     const signature = scramHmac(mechanism, storedKey, signed)
     const proof = Buffer.from(text.slice(proofAt + 3), 'base64')
-    if (proof.length !== signature.length) throw new LoginError(WRONG_PASSWORD, begun.user)
+    if (proof.length !== signature.length) throw new AuthenticationError(WRONG_PASSWORD, state.user)
     const clientKey = Buffer.from(proof.map((byte, index) => byte ^ signature[index]!))
-    if (!timingSafeEqual(scramDigest(mechanism, clientKey), storedKey)) throw new LoginError(WRONG_PASSWORD, begun.user)
-    const answer = `v=${scramHmac(mechanism, serverKey, signed).toString('base64')}`
-    return { user: begun.user, answer: Buffer.from(answer) }
+    if (!timingSafeEqual(scramDigest(mechanism, clientKey), storedKey))
+      throw new AuthenticationError(WRONG_PASSWORD, state.user)
+    const response = `v=${scramHmac(mechanism, serverKey, signed).toString('base64')}`
+    return { user: state.user, response: Buffer.from(response) }
   }
 }
 
 /** Parses `n,,` or `y,,`, optionally with `a=NAME`. Kafka clients do not use channel binding. */
 function readHeader(text: string): { header: string; authorizationId: string; rest: string } {
   const match = /^([ny]),(?:a=([^,]+))?,/.exec(text)
-  if (match === null) throw new LoginError('channel binding is not supported')
+  if (match === null) throw new AuthenticationError('channel binding is not supported')
   const [header, , authorizationId = ''] = match
   return { header, authorizationId: unescapeName(authorizationId), rest: text.slice(header.length) }
 }
 
 /** `=2C` is a comma and `=3D` an equals sign; any other use of `=` is an error. */
 export function unescapeName(text: string): string {
-  if (/=(?!2C|3D)/.test(text)) throw new LoginError('the name contains an unescaped "="')
+  if (/=(?!2C|3D)/.test(text)) throw new AuthenticationError('the name contains an unescaped "="')
   return text.replaceAll('=2C', ',').replaceAll('=3D', '=')
 }

@@ -56,7 +56,7 @@ export class UserPasswords {
 
   verifier(mechanism: ScramMechanism, user: string): ScramVerifier {
     const credential = this.credential(mechanism, user)
-    return credential === null ? this.#falseVerifier(mechanism, user) : verifierOfCredential(credential)
+    return credential === null ? this.#fakeVerifier(mechanism, user) : verifierOfCredential(credential)
   }
 
   /**
@@ -72,7 +72,7 @@ export class UserPasswords {
     return (await Promise.all(tries)).find((credential) => credential !== null) ?? null
   }
 
-  #falseVerifier(mechanism: ScramMechanism, user: string): ScramVerifier {
+  #fakeVerifier(mechanism: ScramMechanism, user: string): ScramVerifier {
     const { secret } = this.#image().security
     const bytesFor = (purpose: string): Buffer =>
       createHmac('sha512', secret ?? '')

@@ -14,12 +14,12 @@ import type { ReplicaRegistry } from '../replicas/replica-registry.ts'
 import type { ByteBudget } from '../runtime/byte-budget.ts'
 import type { CertificateExpiry } from '../runtime/certificate-files.ts'
 import type { CertificateIdentity } from '../runtime/certificate-identity.ts'
-import { errorNamer } from '../runtime/client-error.ts'
+import { createErrorConverter } from '../runtime/client-error.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { EventLog } from '../runtime/event-log.ts'
 import type { FetchMemory } from '../runtime/fetch-memory.ts'
 import type { Live } from '../runtime/live.ts'
-import { AccessControl, type RightsSettings } from '../security/access-control.ts'
+import { AccessControl, type AuthorizerSettings } from '../security/access-control.ts'
 import { AuditLog } from '../security/audit-log.ts'
 import { BackupApi } from './backup/backup-api.ts'
 import { serveBackupRequests } from './backup/backup-host.ts'
@@ -43,10 +43,10 @@ import { DeadLetterAccess } from './queues/dead-letter-access.ts'
 import { DelayedJobApi } from './queues/delayed-job-api.ts'
 import { openDelayedServices } from './queues/delayed-services.ts'
 import { DoneJobs } from './queues/done-jobs.ts'
-import { JobAnswers } from './queues/job-answers.ts'
 import { JobApi } from './queues/job-api.ts'
 import { serveJobRequests } from './queues/job-host.ts'
 import type { ReadRecords } from './queues/job-reader.ts'
+import { JobResponses } from './queues/job-responses.ts'
 import { OpenQueues } from './queues/open-queues.ts'
 import { type QueueAdminOptions, QueueAdminServices } from './queues/queue-admin-services.ts'
 import { QueueApi } from './queues/queue-api.ts'
@@ -101,7 +101,7 @@ export interface ClientSettings {
   /** Whether the delivery of a job is saved before its worker receives it. */
   readonly savesDeliveries: boolean
   readonly login: LoginRules
-  readonly rights: RightsSettings
+  readonly rights: AuthorizerSettings
   /** All broker settings, as they are described to clients. */
   readonly brokerSettings: Live<readonly DescribedSetting[]>
 }
@@ -186,7 +186,7 @@ export class ClientServices {
 
   constructor(options: ClientServicesOptions) {
     const { settings, registry, cluster, clock, logger, onInvariantBroken } = options
-    const toClientError = errorNamer(logger, onInvariantBroken)
+    const toClientError = createErrorConverter(logger, onInvariantBroken)
     const isServing = (topic: string, partition: number): boolean => servesPartition(registry, topic, partition)
     const audit = new AuditLog(clock, logger)
     this.login = new LoginApi({ ...options, rules: settings.login, audit })
@@ -232,11 +232,11 @@ export class ClientServices {
     this.#internalTopics = internalTopics
     this.fetch = new FetchApi({ ...shared, internalTopics, toClientError: (error) => toClientError(error, 'a read') })
     this.fetchSessions = new SessionFetcher({ ...shared, fetch: this.fetch, topicNames: this.topicNames })
-    const answers = new JobAnswers({ ...options, access, quotas, produce: this.produce })
+    const answers = new JobResponses({ ...options, access, quotas, produce: this.produce })
     this.doneJobs = new DoneJobs({ ...options, locator: this.groups.locator })
     const queueHost = this.#openQueues(options, metadata.lookup, answers, coordinators)
     const withQueues = { ...metadata, ...limits, groups: this.groups, topics: this.topics, coordinators }
-    const read: ReadRecords = (request, signal) => this.fetch.fetchOwn(request, signal)
+    const read: ReadRecords = (request, signal) => this.fetch.fetchInternal(request, signal)
     const queueTopics = new QueueTopics({ ...withQueues, ...settings, read })
     this.delayedJobs = new DelayedJobApi({ ...withQueues, ...settings })
     this.redrives = new RedriveApi(withQueues)
@@ -245,7 +245,7 @@ export class ClientServices {
     this.backup = new BackupApi(withQueues)
     const shareHost = new ShareHost({ ...options, ...limits, queues: queueHost })
     this.shares = new ShareApi({ ...shared, ...withQueues, host: shareHost })
-    this.queueAdmin = this.#administerQueues(options, { ...withQueues, host: queueHost, read, queueTopics })
+    this.queueAdmin = this.#openQueueAdmin(options, { ...withQueues, host: queueHost, read, queueTopics })
     this.transactions = new TransactionServices({ ...metadata, locator: this.groups.locator, queues: queueHost })
     this.statistics = new Statistics({ ...options, ...settings })
     const observed = { ...withTopics, statistics: this.statistics }
@@ -262,7 +262,7 @@ export class ClientServices {
   #openQueues(
     options: ClientServicesOptions,
     lookup: TopicLookup,
-    answers: JobAnswers,
+    answers: JobResponses,
     coordinators: CoordinatorRequests,
   ): QueueHost {
     const { fetch } = this
@@ -286,21 +286,21 @@ export class ClientServices {
       doneJobs: this.doneJobs,
       openQueues: this.#hostedQueues,
       locator: this.groups.locator,
-      read: (request, signal) => fetch.fetchOwn(request, signal),
+      read: (request, signal) => fetch.fetchInternal(request, signal),
     })
     new RedriveHost({
       ...parts,
       host: queues,
       writer,
       coordinators,
-      read: (request, signal) => fetch.fetchOwn(request, signal),
+      read: (request, signal) => fetch.fetchInternal(request, signal),
     })
     serveJobRequests({ ...parts, queues, answers })
     serveBackupRequests({ ...parts, queues, delayed })
     return queues
   }
 
-  #administerQueues(
+  #openQueueAdmin(
     options: ClientServicesOptions,
     parts: Pick<QueueAdminOptions, 'lookup' | 'coordinators' | 'host' | 'read' | 'queueTopics'>,
   ): QueueAdminServices {

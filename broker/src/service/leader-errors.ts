@@ -40,19 +40,19 @@ export class LeaderErrors {
     if (!hasReplicaFailed && !LEADERSHIP.has(error.code) && error.code !== 'SHUTTING_DOWN') return error
     const { image, brokerId, cluster } = this.#options
     const known = image().topicsByName.get(topic)
-    const placed = known?.partitions[partition]
-    if (known === undefined || placed === undefined) return error
+    const assignment = known?.partitions[partition]
+    if (known === undefined || assignment === undefined) return error
     const { leaderId, leaderEpoch } = cluster.leaderOf(known.topicId, partition)
     const name = `${topic}-${partition}`
     if (leaderId !== null && leaderId !== brokerId) {
       const { host = null, port = null } = image().brokers.get(leaderId) ?? {}
       const text = `broker ${brokerId} does not lead ${name}; broker ${leaderId} does, since leader epoch ${leaderEpoch}`
-      return renamed('NOT_LEADER_OR_FOLLOWER', text, error, { leaderId, leaderEpoch, host, port })
+      return withCode('NOT_LEADER_OR_FOLLOWER', text, error, { leaderId, leaderEpoch, host, port })
     }
-    if (error.code === 'SHUTTING_DOWN' || (hasReplicaFailed && placed.replicas.length === 1)) return error
+    if (error.code === 'SHUTTING_DOWN' || (hasReplicaFailed && assignment.replicas.length === 1)) return error
     const reason = hasReplicaFailed ? `: the replica on broker ${brokerId} has failed (${error.code})` : ''
-    const nobody = { leaderId: null, leaderEpoch, host: null, port: null }
-    return renamed('LEADER_NOT_AVAILABLE', `${name} has no leader at the moment${reason}`, error, nobody)
+    const noLeader = { leaderId: null, leaderEpoch, host: null, port: null }
+    return withCode('LEADER_NOT_AVAILABLE', `${name} has no leader at the moment${reason}`, error, noLeader)
   }
 
   /**
@@ -76,7 +76,7 @@ export class LeaderErrors {
   }
 }
 
-function renamed(code: ErrorName, text: string, error: StratalogError, leader: LeaderHint): StratalogError {
+function withCode(code: ErrorName, text: string, error: StratalogError, leader: LeaderHint): StratalogError {
   const { topic, partition, metadata } = error
   return StratalogError.answer(code, text, { cause: error, metadata, leader, topic: topic!, partition: partition! })
 }

@@ -4,9 +4,6 @@ import type { DescribedSetting, SettingSource, SettingType } from '../config/des
 import { EMPTY_BODY, jsonBody, type PeerRequestType } from '../peer/peer-requests.ts'
 import type { CertificateIdentity } from '../runtime/certificate-identity.ts'
 
-export { groupDetailsMessage, groupListMessage, groupStateName, offsetMessage } from './groups/group-messages.ts'
-export * from './plain-records/record-messages.ts'
-
 const settingSource = v.union(
   ...(['topic', 'dynamic-broker', 'dynamic-default', 'broker', 'default'] as const).map((source) => v.literal(source)),
 ) as v.Type<SettingSource>
@@ -30,7 +27,7 @@ export const PEER_CERTIFICATE: PeerRequestType<null, { readonly certificate: Cer
   kind: 'peer-certificate',
   timeoutMs: 2000,
   request: EMPTY_BODY,
-  answer: jsonBody(
+  response: jsonBody(
     v.object({
       certificate: v
         .object({
@@ -50,5 +47,5 @@ export const BROKER_SETTINGS: PeerRequestType<null, readonly DescribedSetting[]>
   kind: 'broker-settings',
   timeoutMs: 5000,
   request: EMPTY_BODY,
-  answer: jsonBody<readonly DescribedSetting[]>(settings),
+  response: jsonBody<readonly DescribedSetting[]>(settings),
 }

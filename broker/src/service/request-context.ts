@@ -15,7 +15,7 @@ export {
   unlessInterrupted,
   whileAuthorized,
 } from '../security/call-authorization.ts'
-export { ANONYMOUS, OWN_PROGRAM, type Principal } from '../security/principal.ts'
+export { ANONYMOUS, IN_PROCESS_PRINCIPAL, type Principal } from '../security/principal.ts'
 
 /** Each call has one context. A stream keeps it for its whole lifetime. */
 export interface RequestContext {
@@ -60,7 +60,7 @@ export function defaultListener(advertised: HostPort | null): Listener {
 }
 
 /** A connection that must authenticate and has not yet done so. */
-export interface Newcomer {
+export interface UnauthenticatedConnection {
   /** Records that the client has authenticated. */
   loggedIn(): void
   /**
@@ -96,7 +96,7 @@ export interface ClientConnection {
    * Null once the client has authenticated, or if authentication is not required. The client is then given memory as
    * needed.
    */
-  readonly newcomer: Newcomer | null
+  readonly newcomer: UnauthenticatedConnection | null
   /** Limits the connection's unacknowledged batches, which also count against the broker's budget. */
   readonly produceBudget: ByteBudget
   /** Flow control: record bytes that its fetch streams and plain-record reads have not sent yet. */

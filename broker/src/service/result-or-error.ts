@@ -3,10 +3,10 @@ import { isStratalogError, type StratalogError } from '@stratalog/proto'
 
 /** Returns the result, or the StratalogError that was thrown instead. Other errors are rethrown. */
 export async function resultOrError<Result>(
-  ask: () => Promise<Result> | StratalogError,
+  run: () => Promise<Result> | StratalogError,
 ): Promise<Result | StratalogError> {
   try {
-    return await ask()
+    return await run()
   } catch (error) {
     if (!isStratalogError(error)) throw error
     return error

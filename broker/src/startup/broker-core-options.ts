@@ -8,7 +8,7 @@ import type { GroupConfig } from '../coordinator/consumer-groups/group-types.ts'
 import type { CompactionEngine } from '../log/compaction/compaction-work.ts'
 import type { LostReplica, PartitionLimits } from '../partition/partition-types.ts'
 import type { ListenerAddresses } from '../peer/listener-addresses.ts'
-import type { PeerAddress, PeerIdentity, PeerNetwork } from '../peer/peer-port.ts'
+import type { PeerAddress, PeerIdentity, PeerNetwork } from '../peer/peer-network.ts'
 import type { CertificateExpiry } from '../runtime/certificate-files.ts'
 import type { CertificateIdentity } from '../runtime/certificate-identity.ts'
 import type { Clock } from '../runtime/clock.ts'
@@ -87,7 +87,7 @@ export interface BrokerCoreOptions {
   readonly neededLevel?: number
   /**
    * Stores the cluster id and the metadata offset of the registration; both are presented to other brokers from then
-   * on. The cluster id is durable when it resolves. Errors: as DataDirectory.belongTo.
+   * on. The cluster id is durable when it resolves. Errors: as DataDirectory.storeClusterId.
    */
   readonly onRegistered: (clusterId: string, metadataOffset: number) => Promise<void>
   /** See FoundingOptions.storeFoundingId. */

@@ -2,7 +2,7 @@
 import type { InvariantError } from '@stratalog/proto'
 import type { DynamicSettings } from '../config/dynamic-settings.ts'
 import type { RevokedCertificates } from '../config/revoked-certificates.ts'
-import type { PeerNetwork } from '../peer/peer-port.ts'
+import type { PeerNetwork } from '../peer/peer-network.ts'
 import type { CertificateFiles } from '../runtime/certificate-files.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { Logger } from '../runtime/logger.ts'

@@ -8,7 +8,7 @@ import type { BalanceLimits } from '../cluster/balance/cluster-balancer.ts'
 import type { DynamicSettings } from '../config/dynamic-settings.ts'
 import { ByteBudget } from '../runtime/byte-budget.ts'
 import { FetchMemory } from '../runtime/fetch-memory.ts'
-import { OWN_PROGRAM, principalText } from '../security/principal.ts'
+import { IN_PROCESS_PRINCIPAL, principalText } from '../security/principal.ts'
 import type { ClientSettings } from '../service/client-services.ts'
 import { openFilesLimit } from '../storage/open-files-limit.ts'
 import type { BrokerCoreLimits, BrokerCoreOptions, GroupSettings } from './broker-core-options.ts'
@@ -118,7 +118,7 @@ export function clientSettings(dynamic: DynamicSettings): ClientSettings {
     rights: {
       mode: settings.rights,
       superUsers: new Set([
-        principalText(OWN_PROGRAM),
+        principalText(IN_PROCESS_PRINCIPAL),
         ...settings['super.users'].split(';').filter((name) => name !== ''),
       ]),
       allowsWithoutRules: settings['allow.everyone.if.no.acl.found'],

@@ -1,6 +1,6 @@
 /** Creates the topics that an embedding program declares. */
 import { checkOptions, isStratalogError, type OptionNames, StratalogError } from '@stratalog/proto'
-import { type ClientConnection, OWN_PROGRAM, type RequestContext } from '../service/request-context.ts'
+import { type ClientConnection, IN_PROCESS_PRINCIPAL, type RequestContext } from '../service/request-context.ts'
 import type { TopicApi } from '../service/topics/topic-api.ts'
 
 export interface InitialTopic {
@@ -36,23 +36,28 @@ export async function createInitialTopics(
 ): Promise<void> {
   const context: RequestContext = {
     connection,
-    principal: OWN_PROGRAM,
+    principal: IN_PROCESS_PRINCIPAL,
     clientId: '',
     deadlineMs: null,
     signal: new AbortController().signal,
   }
   for (const { name, partitionCount, configs = {} } of topics) {
-    const asked = { name, validateOnly: false, commandId: '' }
+    const request = { name, validateOnly: false, commandId: '' }
     if (partitionCount === 0)
       throw new StratalogError('INVALID_PARTITIONS', `topic ${name}: partitionCount must be at least 1`)
     try {
-      await api.create(context, { ...asked, partitionCount: partitionCount ?? null, replicationFactor: null, configs })
+      await api.create(context, {
+        ...request,
+        partitionCount: partitionCount ?? null,
+        replicationFactor: null,
+        configs,
+      })
     } catch (error) {
       if (!isStratalogError(error) || error.code !== 'TOPIC_ALREADY_EXISTS') throw error
       const { topics: known } = await api.describe(context, { topics: [name], includeInternal: false })
-      if (Object.keys(configs).length > 0) await api.alterConfig(context, { ...asked, set: configs, unset: [] })
-      const isGrown = partitionCount === undefined || partitionCount === known[0]?.partitions.length
-      if (!isGrown) await api.addPartitions(context, { ...asked, partitionCount })
+      if (Object.keys(configs).length > 0) await api.alterConfig(context, { ...request, set: configs, unset: [] })
+      const hasPartitionCount = partitionCount === undefined || partitionCount === known[0]?.partitions.length
+      if (!hasPartitionCount) await api.addPartitions(context, { ...request, partitionCount })
     }
   }
 }

@@ -6,7 +6,7 @@ import type { Logger } from '../runtime/logger.ts'
 import { threadPoolSize } from '../runtime/thread-pool.ts'
 import { DataDirectory } from '../storage/data-directory.ts'
 import type { FileSystem } from '../storage/file-system.ts'
-import { type BrokerDirectory, MemoryDirectory } from '../storage/memory-directory.ts'
+import { type BrokerStorage, MemoryDirectory } from '../storage/memory-directory.ts'
 import { NodeFileSystem } from '../storage/node-file-system.ts'
 import { openSharedSync } from '../storage/shared-sync.ts'
 import { SyncQueue } from '../storage/sync-queue.ts'
@@ -17,7 +17,7 @@ const THREAD_POOL_MIN = 24
 export async function openDirectory(
   { settings }: BrokerConfig,
   embedding: Embedding | undefined,
-): Promise<BrokerDirectory> {
+): Promise<BrokerStorage> {
   const memoryBytesMax = embedding?.memoryBytesMax ?? null
   if (memoryBytesMax !== null) return new MemoryDirectory(memoryBytesMax, settings['broker.id'])
   return await DataDirectory.open({
@@ -43,7 +43,7 @@ export function openFileSystem(
 }
 
 /** File I/O runs in the libuv thread pool, so a small pool limits concurrent reads and syncs. */
-export function warnOfSmallThreadPool(logger: Logger): void {
+export function warnIfThreadPoolIsSmall(logger: Logger): void {
   const threads = threadPoolSize()
   if (threads >= THREAD_POOL_MIN) return
   logger.warn({ threads, advisedMin: THREAD_POOL_MIN }, 'set UV_THREADPOOL_SIZE: the thread pool is small')

@@ -5,8 +5,8 @@ import { FEATURES } from '../config/feature-levels.ts'
 import type { SecuritySettings } from '../config/security-settings.ts'
 import type { SecurityImage, SecurityRecord } from '../metadata/security-image.ts'
 import { StartupError } from '../runtime/startup-error.ts'
-import type { Mechanism } from '../security/login-exchange.ts'
 import { newCredential } from '../security/new-credential.ts'
+import type { Mechanism } from '../security/sasl-exchange.ts'
 import { readTokenKeySource } from '../security/token-key-source.ts'
 import type { LoginRules } from '../service/security/login-api.ts'
 
@@ -44,7 +44,7 @@ function tokenRules(settings: SecuritySettings): LoginRules['tokens'] {
  * Whether a new cluster must start at a feature level that supports stored users. Without a user, no client could
  * authenticate to raise the level later.
  */
-export function storesLogins(settings: SecuritySettings): boolean {
+export function needsStoredUsers(settings: SecuritySettings): boolean {
   return settings.auth !== 'off' || settings['super.password.file'] !== ''
 }
 
@@ -59,13 +59,13 @@ export interface SecuredCluster {
  *
  * Errors: StartupError CONFIG_INVALID.
  */
-export async function prepareLogins(settings: SecuritySettings, cluster: SecuredCluster): Promise<void> {
+export async function prepareAuthentication(settings: SecuritySettings, cluster: SecuredCluster): Promise<void> {
   const superUsers = settings['super.users'].split(';').map((name) => name.slice('User:'.length))
   const users = new Set(Array.from(cluster.security.credentials.values(), ({ user }) => user))
   const file = settings['super.password.file']
   const [first = ''] = superUsers
   if (file !== '' && !users.has(first)) {
-    if (first === '') throw new StartupError('CONFIG_INVALID', 'super.password.file is for the first of super.users')
+    if (first === '') throw new StartupError('CONFIG_INVALID', 'super.password.file needs a user in super.users')
     const { level } = FEATURES.security
     if (cluster.featureLevel < level) {
       const text = `the cluster is at feature level ${cluster.featureLevel}, and users need level ${level}`
@@ -75,18 +75,18 @@ export async function prepareLogins(settings: SecuritySettings, cluster: Secured
     await cluster.change(await credentialsOf(first, await readPassword(file)))
     users.add(first)
   }
-  if (settings.rights === 'on' && !mayAnybodyManage(settings, cluster.security)) {
+  if (settings.rights === 'on' && !canAnyUserManage(settings, cluster.security)) {
     const text = 'rights=on would leave no user able to manage the cluster: no ACL allows altering it'
     throw new StartupError('CONFIG_INVALID', `${text}. Set super.users=User:admin`)
   }
-  const takesCertificates = settings.tls !== 'off' && settings['tls.client.certificates'] !== 'none'
-  if (settings.auth !== 'required' || takesCertificates) return
+  const acceptsCertificates = settings.tls !== 'off' && settings['tls.client.certificates'] !== 'none'
+  if (settings.auth !== 'required' || acceptsCertificates) return
   if (settings['sasl.oauthbearer.jwks.endpoint.url'] !== '' || superUsers.some((name) => users.has(name))) return
   const text = 'auth=required would lock out all users: none of super.users has a password'
   throw new StartupError('CONFIG_INVALID', `${text}. Set super.users=User:admin and super.password.file`)
 }
 
-function mayAnybodyManage(settings: SecuritySettings, { acls }: SecurityImage): boolean {
+function canAnyUserManage(settings: SecuritySettings, { acls }: SecurityImage): boolean {
   if (settings['super.users'] !== '' || settings['allow.everyone.if.no.acl.found']) return true
   return [...acls.values()].some(({ resourceType, operation, permission }) => {
     return resourceType === 'cluster' && permission === 'allow' && (operation === 'alter' || operation === 'all')

@@ -32,7 +32,7 @@ export interface PartitionContextParts
 export function createPartitionContext(options: BrokerCoreOptions, parts: PartitionContextParts): PartitionContext {
   const { resources, groupStates, featureLevel, onReplicaLost, onLeadership, withTransactions } = parts
   const { clock, random, logger, limits, network } = options
-  const { files: fileSystem, room } = resources
+  const { files: fileSystem, room: diskSpace } = resources
   const ticks = new TickLoop(clock, RAFT_TICK_MS)
   return {
     brokerId: toBrokerId(options.identity().brokerId),
@@ -55,7 +55,7 @@ export function createPartitionContext(options: BrokerCoreOptions, parts: Partit
     dormant: new DormantGroups(ticks, () => groupStates.count, limits.awakeGroupsMax),
     flushedEnds: new FlushedEndRecorder(clock, groupStates.writeStall),
     meters: new RaftMeters(clock),
-    room,
+    diskSpace: diskSpace,
     transport: network,
     random,
     catchUp: new TokenBucket(clock, limits.catchUpBytesPerSecond),

@@ -52,6 +52,6 @@ function fileOf(settings: Settings, kind: 'cert' | 'key' | 'ca'): FileSetting {
 /** Returns why other brokers would reject this broker's certificate, or null if it is valid. */
 function defectOf(own: X509Certificate, settings: Settings, clusterId: string | null): string | null {
   const { 'broker.id': brokerId, 'peer.tls.shared': isShared } = settings
-  if (clusterId === null || peerCertificate(own, isShared).isOf(brokerId, clusterId)) return null
+  if (clusterId === null || peerCertificate(own, isShared).identifies(brokerId, clusterId)) return null
   return `is not for this broker: other brokers look for the DNS name ${peerName(brokerId, clusterId)} in it`
 }

@@ -7,7 +7,7 @@ const OTHER_CLUSTER_HINT =
   'controllers are mounted. See "The cluster was founded twice" in docs/runbook.md.'
 
 /** Converts a rejection by the cluster to a StartupError. Returns any other error unchanged. */
-export function refusalOf(error: unknown, brokerId: number): unknown {
+export function toStartupError(error: unknown, brokerId: number): unknown {
   if (!isStratalogError(error) || error.code === 'SHUTTING_DOWN') return error
   if (error.code === 'INCONSISTENT_CLUSTER_ID') {
     const text = `broker ${brokerId} cannot join because it belongs to another cluster: ${error.code}: ${error.message}`

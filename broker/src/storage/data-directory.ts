@@ -39,9 +39,9 @@ const DATA_FORMAT_VERSION = 1
  */
 const META_PROPERTIES_FILE = 'meta.properties'
 const PID_FILE = 'broker.pid'
-const STORE_FOLDER = 'level'
+const STORE_DIRECTORY = 'level'
 /** Real paths of the directories that this process has open. */
-const OPEN_FOLDERS = new Set<string>()
+const OPEN_DIRECTORIES = new Set<string>()
 /** Entries that are ignored when deciding whether a directory is empty. */
 const IGNORED_ENTRIES: ReadonlySet<string> = new Set(['lost+found', '.DS_Store', '.gitkeep', '.gitignore'])
 
@@ -104,17 +104,17 @@ export class DataDirectory {
       await mkdir(path, { recursive: true })
       await access(path, constants.R_OK | constants.W_OK | constants.X_OK)
       const realPath = await realpath(path)
-      if (OPEN_FOLDERS.has(realPath)) throw inUse(path, String(process.pid))
-      OPEN_FOLDERS.add(realPath)
+      if (OPEN_DIRECTORIES.has(realPath)) throw inUse(path, String(process.pid))
+      OPEN_DIRECTORIES.add(realPath)
       ownPath = realPath
       const properties = checkIdentity(options, (await readProperties(path)) ?? (await initialise(options)))
       const store = await openStore(options)
       const directory = new DataDirectory(path, realPath, properties, store)
-      await keepPrivate([join(path, STORE_FOLDER), directory.metadataPath])
+      await restrictAccess([join(path, STORE_DIRECTORY), directory.metadataPath])
       await writeFile(join(path, PID_FILE), `${process.pid}\n`)
       return directory
     } catch (error) {
-      if (ownPath !== null) OPEN_FOLDERS.delete(ownPath)
+      if (ownPath !== null) OPEN_DIRECTORIES.delete(ownPath)
       if (error instanceof StartupError) throw error
       throw new StartupError('DATA_DIRECTORY_UNUSABLE', `data directory ${path} cannot be used: ${messageOf(error)}`, {
         details: { path },
@@ -128,7 +128,7 @@ export class DataDirectory {
    * Durability: synced when it resolves. Errors: StartupError `DATA_DIRECTORY_MISMATCH` if the directory belongs to
    * another cluster.
    */
-  async belongTo(clusterId: string): Promise<void> {
+  async storeClusterId(clusterId: string): Promise<void> {
     const { path } = this
     const known = this.#properties.clusterId
     if (known === clusterId) return
@@ -148,7 +148,7 @@ export class DataDirectory {
       const temporary = join(path, `${META_PROPERTIES_FILE}.${process.pid}.tmp`)
       await writeSynced(temporary, renderMetaProperties(this.#properties))
       await rename(temporary, join(path, META_PROPERTIES_FILE))
-      await syncFolder(path)
+      await syncDirectory(path)
     })
     this.#writing = written.catch(() => undefined)
     return written
@@ -158,7 +158,7 @@ export class DataDirectory {
     await this.#writing
     await rm(join(this.path, PID_FILE), { force: true })
     await this.store.close()
-    OPEN_FOLDERS.delete(this.#realPath)
+    OPEN_DIRECTORIES.delete(this.#realPath)
   }
 }
 
@@ -187,7 +187,7 @@ async function initialise(options: DataDirectoryOptions): Promise<MetaProperties
   } finally {
     await unlink(temporary)
   }
-  await syncFolder(path)
+  await syncDirectory(path)
   return (await readProperties(path)) ?? properties
 }
 
@@ -207,17 +207,17 @@ function checkIdentity(options: DataDirectoryOptions, properties: MetaProperties
 }
 
 /** Restricts access, because these directories hold the users' password verifiers. */
-async function keepPrivate(folders: readonly string[]): Promise<void> {
-  for (const folder of folders) {
-    await mkdir(folder, { recursive: true })
+async function restrictAccess(directories: readonly string[]): Promise<void> {
+  for (const directory of directories) {
+    await mkdir(directory, { recursive: true })
     // Some volumes belong to another user or do not support file modes.
-    await chmod(folder, 0o700).catch(() => undefined)
+    await chmod(directory, 0o700).catch(() => undefined)
   }
 }
 
 async function openStore({ path, repairStore }: DataDirectoryOptions): Promise<KeyValueStore> {
   try {
-    const store = await LevelStore.open(join(path, STORE_FOLDER))
+    const store = await LevelStore.open(join(path, STORE_DIRECTORY))
     if (store.mayHaveHoles) await repairStore?.(store)
     return store
   } catch (error) {
@@ -243,9 +243,9 @@ async function writeSynced(path: string, text: string): Promise<void> {
   await file.sync()
 }
 
-async function syncFolder(path: string): Promise<void> {
-  await using folder = await open(path, 'r')
-  await folder.sync()
+async function syncDirectory(path: string): Promise<void> {
+  await using directory = await open(path, 'r')
+  await directory.sync()
 }
 
 function foreign(path: string, what: string): StartupError {

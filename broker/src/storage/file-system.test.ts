@@ -17,15 +17,15 @@ function sharingQueue(syncAll: () => Promise<boolean>, clock: ManualClock = new 
 }
 
 fileSystemConformance('node', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-fs-'))
-  return { fileSystem: new NodeFileSystem(), folder, cleanUp: () => rm(folder, { recursive: true }) }
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-fs-'))
+  return { fileSystem: new NodeFileSystem(), directory: directory, cleanUp: () => rm(directory, { recursive: true }) }
 })
 
 fileSystemConformance('node with shared syncs', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-fs-'))
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-fs-'))
   const queue = sharingQueue(async () => true)
-  const fileSystem = new NodeFileSystem({ device: (await stat(folder)).dev, queue })
-  return { fileSystem, folder, cleanUp: () => rm(folder, { recursive: true }) }
+  const fileSystem = new NodeFileSystem({ device: (await stat(directory)).dev, queue })
+  return { fileSystem, directory: directory, cleanUp: () => rm(directory, { recursive: true }) }
 })
 
 test('after a failed shared sync, open files, reopened files and directories are synced separately', async (t) => {
@@ -56,5 +56,5 @@ test('after a failed shared sync, open files, reopened files and directories are
 fileSystemConformance('fake', async () => {
   const fileSystem = new FakeFileSystem()
   await fileSystem.makeDirectory('/data')
-  return { fileSystem, folder: '/data', cleanUp: () => Promise.resolve() }
+  return { fileSystem, directory: '/data', cleanUp: () => Promise.resolve() }
 })

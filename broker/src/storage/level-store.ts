@@ -23,8 +23,8 @@ const ITERATE_AHEAD_BYTES = 1 << 20
 /** The first page is small, as many readers want only a few rows. */
 const PAGE_ROWS = { first: 32, max: 1024 }
 
-/** Written to test for free space, see {@link checkRoomToReopen}. LevelDB ignores files with unknown names. */
-const TRIAL_FILE = 'room-to-reopen'
+/** Written to test for free space, see {@link checkSpaceToReopen}. LevelDB ignores files with unknown names. */
+const PROBE_FILE = 'room-to-reopen'
 /** Space for the manifest, the new log and directory entries. */
 const SPARE_BYTES = 128 * 1024
 const VALUE_VERSION = 1
@@ -63,7 +63,7 @@ export class LevelStore implements KeyValueStore {
     // An empty older log also counts, because a power loss may have lost all of its content.
     const sizes = await logSizes(path)
     const mayHaveHoles = sizes.length > 1 && sizes.at(-1)! > 0
-    await removeTrial(path).catch(() => undefined)
+    await removeProbe(path).catch(() => undefined)
     return new LevelStore(path, mayHaveHoles, await openHandle(path, true))
   }
 
@@ -143,7 +143,7 @@ export class LevelStore implements KeyValueStore {
     await this.#writing
     if (this.#isClosed) throw this.#failed('open', new Error('it is closed'))
     if (this.#handle !== null) {
-      await checkRoomToReopen(this.path).catch((error: unknown) => {
+      await checkSpaceToReopen(this.path).catch((error: unknown) => {
         throw fileErrorCode(error) === 'ENOENT' ? openError(this.path, error) : this.#failed('write', error)
       })
     }
@@ -230,8 +230,8 @@ async function logSizes(path: string): Promise<number[]> {
   return Promise.all(logs.map(async (name) => (await stat(join(path, name))).size))
 }
 
-async function removeTrial(path: string): Promise<void> {
-  await rm(join(path, TRIAL_FILE), { force: true })
+async function removeProbe(path: string): Promise<void> {
+  await rm(join(path, PROBE_FILE), { force: true })
 }
 
 /**
@@ -241,14 +241,14 @@ async function removeTrial(path: string): Promise<void> {
  * that fails, and then nothing can be read either. So a file of that size is written, synced and deleted first, because
  * the reported free space does not reflect quotas or file size limits.
  */
-async function checkRoomToReopen(path: string): Promise<void> {
+async function checkSpaceToReopen(path: string): Promise<void> {
   const neededBytes = (await logSizes(path)).reduce((sum, size) => sum + size, SPARE_BYTES)
   try {
-    await using file = await open(join(path, TRIAL_FILE), 'w')
+    await using file = await open(join(path, PROBE_FILE), 'w')
     await file.writeFile(Buffer.alloc(neededBytes))
     await file.datasync()
   } finally {
-    await removeTrial(path)
+    await removeProbe(path)
   }
 }
 

@@ -1,21 +1,21 @@
 /** An in-memory data directory, for brokers without persistence. */
 import { type DataDirectory, type MetaProperties, newMetaProperties } from './data-directory.ts'
 import type { FileSystem } from './file-system.ts'
+import { MemoryBudget } from './memory-budget.ts'
 import { MemoryFileSystem } from './memory-file-system.ts'
-import { MemoryRoom } from './memory-room.ts'
 import { MemoryStore } from './memory-store.ts'
 
 /** The part of a data directory that a broker uses. */
-export interface BrokerDirectory
+export interface BrokerStorage
   extends Pick<
     DataDirectory,
-    'path' | 'properties' | 'metadataPath' | 'topicsPath' | 'store' | 'belongTo' | 'storeFoundingId' | 'close'
+    'path' | 'properties' | 'metadataPath' | 'topicsPath' | 'store' | 'storeClusterId' | 'storeFoundingId' | 'close'
   > {
   /** The directory's file system, if it is not on disk. */
   readonly fileSystem?: FileSystem
 }
 
-export class MemoryDirectory implements BrokerDirectory {
+export class MemoryDirectory implements BrokerStorage {
   readonly path = '/memory'
   readonly metadataPath = '/memory/metadata'
   readonly topicsPath = '/memory/topics'
@@ -25,9 +25,9 @@ export class MemoryDirectory implements BrokerDirectory {
 
   /** @param bytesMax limit on the total size of all data. */
   constructor(bytesMax: number, brokerId: number) {
-    const room = new MemoryRoom(bytesMax)
-    this.fileSystem = new MemoryFileSystem(room)
-    this.store = new MemoryStore(room)
+    const budget = new MemoryBudget(bytesMax)
+    this.fileSystem = new MemoryFileSystem(budget)
+    this.store = new MemoryStore(budget)
     this.#properties = newMetaProperties(brokerId, null)
   }
 
@@ -35,7 +35,7 @@ export class MemoryDirectory implements BrokerDirectory {
     return this.#properties
   }
 
-  async belongTo(clusterId: string): Promise<void> {
+  async storeClusterId(clusterId: string): Promise<void> {
     this.#properties = { ...this.#properties, clusterId }
   }
 

@@ -1,28 +1,28 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fileSystemConformance } from '../testing/disk/file-system-conformance.ts'
-import { keepingConformance } from '../testing/disk/store-conformance.ts'
+import { basicConformance } from '../testing/disk/store-conformance.ts'
 import { fileErrorCode } from './file-system.ts'
 import { StoreError } from './key-value-store.ts'
+import { MemoryBudget } from './memory-budget.ts'
 import { MemoryFileSystem } from './memory-file-system.ts'
-import { MemoryRoom } from './memory-room.ts'
 import { MemoryStore } from './memory-store.ts'
 
 const MIB = 1024 * 1024
 
 fileSystemConformance('memory', async () => {
-  const fileSystem = new MemoryFileSystem(new MemoryRoom(64 * MIB))
+  const fileSystem = new MemoryFileSystem(new MemoryBudget(64 * MIB))
   await fileSystem.makeDirectory('/data')
-  return { fileSystem, folder: '/data', cleanUp: () => Promise.resolve() }
+  return { fileSystem, directory: '/data', cleanUp: () => Promise.resolve() }
 })
 
-keepingConformance('memory', async () => {
-  const store = new MemoryStore(new MemoryRoom(64 * MIB))
+basicConformance('memory', async () => {
+  const store = new MemoryStore(new MemoryBudget(64 * MIB))
   return { store, reopen: () => Promise.resolve(store), dispose: () => Promise.resolve() }
 })
 
 test('files and rows share one memory budget, and release it when deleted', async () => {
-  const room = new MemoryRoom(MIB)
+  const room = new MemoryBudget(MIB)
   const files = new MemoryFileSystem(room)
   const store = new MemoryStore(room)
   await files.makeDirectory('/a')

@@ -6,8 +6,8 @@
  */
 import { dirname } from 'node:path/posix'
 import type { DiskSpace, FileHandle, FileSystem, OpenOptions } from './file-system.ts'
+import type { MemoryBudget } from './memory-budget.ts'
 import { MemoryFile } from './memory-file.ts'
-import type { MemoryRoom } from './memory-room.ts'
 
 interface Entry {
   readonly file: MemoryFile
@@ -17,29 +17,29 @@ interface Entry {
 }
 
 export class MemoryFileSystem implements FileSystem {
-  readonly #room: MemoryRoom
+  readonly #budget: MemoryBudget
   readonly #files = new Map<string, Entry>()
-  readonly #folders = new Set<string>(['/'])
+  readonly #directories = new Set<string>(['/'])
 
-  constructor(room: MemoryRoom) {
-    this.#room = room
+  constructor(budget: MemoryBudget) {
+    this.#budget = budget
   }
 
   async open(path: string, { create = false, readonly = false }: OpenOptions = {}): Promise<FileHandle> {
     let entry = this.#files.get(path)
     if (entry === undefined) {
       if (!create || readonly) throw fileError('ENOENT', 'open', path)
-      this.#requireFolder(dirname(path), 'open')
-      entry = { file: new MemoryFile(this.#room), openCount: 0, isRemoved: false }
+      this.#requireDirectory(dirname(path), 'open')
+      entry = { file: new MemoryFile(this.#budget), openCount: 0, isRemoved: false }
       this.#files.set(path, entry)
     }
     return new MemoryFileHandle(path, entry, readonly)
   }
 
   async readDirectory(path: string): Promise<string[]> {
-    this.#requireFolder(path, 'scandir')
+    this.#requireDirectory(path, 'scandir')
     const names: string[] = []
-    for (const paths of [this.#files.keys(), this.#folders]) {
+    for (const paths of [this.#files.keys(), this.#directories]) {
       for (const each of paths)
         if (each !== '/' && dirname(each) === path) names.push(each.slice(each.lastIndexOf('/') + 1))
     }
@@ -47,7 +47,8 @@ export class MemoryFileSystem implements FileSystem {
   }
 
   async makeDirectory(path: string): Promise<void> {
-    for (let folder = path; !this.#folders.has(folder); folder = dirname(folder)) this.#folders.add(folder)
+    for (let directory = path; !this.#directories.has(directory); directory = dirname(directory))
+      this.#directories.add(directory)
   }
 
   async remove(path: string): Promise<void> {
@@ -56,17 +57,18 @@ export class MemoryFileSystem implements FileSystem {
 
   async removeDirectory(path: string): Promise<void> {
     for (const [each, entry] of [...this.#files]) if (each.startsWith(`${path}/`)) this.#unlink(each, entry)
-    for (const each of [...this.#folders]) if (each === path || each.startsWith(`${path}/`)) this.#folders.delete(each)
+    for (const each of [...this.#directories])
+      if (each === path || each.startsWith(`${path}/`)) this.#directories.delete(each)
   }
 
   async rename(from: string, to: string): Promise<void> {
-    this.#requireFolder(dirname(to), 'rename')
-    if (this.#folders.has(from)) {
+    this.#requireDirectory(dirname(to), 'rename')
+    if (this.#directories.has(from)) {
       const moved = (path: string): string => to + path.slice(from.length)
       const isInside = (path: string): boolean => path === from || path.startsWith(`${from}/`)
-      for (const each of [...this.#folders].filter(isInside)) {
-        this.#folders.delete(each)
-        this.#folders.add(moved(each))
+      for (const each of [...this.#directories].filter(isInside)) {
+        this.#directories.delete(each)
+        this.#directories.add(moved(each))
       }
       for (const [each, entry] of [...this.#files].filter(([path]) => isInside(path))) {
         this.#files.delete(each)
@@ -82,7 +84,7 @@ export class MemoryFileSystem implements FileSystem {
   }
 
   async exists(path: string): Promise<boolean> {
-    return this.#files.has(path) || this.#folders.has(path)
+    return this.#files.has(path) || this.#directories.has(path)
   }
 
   async size(path: string): Promise<number> {
@@ -97,8 +99,8 @@ export class MemoryFileSystem implements FileSystem {
   }
 
   async writeFileAtomic(path: string, bytes: Uint8Array): Promise<void> {
-    this.#requireFolder(dirname(path), 'open')
-    const file = new MemoryFile(this.#room)
+    this.#requireDirectory(dirname(path), 'open')
+    const file = new MemoryFile(this.#budget)
     if (!file.write(bytes, 0)) {
       file.free()
       throw fileError('ENOSPC', 'write', path)
@@ -109,11 +111,11 @@ export class MemoryFileSystem implements FileSystem {
   }
 
   async syncDirectory(path: string): Promise<void> {
-    this.#requireFolder(path, 'fsync')
+    this.#requireDirectory(path, 'fsync')
   }
 
   async space(): Promise<DiskSpace> {
-    return this.#room.space
+    return this.#budget.space
   }
 
   #find(path: string, operation: string): Entry {
@@ -128,8 +130,8 @@ export class MemoryFileSystem implements FileSystem {
     if (entry.openCount === 0) entry.file.free()
   }
 
-  #requireFolder(path: string, operation: string): void {
-    if (!this.#folders.has(path)) throw fileError('ENOENT', operation, path)
+  #requireDirectory(path: string, operation: string): void {
+    if (!this.#directories.has(path)) throw fileError('ENOENT', operation, path)
   }
 }
 

@@ -1,16 +1,16 @@
-/** The bytes of a file in memory, in blocks that are taken from a {@link MemoryRoom} as they are written. */
-import type { MemoryRoom } from './memory-room.ts'
+/** The bytes of a file in memory, in blocks that are taken from a {@link MemoryBudget} as they are written. */
+import type { MemoryBudget } from './memory-budget.ts'
 
 const BLOCK_BYTES = 16 * 1024
 
 export class MemoryFile {
-  readonly #room: MemoryRoom
+  readonly #budget: MemoryBudget
   /** A block that was never written is null and reads as zeros. */
   #blocks: (Buffer | null)[] = []
   #length = 0
 
-  constructor(room: MemoryRoom) {
-    this.#room = room
+  constructor(budget: MemoryBudget) {
+    this.#budget = budget
   }
 
   get length(): number {
@@ -66,7 +66,7 @@ export class MemoryFile {
   #blockAt(index: number): Buffer | null {
     const known = this.#blocks[index] ?? null
     if (known !== null) return known
-    if (!this.#room.take(BLOCK_BYTES)) return null
+    if (!this.#budget.reserve(BLOCK_BYTES)) return null
     const block = Buffer.alloc(BLOCK_BYTES)
     while (this.#blocks.length < index) this.#blocks.push(null)
     this.#blocks[index] = block
@@ -74,6 +74,6 @@ export class MemoryFile {
   }
 
   #release(blocks: readonly (Buffer | null)[]): void {
-    this.#room.giveBack(BLOCK_BYTES * blocks.filter((block) => block !== null).length)
+    this.#budget.release(BLOCK_BYTES * blocks.filter((block) => block !== null).length)
   }
 }

@@ -3,19 +3,19 @@
  * exits.
  */
 import { type KeyRange, type KeyValueStore, StoreError, type StoreOperation } from './key-value-store.ts'
-import type { MemoryRoom } from './memory-room.ts'
+import type { MemoryBudget } from './memory-budget.ts'
 
 /** Approximate overhead of a row in addition to its key and value. */
 const ROW_BYTES = 200
 
 export class MemoryStore implements KeyValueStore {
-  readonly #room: MemoryRoom
+  readonly #budget: MemoryBudget
   readonly #rows = new Map<string, Buffer>()
   /** All keys in order; null after keys were added or removed. */
   #keys: string[] | null = []
 
-  constructor(room: MemoryRoom) {
-    this.#room = room
+  constructor(budget: MemoryBudget) {
+    this.#budget = budget
   }
 
   async get(key: string): Promise<Buffer | null> {
@@ -26,7 +26,7 @@ export class MemoryStore implements KeyValueStore {
     let neededBytes = 0
     for (const operation of operations)
       if (operation.kind === 'put') neededBytes += sizeOf(operation.key, operation.value)
-    if (!this.#room.take(neededBytes)) {
+    if (!this.#budget.reserve(neededBytes)) {
       const hint = 'Delete records or topics, or give the broker more memory.'
       throw new StoreError('STORE_FAILED', 'the memory limit for data is reached', {
         path: 'memory',
@@ -37,7 +37,7 @@ export class MemoryStore implements KeyValueStore {
     for (const operation of operations) {
       const { key } = operation
       const before = this.#rows.get(key)
-      if (before !== undefined) this.#room.giveBack(sizeOf(key, before))
+      if (before !== undefined) this.#budget.release(sizeOf(key, before))
       if ((before !== undefined) !== (operation.kind === 'put')) this.#keys = null
       // Copied, because callers may reuse their buffer.
       if (operation.kind === 'put') this.#rows.set(key, Buffer.from(operation.value))

@@ -15,7 +15,7 @@ import {
   type OpenOptions,
   TEMPORARY_SUFFIX,
 } from './file-system.ts'
-import { QuickCalls } from './quick-calls.ts'
+import { InlineIo } from './inline-io.ts'
 import type { Sync, SyncQueue } from './sync-queue.ts'
 
 /**
@@ -26,10 +26,10 @@ import type { Sync, SyncQueue } from './sync-queue.ts'
 const WRITE_BYTES_MAX = 1024 * 1024 - 1
 
 /** Larger files are written through the thread pool. */
-const QUICK_BYTES_MAX = 16 * 1024
+const INLINE_BYTES_MAX = 16 * 1024
 
 /** Shared by all file systems of the process, as they share its main thread. */
-const quick: QuickCalls = new QuickCalls()
+const inlineIo: InlineIo = new InlineIo()
 
 /** Linux generates a new id at each boot. */
 const BOOT_ID_FILE = '/proc/sys/kernel/random/boot_id'
@@ -46,7 +46,7 @@ export class NodeFileSystem implements FileSystem {
   readonly dropPages: DropPages | undefined
   readonly #syncs: DeviceSyncs | null
   /** Directory syncs in progress, by path. */
-  readonly #folderSyncs = new Map<string, CoalescedTask>()
+  readonly #directorySyncs = new Map<string, CoalescedTask>()
 
   /** @param syncs null: every file is synced separately and immediately. */
   constructor(syncs: DeviceSyncs | null = null, dropPages?: DropPages) {
@@ -63,7 +63,7 @@ export class NodeFileSystem implements FileSystem {
   }
 
   async readDirectory(path: string): Promise<string[]> {
-    const names = await quick.run(
+    const names = await inlineIo.run(
       () => fs.readdirSync(path),
       () => fs.promises.readdir(path),
     )
@@ -71,7 +71,7 @@ export class NodeFileSystem implements FileSystem {
   }
 
   makeDirectory(path: string): Promise<void> {
-    return quick.run(
+    return inlineIo.run(
       () => void fs.mkdirSync(path, { recursive: true }),
       () => settle((done) => fs.mkdir(path, { recursive: true }, done)),
     )
@@ -82,28 +82,28 @@ export class NodeFileSystem implements FileSystem {
     fs.promises.rm(path, { recursive: true, force: true })
 
   rename(from: string, to: string): Promise<void> {
-    return quick.run(
+    return inlineIo.run(
       () => fs.renameSync(from, to),
       () => settle((done) => fs.rename(from, to, done)),
     )
   }
 
   readFile(path: string): Promise<Buffer> {
-    return quick.run(
+    return inlineIo.run(
       () => fs.readFileSync(path),
       () => fs.promises.readFile(path),
     )
   }
 
   exists(path: string): Promise<boolean> {
-    return quick.run(
+    return inlineIo.run(
       () => fs.existsSync(path),
       () => new Promise((resolve) => fs.access(path, (error) => resolve(error === null))),
     )
   }
 
   async size(path: string): Promise<number> {
-    const stats = await quick.run(
+    const stats = await inlineIo.run(
       () => fs.statSync(path),
       () => fs.promises.stat(path),
     )
@@ -114,7 +114,7 @@ export class NodeFileSystem implements FileSystem {
     const temporary = path + TEMPORARY_SUFFIX
     const file = await this.#open(temporary, fs.constants.O_CREAT | fs.constants.O_TRUNC | fs.constants.O_RDWR)
     try {
-      if (bytes.length <= QUICK_BYTES_MAX) file.writeSync([bytes], 0)
+      if (bytes.length <= INLINE_BYTES_MAX) file.writeSync([bytes], 0)
       else await file.write([bytes], 0)
       await file.datasync()
     } catch (error) {
@@ -133,12 +133,12 @@ export class NodeFileSystem implements FileSystem {
    * in one directory.
    */
   async syncDirectory(path: string): Promise<void> {
-    const syncs = this.#folderSyncs.get(path) ?? new CoalescedTask(() => this.#syncFolder(path))
-    this.#folderSyncs.set(path, syncs)
+    const syncs = this.#directorySyncs.get(path) ?? new CoalescedTask(() => this.#fsyncDirectory(path))
+    this.#directorySyncs.set(path, syncs)
     try {
       await syncs.run()
     } finally {
-      if (!syncs.isRunning) this.#folderSyncs.delete(path)
+      if (!syncs.isRunning) this.#directorySyncs.delete(path)
     }
   }
 
@@ -149,21 +149,21 @@ export class NodeFileSystem implements FileSystem {
   }
 
   async #open(path: string, flags: number): Promise<FileHandle> {
-    const descriptor = await quick.run(
+    const descriptor = await inlineIo.run(
       () => fs.openSync(path, flags, FILE_MODE),
       () => openInPool(path, flags),
     )
     return new NodeFileHandle(path, descriptor, this.#syncs)
   }
 
-  async #syncFolder(path: string): Promise<void> {
+  async #fsyncDirectory(path: string): Promise<void> {
     // Windows cannot sync a directory and does not need to.
     if (process.platform === 'win32') return
-    const folder = await this.#open(path, fs.constants.O_RDONLY)
+    const directory = await this.#open(path, fs.constants.O_RDONLY)
     try {
-      await folder.datasync()
+      await directory.datasync()
     } finally {
-      await folder.close()
+      await directory.close()
     }
   }
 }
@@ -248,7 +248,7 @@ class NodeFileHandle implements FileHandle {
   }
 
   close(): Promise<void> {
-    return quick.run(
+    return inlineIo.run(
       () => fs.closeSync(this.#descriptor),
       () => settle((done) => fs.close(this.#descriptor, done)),
     )
@@ -274,14 +274,14 @@ function settle(start: (done: (error: Error | null) => void) => void): Promise<v
 }
 
 function headOf(buffers: readonly Uint8Array[], bytesMax: number): readonly Uint8Array[] {
-  let room = bytesMax
+  let remainingBytes = bytesMax
   for (const [index, buffer] of buffers.entries()) {
-    if (buffer.length <= room) {
-      room -= buffer.length
+    if (buffer.length <= remainingBytes) {
+      remainingBytes -= buffer.length
       continue
     }
     const head = buffers.slice(0, index)
-    if (room > 0) head.push(buffer.subarray(0, room))
+    if (remainingBytes > 0) head.push(buffer.subarray(0, remainingBytes))
     return head
   }
   return buffers

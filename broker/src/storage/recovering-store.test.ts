@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { MemoryStore } from '../testing/disk/memory-store.ts'
-import { keepingConformance } from '../testing/disk/store-conformance.ts'
+import { basicConformance } from '../testing/disk/store-conformance.ts'
 import { ManualClock, settled } from '../testing/manual-clock.ts'
 import { type KeyValueStore, keysWithPrefix, StoreError, type StoreOperation } from './key-value-store.ts'
 import { RecoveringStore } from './recovering-store.ts'
@@ -27,7 +27,7 @@ async function keysOf(disk: KeyValueStore): Promise<string[]> {
   return keys
 }
 
-keepingConformance('RecoveringStore', async () => {
+basicConformance('RecoveringStore', async () => {
   const { disk, store } = recovering()
   return {
     store,
@@ -127,7 +127,7 @@ test('after giveUp failing writes are rejected instead of repeated', async () =>
   const rejected = assert.rejects(written, StoreError)
   await settled()
   await clock.advance(1000)
-  store.giveUp()
+  store.stopRetrying()
   await rejected
   await assert.rejects(store.batch([put('k2')], { sync: true }), StoreError)
   await store.close()

@@ -66,7 +66,7 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
   /** The error of the last write, if it failed. The store must then be reopened. */
   #failure: StoreError | null = null
   #stalledBy: StoreError | null = null
-  /** Set by {@link giveUp} or a permanent error, after which failed writes are not retried. */
+  /** Set by {@link stopRetrying} or a permanent error, after which failed writes are not retried. */
   #end: unknown = null
   #endPause: () => void = () => undefined
 
@@ -110,7 +110,7 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
 
   /**
    * Resolves once stored, however long that takes. Errors: permanent store errors; any store error after
-   * {@link giveUp}.
+   * {@link stopRetrying}.
    */
   batch(operations: readonly StoreOperation[], { sync }: { readonly sync: boolean }): Promise<void> {
     return new Promise((resolve, reject) => {
@@ -124,12 +124,12 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
     await this.#writing
   }
 
-  get hasGivenUp(): boolean {
+  get hasStoppedRetrying(): boolean {
     return this.#end !== null
   }
 
   /** Stops retrying, because the broker is shutting down. From now on, writes that fail are rejected. */
-  giveUp(): void {
+  stopRetrying(): void {
     this.#end ??= this.#failure ?? new StoreError('STORE_FAILED', 'the broker is shutting down', { path: '', hint: '' })
     this.#endPause()
     this.#wakeReaders()
@@ -137,7 +137,7 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
 
   /** Waits for running writes, not for the disk to recover. */
   async close(): Promise<void> {
-    this.giveUp()
+    this.stopRetrying()
     await this.#writing
   }
 
@@ -218,8 +218,8 @@ export class RecoveringStore implements KeyValueStore, WriteStall {
 
   /** Resolves when a failed read may be retried. Rethrows errors that are not caused by a failed write. */
   async #readable(error: unknown): Promise<void> {
-    const mayPass = error instanceof StoreError && error.retriable && this.#failure !== null && this.#end === null
-    if (!mayPass) throw error
+    const isTransient = error instanceof StoreError && error.retriable && this.#failure !== null && this.#end === null
+    if (!isTransient) throw error
     await new Promise<void>((resolve) => this.#readers.push(resolve))
   }
 
@@ -262,18 +262,18 @@ export function coreStore(
   onLost: (error: unknown) => void,
 ): RecoveringStore {
   const onFailure = (error: StoreError | null): void => {
-    if (error === null) logger.info({}, 'the store takes writes again')
-    else logger.error({ err: error, hint: error.hint }, 'a write to the store has failed: it is reopened')
+    if (error === null) logger.info({}, 'the store accepts writes again')
+    else logger.error({ err: error, hint: error.hint }, 'a write to the store has failed; reopening the store')
   }
   return new RecoveringStore({ store, clock, onFailure, onLost })
 }
 
 export function storeProblems({ stalledBy }: WriteStall): string[] {
-  return stalledBy === null ? [] : [`votes and metadata wait to be stored: ${stalledBy.message}`]
+  return stalledBy === null ? [] : [`writes of votes and metadata are stalled: ${stalledBy.message}`]
 }
 
 /** Whether a failure of the store is among the error's causes. */
-export function isOfStore(error: unknown): boolean {
+export function isCausedByStore(error: unknown): boolean {
   for (let cause = error; cause instanceof Error; cause = cause.cause) if (cause instanceof StoreError) return true
   return false
 }

@@ -22,7 +22,7 @@ function retrying(
 fileSystemConformance('RetryingFileSystem', async () => {
   const fake = new FakeFileSystem()
   await fake.makeDirectory('/data')
-  return { fileSystem: retrying(fake), folder: '/data', cleanUp: () => Promise.resolve() }
+  return { fileSystem: retrying(fake), directory: '/data', cleanUp: () => Promise.resolve() }
 })
 
 test('without file handles idle files are closed and calls wait until there are some', async () => {

@@ -6,7 +6,7 @@
  * handle and are not retried. Neither is a call whose `fdatasync` failed, because the kernel reports that error only
  * once and a retry would hide the loss.
  */
-import { pauseOn } from '../runtime/clock.ts'
+import { sleepOn } from '../runtime/clock.ts'
 import { type DiskSpace, type FileSystem, type Shortage, shortageOf } from './file-system.ts'
 
 export interface RetryingFileSystemOptions {
@@ -88,7 +88,7 @@ export class RetryingFileSystem implements FileSystem {
     try {
       for (let delayMs = RETRY_MIN_MS; ; delayMs = Math.min(RETRY_MAX_MS, delayMs * 2)) {
         release()
-        await pauseOn(clock, delayMs)
+        await sleepOn(clock, delayMs)
         try {
           return await operation()
         } catch (error) {

@@ -26,11 +26,11 @@ export const FILE_SYSTEMS: ReadonlySet<number> = new Set([0xef53, 0x58465342])
  * Must be called before anything is written to the directory.
  * @returns null on an unsupported platform or file system.
  */
-export function openSharedSync(folder: string, syncFileSystem: SyncFileSystem): SharedSync | null {
+export function openSharedSync(directory: string, syncFileSystem: SyncFileSystem): SharedSync | null {
   if (process.platform !== 'linux' || !reportsAllSyncErrors(release())) return null
-  if (!FILE_SYSTEMS.has(fs.statfsSync(folder).type)) return null
+  if (!FILE_SYSTEMS.has(fs.statfsSync(directory).type)) return null
   // Kept open for the life of the process, because a descriptor reports only errors that occur after it was opened.
-  const descriptor = fs.openSync(folder, fs.constants.O_RDONLY)
+  const descriptor = fs.openSync(directory, fs.constants.O_RDONLY)
   return {
     device: fs.fstatSync(descriptor).dev,
     syncAll: async () => {

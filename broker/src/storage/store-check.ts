@@ -13,10 +13,10 @@ import { LevelStore } from './level-store.ts'
  * system.
  */
 export async function verifyStore(dataDir: string): Promise<string | null> {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-store-'))
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-store-'))
   try {
-    await cp(join(dataDir, 'level'), folder, { recursive: true })
-    const store = await LevelStore.open(folder)
+    await cp(join(dataDir, 'level'), directory, { recursive: true })
+    const store = await LevelStore.open(directory)
     try {
       for await (const _ of store.iterate({ from: '', to: '\uffff' })) {
         // Reading a row verifies its checksum.
@@ -29,6 +29,6 @@ export async function verifyStore(dataDir: string): Promise<string | null> {
     if (error instanceof StoreError || isStratalogError(error)) return error.message
     throw error
   } finally {
-    await rm(folder, { recursive: true, force: true })
+    await rm(directory, { recursive: true, force: true })
   }
 }

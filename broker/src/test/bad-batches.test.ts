@@ -103,9 +103,9 @@ test('every bad batch is answered with its error, the good ones between them are
   assert.equal(tooLarge?.error?.metadata?.['limit'], '2048')
   stream.halfClose()
   assert.equal(await stream.end(), null)
-  await kept.assertUnharmed()
+  await kept.assertHealthy()
   await kept.broker.restart()
-  await kept.assertUnharmed()
+  await kept.assertHealthy()
 })
 
 test('bad topic names and counts are refused with a reason', async (t) => {
@@ -124,7 +124,7 @@ test('bad topic names and counts are refused with a reason', async (t) => {
   assert.equal((await client.failure(AdminService.deleteTopic, { name: 'n' })).code, 'UNKNOWN_TOPIC_OR_PARTITION')
   const shrunk = await client.failure(AdminService.addPartitions, { name: 'kept', partitionCount: 1 })
   assert.equal(shrunk.code, 'INVALID_PARTITIONS')
-  await kept.assertUnharmed()
+  await kept.assertHealthy()
 })
 
 test('offsets out of range are errors that say what exists, and leave the stream open', async (t) => {
@@ -143,7 +143,7 @@ test('offsets out of range are errors that say what exists, and leave the stream
   await stream.next((message) => message.data.find((data) => data.handle === 9 && !data.error), 'the good handle')
   stream.send({ starts: [{ handle: 9, topic: 'kept', offset: 3, creditBytes: 1000 }] })
   assert.ok(isStratalogError(await stream.end(), 'INVALID_REQUEST'))
-  await kept.assertUnharmed()
+  await kept.assertHealthy()
 })
 
 test('a transaction without a coordinator blocks readers only briefly', async (t) => {

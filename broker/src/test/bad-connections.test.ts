@@ -52,7 +52,7 @@ test('streams that send garbage end with INVALID_REQUEST; other streams continue
   const acks = kept.client.stream(ProduceService.produceStream)
   acks.send({ acks: 77 as stratalog.v1.Acks, batches: [{ topic: 'kept', recordBatch: batchOfBytes(10) }] })
   assert.ok(isStratalogError(await acks.end(), 'INVALID_REQUEST'))
-  await kept.assertUnharmed()
+  await kept.assertHealthy()
   await good.next((message) => message.data.find((data) => (data.recordBatches?.length ?? 0) > 0), 'pushed data')
   good.cancel()
 })
@@ -83,7 +83,7 @@ test('bytes that are no HTTP/2, and HTTP/2 that is no gRPC', async (t) => {
   const [headers] = (await once(request, 'response')) as [Record<string, unknown>]
   assert.equal(headers[constants.HTTP2_HEADER_STATUS], constants.HTTP_STATUS_UNSUPPORTED_MEDIA_TYPE)
   session.destroy()
-  await kept.assertUnharmed()
+  await kept.assertHealthy()
 })
 
 test('1,000 connections opened and dropped, in every state', async (t) => {
@@ -106,7 +106,7 @@ test('1,000 connections opened and dropped, in every state', async (t) => {
     }
     await waitFor(() => kept.broker.broker.connectionCount === before, 'the end of all connections')
   }
-  await kept.assertUnharmed()
+  await kept.assertHealthy()
 })
 
 test('1,000 gRPC clients with a stream each, dropped in the middle', async (t) => {
@@ -132,7 +132,7 @@ test('1,000 gRPC clients with a stream each, dropped in the middle', async (t) =
   )
   for (const session of sessions) session.destroy()
   await waitFor(() => kept.broker.broker.connectionCount === before, 'the end of all connections')
-  await kept.assertUnharmed()
+  await kept.assertHealthy()
 })
 
 test('connections over the limit are refused while the others are served', async (t) => {
@@ -144,7 +144,7 @@ test('connections over the limit are refused while the others are served', async
     socket.resume()
   }
   await waitFor(() => sockets.filter((socket) => socket.destroyed).length >= 80, 'the refusals')
-  await kept.assertUnharmed()
+  await kept.assertHealthy()
   for (const socket of sockets) socket.destroy()
 })
 
@@ -169,7 +169,7 @@ test('a consumer that grants credit and stops reading holds a bounded number of 
   await waitFor(() => !client.isCutOff, 'the connection')
   await waitFor(() => client.isCutOff || stream.ending !== undefined, 'the end of the stalled stream')
   assert.ok(meter.peakMib < 32, `${meter.peakMib} MiB were held of 48 MiB that there was credit for`)
-  await kept.assertUnharmed()
+  await kept.assertHealthy()
 })
 
 test('a producer that floods a slow disk is not read on; once the disk is back all is acknowledged', async (t) => {
@@ -201,5 +201,5 @@ test('a producer that floods a slow disk is not read on; once the disk is back a
   await waitFor(() => stream.received.flatMap((message) => message.acks).length === count, 'all acknowledgements')
   assert.ok(stream.received.flatMap((message) => message.acks).every((ack) => !ack.error))
   stream.cancel()
-  await kept.assertUnharmed()
+  await kept.assertHealthy()
 })

@@ -63,7 +63,7 @@ test('a path that is no folder is refused', async (t) => {
 test('a data directory in use is rejected, and the broker that owns it keeps running', async (t) => {
   const kept = await KeptRecords.start(t)
   await assertRefused({ dataDir: kept.broker.dataDir }, 'DATA_DIRECTORY_IN_USE', new RegExp(`process ${process.pid}`))
-  await kept.assertUnharmed()
+  await kept.assertHealthy()
 })
 
 test('a port in use is refused, and the data folder is free again afterwards', async (t) => {
@@ -72,7 +72,7 @@ test('a port in use is refused, and the data folder is free again afterwards', a
   const dataDir = join(await temporaryFolder(t), 'data')
   const settings = { listen: `127.0.0.1:${port}` }
   await assertRefused({ dataDir, settings }, 'PORT_IN_USE', new RegExp(`port ${port} on 127\\.0\\.0\\.1`))
-  await kept.assertUnharmed()
+  await kept.assertHealthy()
   const second = await startTestBroker({ dataDir })
   await second[Symbol.asyncDispose]()
 })

@@ -22,14 +22,14 @@ async function freePort(): Promise<number> {
 async function register(port: number, featureLevelMax: number): Promise<PeerFrame> {
   const identity = rawIdentity(7, { clusterId: null, featureLevelMax })
   const peer = await RawPeer.dial({ host: '127.0.0.1', port })
-  peer.say(rawHello(identity, 'request'))
-  await peer.heard('hello')
+  peer.send(rawHello(identity, 'request'))
+  await peer.waitForFrame('hello')
   const { brokerId, clusterId, directoryId, runs } = identity
   const address = { host: 'h', port: 9400, rack: '', peerHost: '127.0.0.1', peerPort: 1 }
   // A later release may say more of itself: it must not get into the metadata log.
   const body = Buffer.from(JSON.stringify({ brokerId, clusterId, directoryId, runs, ...address, later: 'more' }))
-  peer.say({ kind: 'request', id: 1, request: 'register', body })
-  const answer = await peer.heard('answer', 'error')
+  peer.send({ kind: 'request', id: 1, request: 'register', body })
+  const answer = await peer.waitForFrame('answer', 'error')
   peer.socket.destroy()
   return answer
 }
@@ -42,7 +42,7 @@ test('a new cluster begins at the newest level, and takes in only brokers that k
   const refusal = await register(port, FEATURE_LEVEL_MAX - 1)
   assert.ok(refusal.kind === 'error')
   assert.equal(refusal.error.code, 'INVALID_REQUEST')
-  const advice = `broker 7 knows levels up to ${FEATURE_LEVEL_MAX - 1}: install ${releaseFor(FEATURE_LEVEL_MAX)} on it`
+  const advice = `broker 7 supports levels up to ${FEATURE_LEVEL_MAX - 1}: install ${releaseFor(FEATURE_LEVEL_MAX)} on it`
   assert.ok(refusal.error.message.includes(advice), refusal.error.message)
   assert.equal((await client.call(MetadataService.describeCluster, {})).brokers.length, 1)
   assert.equal((await register(port, FEATURE_LEVEL_MAX)).kind, 'answer')

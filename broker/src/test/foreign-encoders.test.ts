@@ -121,7 +121,7 @@ test('unreadable records are refused by place and reason, and those around them 
     values,
     Array.from(UNREADABLE, (_, i) => `value ${i}`),
   )
-  await kept.assertUnharmed()
+  await kept.assertHealthy()
 })
 
 test('a greatest timestamp that the encoder left out is set, so that the record is found by its time', async (t) => {
@@ -144,5 +144,5 @@ test('plain records with an unreadable timestamp are rejected', async (t) => {
   const error = await kept.client.failure(ProduceService.produceRecords, { topic: 'kept', records })
   assert.equal(error.code, 'INVALID_TIMESTAMP')
   assert.match(error.message, /record 1 is -5/)
-  await kept.assertUnharmed()
+  await kept.assertHealthy()
 })

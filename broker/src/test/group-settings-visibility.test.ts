@@ -3,13 +3,13 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { IncrementalAlterConfigs } from '@stratalog/kafka'
 import { GroupsService, type stratalog } from '@stratalog/proto'
-import { GROUP } from '../testing/rights/right-rows.ts'
-import { RightsCluster } from '../testing/rights/rights-cluster.ts'
+import { AclCluster } from '../testing/rights/acl-cluster.ts'
+import { GROUP } from '../testing/rights/permission-rows.ts'
 
 const GROUP_RESOURCE = 32
 
 test('the settings in the description of a group require DescribeConfigs', async (t) => {
-  const cluster = await RightsCluster.start()
+  const cluster = await AclCluster.start()
   t.after(() => cluster.stop())
   await cluster.restore()
   await cluster.grant(['alter-configs group'])

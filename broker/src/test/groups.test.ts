@@ -250,7 +250,7 @@ test('what cannot be is refused with its name, and nothing breaks', async (t) =>
   const subscribing = (subscription: stratalog.v1.GroupSubscription.$Properties) =>
     refused({ memberEpoch: 0, subscription, owned: {} })
   const tooMany = await subscribing({ topics: Array.from({ length: 10_001 }, (_, i) => `t-${i}`) })
-  assert.match(tooMany.message, /topics has 10001 names; it may have 10000/)
+  assert.match(tooMany.message, /topics has 10001 names; the limit is 10000/)
   assert.equal((await subscribing({ topicPattern: '(' })).code, 'INVALID_REGULAR_EXPRESSION')
   assert.equal((await subscribing({ topicPattern: 'x'.repeat(32_768) })).code, 'INVALID_REGULAR_EXPRESSION')
   assert.equal((await subscribing({ topics: ['orders'], assignor: 'best' })).code, 'UNSUPPORTED_ASSIGNOR')

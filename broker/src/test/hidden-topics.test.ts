@@ -6,12 +6,12 @@ import { GroupsService, type stratalog } from '@stratalog/proto'
 import { testRandom } from '@stratalog/test-support'
 import type { Operation, ResourceType } from '../metadata/security-image.ts'
 import { waitFor } from '../testing/clients/wire-client.ts'
-import { GROUP, NEW_TOPIC as HIDDEN, TOPIC } from '../testing/rights/right-rows.ts'
-import { RightsCluster } from '../testing/rights/rights-cluster.ts'
+import { AclCluster } from '../testing/rights/acl-cluster.ts'
+import { GROUP, NEW_TOPIC as HIDDEN, TOPIC } from '../testing/rights/permission-rows.ts'
 
 const random = testRandom('hidden-topics')
 
-let cluster: RightsCluster
+let cluster: AclCluster
 
 async function allow(operation: Operation, resourceType: ResourceType, name: string): Promise<void> {
   const who = { principal: 'User:alice', host: '*', permission: 'allow' } as const
@@ -27,7 +27,7 @@ async function allow(operation: Operation, resourceType: ResourceType, name: str
 }
 
 before(async () => {
-  cluster = await RightsCluster.start()
+  cluster = await AclCluster.start()
   await cluster.restore()
   await cluster.core.createTopic(HIDDEN)
   await allow('read', 'group', GROUP)

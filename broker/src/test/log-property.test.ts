@@ -11,7 +11,7 @@ import { lastOffsetOf, maxTimestampOf } from '@stratalog/proto/records'
 import * as fc from '@stratalog/test-support/fast-check'
 import { dataBatch, leaderChangeBatch } from '../testing/batches.ts'
 import { FakeFileSystem } from '../testing/disk/fake-file-system.ts'
-import { assertHolds, endOf, LogModel } from '../testing/log-model.ts'
+import { assertMatchesModel, endOf, LogModel } from '../testing/log-model.ts'
 import { CRASH_CONFIG, type LogUnderTest, openLog } from './crash/log-workload.ts'
 
 const RUNS = 300
@@ -45,7 +45,7 @@ function append(count: number, recordCount: number, valueBytes: number, newTerm:
       log.append(batches)
       for (const batch of batches) {
         model.append(batch)
-        recent.seeBytes(batch)
+        recent.applyBytes(batch)
       }
       if (flush) real.waiting.push(log.flush().catch(() => undefined))
     },
@@ -157,7 +157,7 @@ function* wrapped(program: Iterable<Command>): Generator<Command> {
         assert.equal(log.logEndOffset, model.endOffset)
         assert.equal(log.logStartOffset, model.startOffset)
         assert.ok(log.flushedEndOffset >= model.acknowledgedEnd)
-        await assertHolds(log, model)
+        await assertMatchesModel(log, model)
         recent.assertMatches(model, log)
       },
     }

@@ -114,7 +114,7 @@ test('errors that quote long input fit the trailers of every client, and leave o
     assert.match(decodeURI(trailers['grpc-message'] ?? ''), new RegExp(`^${code}: `), what)
     assert.equal(others['grpc-status'], '0', what)
   }
-  await kept.assertUnharmed()
+  await kept.assertHealthy()
 })
 
 test('errors in the body of an answer are cut as well', async (t) => {

@@ -11,7 +11,7 @@ const docs = readFileSync(new URL('../../../docs/peer-protocol.md', import.meta.
 
 test('each kind of request is declared once and is in the docs', async () => {
   const kinds: string[] = []
-  for (const path of globSync('*/peer-requests.ts', { cwd: SOURCES })) {
+  for (const path of globSync('**/peer-requests.ts', { cwd: SOURCES })) {
     const table: Record<string, unknown> = await import(new URL(path, SOURCES).href)
     for (const value of Object.values(table)) {
       if (typeof value === 'object' && value !== null && 'kind' in value) kinds.push(String(value.kind))
@@ -27,7 +27,7 @@ test('each kind of request is declared once and is in the docs', async () => {
 
 test('a kind is served once', () => {
   const requests = new PeerRequests(() => rawIdentity(1), noPeers())
-  const type = { kind: 'a', timeoutMs: 1, request: BYTES_BODY, answer: BYTES_BODY }
+  const type = { kind: 'a', timeoutMs: 1, request: BYTES_BODY, response: BYTES_BODY }
   requests.serve(type, (body) => body)
   assert.throws(() => requests.serve(type, (body) => body), /a is served twice/)
 })

@@ -12,7 +12,7 @@ import type { Partition } from '../partition/partition.ts'
 import type { LostReplica, PartitionContext } from '../partition/partition-types.ts'
 import type { Acks, ProduceOutcome } from '../partition/produce-outcome.ts'
 import { noPeers } from '../peer/no-peers.ts'
-import type { PeerIdentity } from '../peer/peer-port.ts'
+import type { PeerIdentity } from '../peer/peer-network.ts'
 import type { ReplicaRegistry } from '../replicas/replica-registry.ts'
 import type { Clock } from '../runtime/clock.ts'
 import type { ClientServices, ClientSettings } from '../service/client-services.ts'
@@ -106,7 +106,7 @@ export class BrokerCore {
         foundingId = id
       },
       onFatal: (error) => log('error')({ err: error }, 'the broker cannot go on'),
-      onReplicaLost: (copy) => lost.push(copy),
+      onReplicaLost: (replica) => lost.push(replica),
       process: () => ({ isStopping: false, pid: 1, version: '0', startedAtMs: 0 }),
       limits: {
         partition: {

@@ -2,12 +2,12 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createAuthority, issueCertificate, type KeyedCertificate } from '../security/certificates/certificate.ts'
+import { createCa, issueCertificate, type KeyedCertificate } from '../security/certificates/certificate.ts'
 
 const DAY_MS = 86_400_000
 
 export function newAuthority(name = 'Test authority'): KeyedCertificate {
-  return createAuthority({ commonName: name }, { notAfter: new Date(Date.now() + 365 * DAY_MS) })
+  return createCa({ commonName: name }, { notAfter: new Date(Date.now() + 365 * DAY_MS) })
 }
 
 /** Issues a certificate for `localhost` and 127.0.0.1 that expires in `days`. */

@@ -48,13 +48,13 @@ export interface RoundOptions {
 export class CompactedLog {
   readonly log: PartitionLog
   readonly model: CompactedModel
-  readonly damages: string[]
+  readonly corruptions: string[]
   readonly #clock: { nowMs: number }
 
-  private constructor(log: PartitionLog, model: CompactedModel, clock: { nowMs: number }, damages: string[]) {
+  private constructor(log: PartitionLog, model: CompactedModel, clock: { nowMs: number }, corruptions: string[]) {
     this.log = log
     this.model = model
-    this.damages = damages
+    this.corruptions = corruptions
     this.#clock = clock
   }
 
@@ -65,17 +65,17 @@ export class CompactedLog {
     clock: { nowMs: number } = { nowMs: 10_000 },
   ): Promise<CompactedLog> {
     await fileSystem.makeDirectory('/data/topics')
-    const damages: string[] = []
+    const corruptions: string[] = []
     const log = await PartitionLog.open({
       directory: COMPACTED_DIRECTORY,
       fileSystem,
       config: { ...COMPACTED_CONFIG, ...config },
       flusher: new Semaphore(8),
       openFiles: new OpenFileCache({ fileSystem, openFilesMax: 2 }),
-      clock: { nowMs: () => clock.nowMs, schedule: soon },
-      listener: { onDamage: ({ offset, reason }) => damages.push(`${offset}: ${reason}`) },
+      clock: { nowMs: () => clock.nowMs, schedule: scheduleSoon },
+      listener: { onCorruption: ({ offset, reason }) => corruptions.push(`${offset}: ${reason}`) },
     })
-    return new CompactedLog(log, model, clock, damages)
+    return new CompactedLog(log, model, clock, corruptions)
   }
 
   advance(ms: number): void {
@@ -88,7 +88,7 @@ export class CompactedLog {
   }
 
   /** Appends a batch of the producer's transaction. `epoch` is the leader epoch. */
-  pushOfTransaction(producerId: number, producerEpoch: number, records: readonly KeyedRecord[], epoch = 1): void {
+  pushTransactional(producerId: number, producerEpoch: number, records: readonly KeyedRecord[], epoch = 1): void {
     const batch = keyedBatch({ baseOffset: this.log.logEndOffset, epoch, records })
     patchProducer(batch, { producerId, producerEpoch, baseSequence: 0, transactional: true })
     this.pushBatch(batch)
@@ -129,7 +129,7 @@ export class CompactedLog {
   /** Asserts that the log matches the model. */
   async check(maxBytes = 700): Promise<CompactedContent> {
     this.log.checkInvariants()
-    return this.model.assertHolds(await readAll(this.log, maxBytes), this.firstBatch)
+    return this.model.assertMatches(await readAll(this.log, maxBytes), this.firstBatch)
   }
 
   /** Base offset of the first batch that a read returns. */
@@ -139,7 +139,7 @@ export class CompactedLog {
 }
 
 /** Every timer fires after a millisecond. */
-function soon(_delayMs: number, task: () => void): () => void {
+function scheduleSoon(_delayMs: number, task: () => void): () => void {
   const timer = setTimeout(task, 1)
   return () => clearTimeout(timer)
 }

@@ -96,16 +96,19 @@ export class CompactedModel {
    * records that compaction may remove.
    * @param start the log start offset, on a batch boundary
    */
-  assertHolds(bytes: Buffer, start = 0): CompactedContent {
+  assertMatches(bytes: Buffer, start = 0): CompactedContent {
     const state = new Map<string, string>()
     const lastOffsets = new Map<string, number>()
     const kept = new Set<number>()
     let [tombstoneCount, emptyBatchCount, end] = [0, 0, start]
-    let place = this.#batches.findIndex(({ baseOffset }) => baseOffset >= start)
+    let batchIndex = this.#batches.findIndex(({ baseOffset }) => baseOffset >= start)
     for (const { position, header } of iterateBatches(bytes)) {
       const { baseOffset, lastOffset, leaderEpoch: epoch, control } = header
-      const merged = this.#batches.slice(place, this.#batches.findIndex((each) => each.lastOffset === lastOffset) + 1)
-      place += merged.length
+      const merged = this.#batches.slice(
+        batchIndex,
+        this.#batches.findIndex((each) => each.lastOffset === lastOffset) + 1,
+      )
+      batchIndex += merged.length
       const isWhole = merged[0]?.baseOffset === baseOffset && merged.every((each) => each.epoch === epoch)
       assert.ok(isWhole, `the batch at ${baseOffset} has different offsets or a different epoch`)
       const isMerged = merged.length > 1 || merged[0]!.control !== control

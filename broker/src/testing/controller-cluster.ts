@@ -5,12 +5,12 @@
 import { StratalogError } from '@stratalog/proto'
 import { FEATURE_LEVEL_MAX } from '../config/feature-levels.ts'
 import type { BrokerRegistration } from '../controller/commands.ts'
-import { ControllerClient, type RegistrationAnswer } from '../controller/controller-client.ts'
+import { ControllerClient, type RegistrationResponse } from '../controller/controller-client.ts'
 import { CONTROLLER } from '../controller/peer-requests.ts'
 import type { BrokerImage } from '../metadata/metadata-image.ts'
 import { MetadataLog } from '../metadata/metadata-log.ts'
 import { MetadataStore } from '../metadata/metadata-store.ts'
-import type { PeerIdentity } from '../peer/peer-port.ts'
+import type { PeerIdentity } from '../peer/peer-network.ts'
 import type { PeerRequests } from '../peer/peer-requests.ts'
 import type { ReplicaId } from '../replication/raft-ids.ts'
 import { seededRandom } from './disk/fake-disk.ts'
@@ -51,13 +51,13 @@ export class ControllerCluster {
     this.requestCount++
     const fault = this.fault(from, to)
     if (fault === 'lost') throw new StratalogError('BROKER_NOT_AVAILABLE')
-    const answer = await send()
+    const response = await send()
     if (fault === 'answer-lost') throw new StratalogError('REQUEST_TIMED_OUT')
-    return answer
+    return response
   })
 
   /** A cluster whose brokers are all controllers and registered; the first one leads. */
-  static async founded(brokerIds: readonly number[]): Promise<ControllerCluster> {
+  static async bootstrapped(brokerIds: readonly number[]): Promise<ControllerCluster> {
     const cluster = new ControllerCluster()
     for (const brokerId of brokerIds) await cluster.start(brokerId, new MemoryStore())
     cluster.log.elect(brokerIds[0]!)
@@ -104,7 +104,7 @@ export class ControllerCluster {
     return node
   }
 
-  register(brokerId: number, changes: Partial<BrokerRegistration> = {}): Promise<RegistrationAnswer> {
+  register(brokerId: number, changes: Partial<BrokerRegistration> = {}): Promise<RegistrationResponse> {
     return this.controller(brokerId).registerBroker(
       { ...registrationOf(brokerId), ...changes },
       this.featureLevelMaxOf(brokerId),

@@ -52,9 +52,9 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map(
  * @param path including its query.
  */
 export async function callDescribed(bootstrap: string, path: string, request: HttpRequest = {}): Promise<HttpAnswer> {
-  const answer = await requestHttp(bootstrap, path, request)
-  checkDescribed(request.method ?? 'GET', path, answer)
-  return answer
+  const received = await requestHttp(bootstrap, path, request)
+  checkDescribed(request.method ?? 'GET', path, received)
+  return received
 }
 
 /** Throws an AssertionError that names the operation and the field. */

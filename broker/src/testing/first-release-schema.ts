@@ -23,7 +23,7 @@ const partition = v.object({
 })
 const partitions = v.array(partition)
 const configs = v.record(text)
-const placed = { topicId: text, partition: count }
+const partitionId = { topicId: text, partition: count }
 const result = v.record(v.union(text, v.number(), v.boolean()))
 const registered = {
   brokerId: count,
@@ -50,10 +50,10 @@ const record = v.union(
   v.object({ type: v.literal('broker-drained'), brokerId: count, drained: v.boolean() }),
   v.object({ type: v.literal('broker-decommissioned'), brokerId: count, decommissioning: v.boolean() }),
   v.object({ type: v.literal('broker-removed'), brokerId: count }),
-  v.object({ type: v.literal('partition-reassigned'), ...placed, target: replicas }),
-  v.object({ type: v.literal('reassignment-completed'), ...placed }),
-  v.object({ type: v.literal('reassignment-cancelled'), ...placed }),
-  v.object({ type: v.literal('replica-renewed'), ...placed, brokerId: count, generation: count }),
+  v.object({ type: v.literal('partition-reassigned'), ...partitionId, target: replicas }),
+  v.object({ type: v.literal('reassignment-completed'), ...partitionId }),
+  v.object({ type: v.literal('reassignment-cancelled'), ...partitionId }),
+  v.object({ type: v.literal('replica-renewed'), ...partitionId, brokerId: count, generation: count }),
   v.object({ type: v.literal('command-executed'), commandId: text, result }),
 )
 

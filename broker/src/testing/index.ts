@@ -33,7 +33,7 @@ export {
 } from './disk/small-disk.ts'
 export { openLogins } from './logins.ts'
 export { type DistantBroker, startDistantBroker } from './network/distant-broker.ts'
-export { startBrokerBehindHost } from './network/middle-host.ts'
+export { startBrokerBehindHost } from './network/middlebox.ts'
 export { SlowLine, type SlowLineOptions } from './network/slow-link.ts'
 export { KAFKA_ROWS } from './rights/kafka-rows.ts'
 export {
@@ -44,7 +44,7 @@ export {
   RIGHTS,
   type RightName,
   TOPIC,
-} from './rights/right-rows.ts'
+} from './rights/permission-rows.ts'
 export { runInThread } from './suite-thread.ts'
 export { startTestBroker, type TestBroker, type TestBrokerOptions } from './test-broker.ts'
 export { startTestCluster, type TestCluster, type TestClusterOptions } from './test-cluster.ts'

@@ -86,7 +86,7 @@ export class KeptRecords {
   }
 
   /** Asserts that no acknowledged record is lost, a new one is accepted, and the broker reports no problems. */
-  async assertUnharmed(): Promise<void> {
+  async assertHealthy(): Promise<void> {
     await this.add()
     await this.assertReadable()
     const { problems } = await this.client.call(MetadataService.describeCluster, {})

@@ -45,12 +45,12 @@ export class LogModel {
   }
 
   /** Nothing at or beyond `endOffset` is guaranteed any more. */
-  giveUpFrom(endOffset: number): void {
+  unacknowledgeFrom(endOffset: number): void {
     this.acknowledgedEnd = Math.min(this.acknowledgedEnd, endOffset)
   }
 
   truncateTo(endOffset: number): void {
-    this.giveUpFrom(endOffset)
+    this.unacknowledgeFrom(endOffset)
     this.batches = this.batches.filter((batch) => batch.baseOffset < endOffset)
     this.endOffset = Math.min(this.endOffset, endOffset)
   }
@@ -119,7 +119,7 @@ export async function readAll(log: PartitionLog, maxBytes = 700): Promise<Buffer
 }
 
 /** Asserts that the log holds exactly the model's batches up to its own end, with matching epochs and transactions. */
-export async function assertHolds(log: PartitionLog, model: LogModel): Promise<void> {
+export async function assertMatchesModel(log: PartitionLog, model: LogModel): Promise<void> {
   log.checkInvariants()
   const end = log.logEndOffset
   assert.ok((await readAll(log)).equals(model.bytesBetween(log.logStartOffset, end)), 'the log differs from the model')
@@ -158,12 +158,12 @@ export class RecentBatches {
     this.#recent = bytes === null ? [] : (JSON.parse(bytes.toString()) as [number, number][])
   }
 
-  see(header: Pick<BatchHeader, 'baseOffset' | 'crc'>): void {
+  apply(header: Pick<BatchHeader, 'baseOffset' | 'crc'>): void {
     this.#recent = [...this.#recent, [header.baseOffset, header.crc] as [number, number]].slice(-3)
   }
 
-  seeBytes(bytes: Buffer): void {
-    for (const { header } of iterateBatches(bytes)) this.see(header)
+  applyBytes(bytes: Buffer): void {
+    for (const { header } of iterateBatches(bytes)) this.apply(header)
   }
 
   snapshot(): Buffer {
@@ -173,7 +173,7 @@ export class RecentBatches {
   /** Asserts that this state equals the one derived from the model's batches. */
   assertMatches(model: LogModel, log: PartitionLog): void {
     const expected = new RecentBatches()
-    for (const batch of model.batches) if (batch.endOffset <= log.logEndOffset) expected.seeBytes(batch.bytes)
+    for (const batch of model.batches) if (batch.endOffset <= log.logEndOffset) expected.applyBytes(batch.bytes)
     const inLog = ([baseOffset]: [number, number]): boolean => baseOffset >= log.logStartOffset
     assert.deepEqual(this.#recent.filter(inLog), expected.#recent.filter(inLog))
   }

@@ -1,7 +1,7 @@
 /** A clock that advances only when a test moves it. */
 import type { Clock } from '../runtime/clock.ts'
 
-interface Alarm {
+interface Timer {
   dueMs: number
   readonly intervalMs: number | null
   readonly task: () => void
@@ -9,7 +9,7 @@ interface Alarm {
 
 export class ManualClock implements Clock {
   #nowMs: number
-  readonly #alarms = new Set<Alarm>()
+  readonly #timers = new Set<Timer>()
 
   constructor(startMs = 1_700_000_000_000) {
     this.#nowMs = startMs
@@ -23,8 +23,8 @@ export class ManualClock implements Clock {
     return this.#nowMs
   }
 
-  get alarmCount(): number {
-    return this.#alarms.size
+  get timerCount(): number {
+    return this.#timers.size
   }
 
   every(intervalMs: number, task: () => void): () => void {
@@ -40,7 +40,7 @@ export class ManualClock implements Clock {
     const endMs = this.#nowMs + byMs
     for (let next = this.#next(endMs); next !== null; next = this.#next(endMs)) {
       this.#nowMs = Math.max(this.#nowMs, next.dueMs)
-      if (next.intervalMs === null) this.#alarms.delete(next)
+      if (next.intervalMs === null) this.#timers.delete(next)
       else next.dueMs += next.intervalMs
       next.task()
       await settle()
@@ -51,22 +51,22 @@ export class ManualClock implements Clock {
   /**
    * Advances time without firing timers, as for a suspended process. Overdue timers fire once, at the next `advance`.
    */
-  standStill(forMs: number): void {
+  suspend(forMs: number): void {
     this.#nowMs += forMs
-    for (const alarm of this.#alarms) alarm.dueMs = Math.max(alarm.dueMs, this.#nowMs)
+    for (const timer of this.#timers) timer.dueMs = Math.max(timer.dueMs, this.#nowMs)
   }
 
-  #next(endMs: number): Alarm | null {
-    let earliest: Alarm | null = null
-    for (const alarm of this.#alarms) {
-      if (alarm.dueMs <= endMs && (earliest === null || alarm.dueMs < earliest.dueMs)) earliest = alarm
+  #next(endMs: number): Timer | null {
+    let earliest: Timer | null = null
+    for (const timer of this.#timers) {
+      if (timer.dueMs <= endMs && (earliest === null || timer.dueMs < earliest.dueMs)) earliest = timer
     }
     return earliest
   }
 
-  #set(alarm: Alarm): () => void {
-    this.#alarms.add(alarm)
-    return () => this.#alarms.delete(alarm)
+  #set(timer: Timer): () => void {
+    this.#timers.add(timer)
+    return () => this.#timers.delete(timer)
   }
 }
 

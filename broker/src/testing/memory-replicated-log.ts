@@ -46,9 +46,9 @@ export class MemoryLogCluster {
     this.leaderId = brokerId
     this.leaderEpoch++
     if (this.batches.length > 0) {
-      const seam = encodeLeaderChange({ leaderId: brokerId, voterIds: [brokerId], timestamp: -1 })
-      stampBatch(seam, 0, this.endOffset, this.leaderEpoch)
-      this.batches.push(seam)
+      const leaderChange = encodeLeaderChange({ leaderId: brokerId, voterIds: [brokerId], timestamp: -1 })
+      stampBatch(leaderChange, 0, this.endOffset, this.leaderEpoch)
+      this.batches.push(leaderChange)
     }
     this.committedEnd = this.endOffset
     for (const { reject } of held) reject(new StratalogError('NOT_LEADER_OR_FOLLOWER'))
@@ -69,7 +69,7 @@ export class MemoryLogCluster {
       this.#held.push({ endOffset, resolve, reject })
     })
     if (!this.holdsCommits) queueMicrotask(() => this.commit())
-    return { place: { endOffset, leaderEpoch }, committed }
+    return { position: { endOffset, leaderEpoch }, committed }
   }
 
   commit(): void {
@@ -144,9 +144,9 @@ export class MemoryReplicatedLog implements ReplicatedLog {
   }
 
   append(batch: Buffer): PendingAppend {
-    if (this.refusal !== null) return { place: null, committed: Promise.reject(this.refusal) }
+    if (this.refusal !== null) return { position: null, committed: Promise.reject(this.refusal) }
     if (this.isLeader) return this.#cluster.append(batch)
-    return { place: null, committed: Promise.reject(new StratalogError('NOT_LEADER_OR_FOLLOWER')) }
+    return { position: null, committed: Promise.reject(new StratalogError('NOT_LEADER_OR_FOLLOWER')) }
   }
 
   async read(from: number, maxBytes: number): Promise<LogRead> {

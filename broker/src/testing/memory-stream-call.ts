@@ -117,7 +117,7 @@ export class MemoryStreamCall<In, Out> implements StreamCall<In, Out> {
   }
 
   /** Flushes all written messages to the client, and returns them. */
-  take(): Out[] {
+  flush(): Out[] {
     const taken = this.written.splice(0)
     for (const { message, bytes } of taken) {
       this.received.push(message)

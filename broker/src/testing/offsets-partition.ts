@@ -7,7 +7,7 @@ import type {
 } from '../coordinator/consumer-groups/group-types.ts'
 import { type TopicCatalog, topicsOf } from '../coordinator/consumer-groups/topic-catalog.ts'
 import type { ActiveCoordinator } from '../coordinator/group-host/active-coordinator.ts'
-import { CoordinatorPartition } from '../coordinator/group-host/coordinator-partition.ts'
+import { GroupCoordinatorPartition } from '../coordinator/group-host/group-coordinator-partition.ts'
 import { GroupRecordStore } from '../coordinator/group-host/group-record-store.ts'
 import { MemoryStore } from './disk/memory-store.ts'
 import { TEST_GROUPS } from './group-settings.ts'
@@ -22,7 +22,7 @@ export const CHECKPOINT_BYTES = 4096
 export interface Replica {
   readonly log: MemoryReplicatedLog
   readonly store: MemoryStore
-  readonly partition: CoordinatorPartition
+  readonly partition: GroupCoordinatorPartition
   readonly warnings: string[]
 }
 
@@ -43,8 +43,8 @@ export async function openReplica(
 ): Promise<Replica> {
   const { log = cluster.replica(brokerId), store = new MemoryStore(), checkpointBytesMin = 1e9, applyMs = 0 } = options
   const warnings: string[] = []
-  const tell = (_: object, message: string): number => warnings.push(message)
-  const partition = await CoordinatorPartition.open({
+  const recordWarning = (_: object, message: string): number => warnings.push(message)
+  const partition = await GroupCoordinatorPartition.open({
     topic: '__consumer_offsets',
     partition: 0,
     log,
@@ -59,26 +59,26 @@ export async function openReplica(
     onFatal: (error) => {
       throw error
     },
-    logger: { info: () => undefined, warn: tell, error: tell },
+    logger: { info: () => undefined, warn: recordWarning, error: recordWarning },
   })
   await settled()
   return { log, store, partition, warnings }
 }
 
 /** Returns the active coordinator or, if there is none, a stub that rejects every request with the reason. */
-export function active(partition: CoordinatorPartition): ActiveCoordinator {
+export function active(partition: GroupCoordinatorPartition): ActiveCoordinator {
   const found = partition.active
   if (!(found instanceof StratalogError)) return found
   const refuse = (): Promise<never> => Promise.reject(found)
   return { run: refuse, heartbeat: refuse } as unknown as ActiveCoordinator
 }
 
-export function requestOf(memberId: string, more: Partial<HeartbeatRequest> = {}): HeartbeatRequest {
+export function requestOf(memberId: string, overrides: Partial<HeartbeatRequest> = {}): HeartbeatRequest {
   const base = { groupId: 'g', memberId, memberEpoch: 0, instanceId: '', subscription: null, owned: null }
-  return { ...base, stalls: [], address: '', ...more }
+  return { ...base, stalls: [], address: '', ...overrides }
 }
 
-export function join(partition: CoordinatorPartition, groupId = 'g', memberId = 'm'): Promise<HeartbeatResponse> {
+export function join(partition: GroupCoordinatorPartition, groupId = 'g', memberId = 'm'): Promise<HeartbeatResponse> {
   const subscription = {
     topics: ['orders'],
     topicPattern: '',
@@ -93,12 +93,12 @@ export function join(partition: CoordinatorPartition, groupId = 'g', memberId = 
 }
 
 /** A heartbeat, and its result once it has one. */
-export class Waiting {
+export class PendingHeartbeat {
   outcome: HeartbeatResponse | string | null = null
   #isGone = false
   #onGone: () => void = () => undefined
 
-  constructor(partition: CoordinatorPartition, request: HeartbeatRequest, maxWaitMs = 60_000) {
+  constructor(partition: GroupCoordinatorPartition, request: HeartbeatRequest, maxWaitMs = 60_000) {
     const onGone = (listener: () => void): void => {
       this.#onGone = listener
       if (this.#isGone) listener()
@@ -132,7 +132,7 @@ export class Waiting {
 
 /** Commits an offset without group membership. */
 export function commit(
-  partition: CoordinatorPartition,
+  partition: GroupCoordinatorPartition,
   offset: number,
   groupId = 'h',
 ): Promise<readonly CommittedOffset[]> {
@@ -140,7 +140,7 @@ export function commit(
   return active(partition).run(groupId, (shard, nowMs) => shard.offsets.commit(groupId, null, offsets, nowMs))
 }
 
-export async function fetched(partition: CoordinatorPartition, groupId = 'h'): Promise<number[]> {
+export async function fetched(partition: GroupCoordinatorPartition, groupId = 'h'): Promise<number[]> {
   const offsets = await active(partition).run(groupId, (shard) => shard.offsets.fetch(groupId, null, null))
   return offsets.map(({ offset }) => offset)
 }
@@ -163,11 +163,11 @@ export async function rowsOf(store: MemoryStore): Promise<Map<string, string>> {
 export interface WaitingMember {
   readonly cluster: MemoryLogCluster
   readonly clock: ManualClock
-  readonly partition: CoordinatorPartition
+  readonly partition: GroupCoordinatorPartition
   readonly replica: Replica
   readonly request: HeartbeatRequest
   readonly memberEpoch: number
-  readonly waiting: Waiting
+  readonly waiting: PendingHeartbeat
 }
 
 /** Returns a leader with a member that owns all partitions and has a heartbeat waiting for a change. */
@@ -180,12 +180,12 @@ export async function withWaiting(maxWaitMs?: number): Promise<WaitingMember> {
   await settled()
   const { memberEpoch } = await join(partition)
   const request = requestOf('m', { memberEpoch, owned: new Map([[TOPIC_ID, [0, 1]]]) })
-  const waiting = new Waiting(partition, request, maxWaitMs)
+  const waiting = new PendingHeartbeat(partition, request, maxWaitMs)
   await settled()
   return { cluster, clock, partition, replica, request, memberEpoch, waiting }
 }
 
-export function silentMs(partition: CoordinatorPartition, memberId: string): Promise<number | undefined> {
+export function silentMs(partition: GroupCoordinatorPartition, memberId: string): Promise<number | undefined> {
   return active(partition).run('g', (shard, nowMs) => {
     const description = shard.describe('g', nowMs)
     if (description instanceof StratalogError) return description

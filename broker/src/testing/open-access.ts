@@ -6,14 +6,14 @@ import { AccessControl } from '../security/access-control.ts'
 export class TestAcls {
   readonly access: AccessControl
   /** Number of denials that were written to the audit log. */
-  refusalCount = 0
+  denialCount = 0
   #security = EMPTY_SECURITY
 
   constructor(mode: 'on' | 'off' = 'on') {
     this.access = new AccessControl({
       rights: { mode, superUsers: new Set(), allowsWithoutRules: false },
       image: () => ({ security: this.#security }),
-      audit: { write: () => this.refusalCount++ },
+      audit: { write: () => this.denialCount++ },
     })
   }
 
@@ -21,8 +21,8 @@ export class TestAcls {
   allow(operation: Acl['operation'], ...topics: string[]): void {
     const acls = topics.map((name, index): [string, Acl] => {
       const id = String(index).padStart(32, '0')
-      const who = { principal: 'User:*', host: '*', permission: 'allow' } as const
-      return [id, { id, resourceType: 'topic', pattern: 'literal', name, operation, ...who }]
+      const grant = { principal: 'User:*', host: '*', permission: 'allow' } as const
+      return [id, { id, resourceType: 'topic', pattern: 'literal', name, operation, ...grant }]
     })
     this.#security = { ...this.#security, acls: new Map(acls) }
   }

@@ -85,13 +85,13 @@ export class ReplicaSet {
   /** Called for each message that is about to arrive; false drops it. */
   onDeliver: ((message: Message<Buffer>) => boolean) | null = null
   readonly #options: ReplicaSetOptions
-  readonly #founders: readonly ReplicaId[]
+  readonly #initialVoters: readonly ReplicaId[]
   readonly #cuts = new Map<string, Cut>()
   #wire: Message<Buffer>[] = []
 
   private constructor(options: ReplicaSetOptions) {
     this.#options = options
-    this.#founders = options.brokerIds.map((brokerId) => ({ brokerId, generation: 0 }))
+    this.#initialVoters = options.brokerIds.map((brokerId) => ({ brokerId, generation: 0 }))
     this.random = seededRandom(options.seed ?? 1)
   }
 
@@ -175,7 +175,7 @@ export class ReplicaSet {
     await host.environment?.openFiles.close()
     await host.store.close()
     host.store = host.store.crash()
-    this.#gone(host)
+    this.#onHostDown(host)
   }
 
   /** Cuts a broker's power. @param loss what happens to unsynced data; null: only the process is killed. */
@@ -187,7 +187,7 @@ export class ReplicaSet {
     // Code of the crashed broker that is still running must not change the disk.
     fileSystem.stopAtOperation(0)
     host.partition = null
-    this.#gone(host)
+    this.#onHostDown(host)
   }
 
   /** Drops all messages between two brokers. */
@@ -204,7 +204,7 @@ export class ReplicaSet {
   /** Ends all cuts. */
   heal(): void {
     for (const { brokerIds, isNoticed } of this.#cuts.values()) {
-      if (isNoticed) this.#tellEachOther(brokerIds, (groups, other) => groups.peerUp(other))
+      if (isNoticed) this.#notifyBoth(brokerIds, (groups, other) => groups.peerUp(other))
     }
     this.#cuts.clear()
   }
@@ -265,20 +265,20 @@ export class ReplicaSet {
   /** Produces a batch on the leader and runs until it completes. */
   async produce(batch: Buffer, acks: Acks = 'all'): Promise<ProduceOutcome> {
     let outcome: ProduceOutcome | null = null
-    this.send(batch, (answer) => (outcome = answer), acks)
+    this.send(batch, (result) => (outcome = result), acks)
     await this.until(() => outcome !== null, 'a produce response')
     return outcome!
   }
 
   /** Runs until every open replica has everything that is committed. */
-  async level(): Promise<void> {
+  async runUntilCaughtUp(): Promise<void> {
     await this.elected()
-    const isLevel = (): boolean => {
+    const isCaughtUp = (): boolean => {
       const ends = this.partitions.map((partition) => partition.bounds())
       const end = Math.max(...ends.map(({ logEndOffset }) => logEndOffset))
       return this.leaderId !== null && ends.every((b) => b.logEndOffset === end && b.highWatermark === end)
     }
-    await this.until(isLevel, 'all replicas caught up')
+    await this.until(isCaughtUp, 'all replicas caught up')
   }
 
   /** Returns the concatenated segments of a broker's log. */
@@ -321,7 +321,7 @@ export class ReplicaSet {
       .join('; ')
   }
 
-  #gone(host: ReplicaHost): void {
+  #onHostDown(host: ReplicaHost): void {
     host.environment?.ticks.stop()
     host.environment?.flushedEnds.stop()
     host.environment = null
@@ -334,15 +334,15 @@ export class ReplicaSet {
     for (const cut of this.#cuts.values()) {
       if (cut.isNoticed || this.clock.monotonicMs() - cut.sinceMs < SILENCE_MS) continue
       cut.isNoticed = true
-      this.#tellEachOther(cut.brokerIds, (groups, other) => groups.peerLost(other))
+      this.#notifyBoth(cut.brokerIds, (groups, other) => groups.peerLost(other))
     }
   }
 
-  #tellEachOther([a, b]: readonly [number, number], tell: (groups: RaftGroupTable, other: number) => void): void {
+  #notifyBoth([a, b]: readonly [number, number], notify: (groups: RaftGroupTable, other: number) => void): void {
     const [first, second] = [this.host(a).environment, this.host(b).environment]
     if (first === null || second === null) return
-    tell(first.groups, b)
-    tell(second.groups, a)
+    notify(first.groups, b)
+    notify(second.groups, a)
   }
 
   #deliver(message: Message<Buffer>): void {
@@ -356,14 +356,14 @@ export class ReplicaSet {
   }
 
   #spec(host: ReplicaHost): PartitionSpec {
-    const isFounder = this.#options.brokerIds.includes(host.brokerId) && host.generation === 0
+    const isInitialVoter = this.#options.brokerIds.includes(host.brokerId) && host.generation === 0
     return {
       topic: 'orders',
       topicId: REPLICA_TOPIC_ID,
       topicIdBytes: Buffer.from(REPLICA_TOPIC_ID, 'hex'),
       partition: 0,
       generation: host.generation,
-      initialVoters: isFounder ? this.#founders : null,
+      initialVoters: isInitialVoter ? this.#initialVoters : null,
       config: quietConfig(this.#options.config),
       directory: REPLICA_DIRECTORY,
     }
@@ -388,11 +388,11 @@ export class ReplicaSet {
       ticks,
       flushedEnds: new FlushedEndRecorder(this.clock),
       meters: new RaftMeters(this.clock),
-      room: this.#options.room ?? AMPLE_DISK_SPACE,
+      diskSpace: this.#options.room ?? AMPLE_DISK_SPACE,
       transport: { send },
       random: this.random,
       catchUp: new TokenBucket(this.clock, this.#options.catchUpBytesPerSecond ?? 0),
-      onReplicaLost: (copy) => lost.push(copy),
+      onReplicaLost: (replica) => lost.push(replica),
       onLeadership: () => undefined,
       traffic: new BrokerTraffic(),
       internalTraffic: new BrokerTraffic(),

@@ -10,7 +10,7 @@ import { GrpcServer } from '../server/grpc/grpc-server.ts'
 import { kafkaHandlers } from '../server/kafka/kafka-handlers.ts'
 import { KafkaProtocol } from '../server/kafka/kafka-protocol.ts'
 import { ClientPort } from '../server/port/client-port.ts'
-import { Newcomers } from '../server/port/newcomers.ts'
+import { PreAuthConnections } from '../server/port/pre-auth-connections.ts'
 import type { ClientTls } from '../server/port/tls-handshakes.ts'
 import type { ClientSettings } from '../service/client-services.ts'
 import { BrokerCore } from './broker-core.ts'
@@ -26,7 +26,7 @@ export interface ServedCoreOptions {
    * Requires authentication, and limits the unauthenticated connections to this number. Null = authentication is not
    * required.
    */
-  readonly newcomersMax?: number | null
+  readonly unauthenticatedMax?: number | null
   readonly tls?: ClientTls | null
 }
 
@@ -44,7 +44,7 @@ const MIB = 1024 * 1024
 /** Starts the broker. It and its clients are closed when the test ends. */
 export async function startServedCore(
   t: TestContext,
-  { clients = {}, newcomersMax = null, tls = null }: ServedCoreOptions = {},
+  { clients = {}, unauthenticatedMax = null, tls = null }: ServedCoreOptions = {},
 ): Promise<ServedCore> {
   const clock = new ManualClock()
   const parts = { fileSystem: new FakeFileSystem(), store: new MemoryStore(), clock }
@@ -52,7 +52,7 @@ export async function startServedCore(
   const logger = createLogger({ level: 'silent', brokerId: 1 })
   const budgets = { produceUnansweredBytes: 16 * MIB, fetchOutstandingBytes: 16 * MIB }
   const port = new ClientPort({ connectionsMax: 100, ...budgets }, logger, tls)
-  if (newcomersMax !== null) port.requireLogins(new Newcomers(clock, newcomersMax))
+  if (unauthenticatedMax !== null) port.requireLogins(new PreAuthConnections(clock, unauthenticatedMax))
   const services = core.clients
   const onInvariantBroken = (error: Error): never => {
     throw error

@@ -42,7 +42,7 @@ class Writer {
   }
 
   /** Schedules a resend, because the batches in flight may never get a response. */
-  lostTouch(): void {
+  onLeaderChanged(): void {
     this.#resend = true
   }
 
@@ -57,9 +57,9 @@ class Writer {
       this.#inFlight--
       if (outcome.kind === 'error') {
         // Responses are ordered, so batches after a rejected one are out of order only because of it.
-        const isFollower = this.#resend
+        const followsRejection = this.#resend
         this.#resend = true
-        if (outcome.error.retriable || isFollower) return
+        if (outcome.error.retriable || followsRejection) return
         this.failures.push(`p${producerId}.${sequence}: ${outcome.error.code} ${outcome.error.message}`)
       } else if (!this.#resend) {
         if (sequence !== this.acknowledged.size)
@@ -97,7 +97,7 @@ export class SetWorkload {
     const { leaderId } = this.#set
     if (leaderId === null) return
     const leader = this.#set.at(leaderId)
-    if (leader !== this.#servedBy) for (const writer of this.#writers) writer.lostTouch()
+    if (leader !== this.#servedBy) for (const writer of this.#writers) writer.onLeaderChanged()
     this.#servedBy = leader
     for (const writer of this.#writers) {
       assert.deepEqual(writer.failures, [])

@@ -57,7 +57,7 @@ export async function startTestBroker(options: TestBrokerOptions = {}): Promise<
   })
   const topics = checkInitialTopics(options.topics ?? [])
   const dataDir = options.dataDir ?? (await mkdtemp(join(tmpdir(), 'stratalog-broker-')))
-  const removeFolder = async () => {
+  const removeDirectory = async () => {
     if (options.dataDir === undefined) await rm(dataDir, { recursive: true, force: true })
   }
   const clock = new ShiftedClock(options.dependencies?.clock ?? SYSTEM_CLOCK)
@@ -79,13 +79,13 @@ export async function startTestBroker(options: TestBrokerOptions = {}): Promise<
   try {
     broker = await start(0)
   } catch (error) {
-    await removeFolder()
+    await removeDirectory()
     throw error
   }
   const { port } = broker.address
   const close = async ({ timeoutMs }: { readonly timeoutMs?: number | undefined } = {}): Promise<void> => {
     await broker.stop(timeoutMs === undefined ? {} : { graceMs: timeoutMs })
-    await removeFolder()
+    await removeDirectory()
   }
   try {
     await broker.createTopics(topics)

@@ -53,18 +53,21 @@ export async function startTestCluster(options: TestClusterOptions = {}): Promis
     )
   }
   const ids = Array.from({ length: brokerCount }, (_, i) => i + 1)
-  const lines = new Lines(ids)
+  const links = new Links(ids)
   const peers = await Promise.all(ids.map(async (id) => ({ id, address: `127.0.0.1:${await freePort()}` })))
   const controllers = peers.slice(0, brokerCount < CONTROLLER_COUNT ? 1 : CONTROLLER_COUNT)
   const started = await Promise.allSettled(
     peers.map(({ id, address }) => {
-      const place = {
+      const brokerSettings = {
         'broker.id': id,
         'peer.listen': address,
         ...(racks === undefined ? {} : { 'broker.rack': racks[id - 1]! }),
         controllers: controllers.map((each) => `${each.id}@${each.address}`).join(','),
       }
-      return startTestBroker({ settings: { ...settings, ...place }, dependencies: { aroundNetwork: lines.around(id) } })
+      return startTestBroker({
+        settings: { ...settings, ...brokerSettings },
+        dependencies: { aroundNetwork: links.around(id) },
+      })
     }),
   )
   const brokers = started.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []))
@@ -81,8 +84,8 @@ export async function startTestCluster(options: TestClusterOptions = {}): Promis
   return {
     bootstrap: brokers.map(({ bootstrap }) => bootstrap).join(','),
     brokers,
-    cut: (brokerId, others = ids) => lines.cut(brokerId, others),
-    heal: () => lines.heal(),
+    cut: (brokerId, others = ids) => links.cut(brokerId, others),
+    heal: () => links.heal(),
     passTime: (ms) => {
       for (const broker of brokers) broker.passTime(ms)
     },
@@ -92,7 +95,7 @@ export async function startTestCluster(options: TestClusterOptions = {}): Promis
 }
 
 /** The links between the brokers. */
-class Lines {
+class Links {
   readonly #ids: readonly number[]
   /** The cut links, such as `1-2`. */
   readonly #cut = new Set<string>()
@@ -105,7 +108,7 @@ class Lines {
 
   around(id: number): (network: ConstructorParameters<typeof CutPeers>[0]) => CutPeers {
     return (network) => {
-      const cut = new CutPeers(network, (other) => this.#cut.has(lineOf(id, other)))
+      const cut = new CutPeers(network, (other) => this.#cut.has(linkOf(id, other)))
       this.#networks.set(id, cut)
       return cut
     }
@@ -119,7 +122,7 @@ class Lines {
         `cannot cut off unknown broker ${id}; the brokers are ${this.#ids.join(', ')}`,
       )
     }
-    for (const other of others) if (other !== brokerId) this.#cut.add(lineOf(brokerId, other))
+    for (const other of others) if (other !== brokerId) this.#cut.add(linkOf(brokerId, other))
     this.#update()
   }
 
@@ -133,7 +136,7 @@ class Lines {
   }
 }
 
-function lineOf(a: number, b: number): string {
+function linkOf(a: number, b: number): string {
   return `${Math.min(a, b)}-${Math.max(a, b)}`
 }
 

@@ -11,24 +11,24 @@ import { FakeFileSystem } from './disk/fake-file-system.ts'
 export const DIRECTORY = '/data/t-0'
 export const LOG_FILE: string = `${DIRECTORY}/00000000000000000000.log`
 
-export interface Bench {
+export interface LogFixture {
   fileSystem: FakeFileSystem
   readonly states: LogState['kind'][]
-  readonly damages: string[]
+  readonly corruptions: string[]
   nowMs: number
   /** Runs what the log scheduled. */
   runTimers(): void
   open(config?: Partial<LogConfig>, extra?: Partial<PartitionLogOptions>): Promise<PartitionLog>
 }
 
-export async function bench(): Promise<Bench> {
+export async function logFixture(): Promise<LogFixture> {
   const fileSystem = new FakeFileSystem()
   await fileSystem.makeDirectory('/data')
   let timers: (() => void)[] = []
-  const self: Bench = {
+  const self: LogFixture = {
     fileSystem,
     states: [],
-    damages: [],
+    corruptions: [],
     nowMs: 1_000,
     runTimers: () => {
       const due = timers
@@ -53,7 +53,7 @@ export async function bench(): Promise<Bench> {
         },
         listener: {
           onStateChange: (state) => self.states.push(state.kind),
-          onDamage: (error) => self.damages.push(error.reason),
+          onCorruption: (error) => self.corruptions.push(error.reason),
         },
         ...extra,
       }),

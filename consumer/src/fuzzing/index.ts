@@ -16,7 +16,7 @@ import { FakeFiles } from '../replay/test/fake-files.ts'
 import { splitOf } from '../replay/test/memory-source.ts'
 import { LogFolder } from '../test/replay/log-folder.ts'
 
-const FOLDER = '/out'
+const OUTPUT_DIR = '/out'
 
 function sampleManifest(): ReplayManifest {
   const hosts = [{ brokerId: 1, host: 'b1', port: 9400 }]
@@ -59,8 +59,8 @@ const checkpoints: FuzzTarget = {
   },
   parse: (input) => {
     const files = new FakeFiles()
-    files.put(`${FOLDER}/${CHECKPOINT_FILE}`, input)
-    return readCheckpoint(FOLDER, files)
+    files.put(`${OUTPUT_DIR}/${CHECKPOINT_FILE}`, input)
+    return readCheckpoint(OUTPUT_DIR, files)
   },
   isRefusal: (error) => isStratalogError(error, 'CHECKPOINT_DAMAGED'),
 }

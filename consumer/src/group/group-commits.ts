@@ -39,7 +39,7 @@ const OFFSET_FIELDS: OptionNames<OffsetToCommit> = {
 }
 
 export interface PartitionCommit extends OffsetToCommit {
-  readonly place: MemberPartition
+  readonly topicPartition: MemberPartition
 }
 
 /** The result for one offset. `error` is null if this offset, or a later one, is committed. */
@@ -50,7 +50,7 @@ export interface CommitOutcome {
 }
 
 /** Errors that mean the coordinator and this member disagree about its epoch. The next heartbeat resolves that. */
-const OUT_OF_STEP: ReadonlySet<ErrorName> = new Set([
+const STALE_EPOCH_ERRORS: ReadonlySet<ErrorName> = new Set([
   'FENCED_MEMBER_EPOCH',
   'STALE_MEMBER_EPOCH',
   'UNKNOWN_MEMBER_ID',
@@ -68,7 +68,7 @@ export function isUnknownTopic(error: StratalogError | null): boolean {
 
 /** Whether a rejected offset request can be retried: `heartbeat` = after a heartbeat; `final` = no. */
 export function retryKind(error: StratalogError): 'retry' | 'heartbeat' | 'final' {
-  if (OUT_OF_STEP.has(error.code)) return 'heartbeat'
+  if (STALE_EPOCH_ERRORS.has(error.code)) return 'heartbeat'
   return error.retriable || error.code === 'UNKNOWN_SERVER_ERROR' ? 'retry' : 'final'
 }
 
@@ -177,7 +177,7 @@ export class GroupCommits {
         this.#emit('commitFailed', { topic, partition, offset: commit.offset, error })
         continue
       }
-      const owner = this.#partitions.get(partitionKey(commit.place))
+      const owner = this.#partitions.get(partitionKey(commit.topicPartition))
       if (owner !== undefined) owner.committed = { offset, leaderEpoch }
       committed.push({ topic, partition, offset })
     }
@@ -185,7 +185,7 @@ export class GroupCommits {
   }
 
   #withInterruption(commit: PartitionCommit): PartitionCommit {
-    const interruption = this.#partitions.get(partitionKey(commit.place))?.interruption ?? null
+    const interruption = this.#partitions.get(partitionKey(commit.topicPartition))?.interruption ?? null
     return interruption === null ? commit : { ...commit, interruption }
   }
 
@@ -202,15 +202,15 @@ export class GroupCommits {
     let unknownTopicCount = 0
     for (let failureCount = 1; due.length > 0; failureCount++) {
       const sentEpoch = member.memberEpoch
-      const answers = await this.#sendOnce(due, sentEpoch, deadlineMs, transaction)
-      if (answers.some(({ error }) => isUnknownTopic(error))) unknownTopicCount++
+      const results = await this.#sendOnce(due, sentEpoch, deadlineMs, transaction)
+      if (results.some(({ error }) => isUnknownTopic(error))) unknownTopicCount++
       let needsHeartbeat = false
       due = due.filter((commit, index) => {
-        const { offset, error } = answers[index]!
+        const { offset, error } = results[index]!
         outcomes.set(commit, { commit, offset: offset ?? commit.offset, error })
         const isDeleted = isUnknownTopic(error) && unknownTopicCount >= UNKNOWN_TOPIC_ATTEMPTS_MAX
         const kind = error === null || isDeleted ? 'final' : retryKind(error)
-        const isDue = kind !== 'final' && member.isOwned(commit.place)
+        const isDue = kind !== 'final' && member.isOwned(commit.topicPartition)
         needsHeartbeat ||= isDue && kind === 'heartbeat'
         return isDue
       })
@@ -219,7 +219,7 @@ export class GroupCommits {
       if (needsHeartbeat && member.memberEpoch === sentEpoch) member.heartbeatNow()
       await delay(waitMs)
       // A partition that was lost meanwhile keeps its error.
-      due = due.filter(({ place }) => member.isOwned(place))
+      due = due.filter(({ topicPartition }) => member.isOwned(topicPartition))
     }
     return commits.map((commit) => outcomes.get(commit)!)
   }
@@ -235,9 +235,9 @@ export class GroupCommits {
     try {
       const timeoutMs = Math.max(1, Math.ceil(deadlineMs - performance.now()))
       const options = { timeoutMs, transaction }
-      const answers = await client.groups.commitOffsets(group, commits, { memberId, memberEpoch }, options)
-      if (answers.length === commits.length) return answers
-      const text = `the coordinator returned results for ${answers.length} of ${commits.length} partitions`
+      const results = await client.groups.commitOffsets(group, commits, { memberId, memberEpoch }, options)
+      if (results.length === commits.length) return results
+      const text = `the coordinator returned results for ${results.length} of ${commits.length} partitions`
       return fail(new StratalogError('UNKNOWN_SERVER_ERROR', text))
     } catch (error) {
       if (!isStratalogError(error)) throw error
@@ -246,8 +246,8 @@ export class GroupCommits {
   }
 }
 
-export function commitOf({ place }: GroupPartition, position: CommitPosition): PartitionCommit {
-  return { ...place, ...position, place }
+export function commitOf({ topicPartition }: GroupPartition, position: CommitPosition): PartitionCommit {
+  return { ...topicPartition, ...position, topicPartition }
 }
 
 /**
@@ -270,13 +270,13 @@ export function toCommit<K, V>(partition: GroupPartition, item: Committable<K, V
 }
 
 /** Converts an explicit offset from the application. Errors: INVALID_REQUEST; INVALID_CONFIG for an unknown field. */
-export function givenOffset({ place }: GroupPartition, offset: OffsetToCommit): PartitionCommit {
+export function givenOffset({ topicPartition }: GroupPartition, offset: OffsetToCommit): PartitionCommit {
   checkOptions('an offset to commit', offset, OFFSET_FIELDS)
   if (!Number.isSafeInteger(offset.offset) || offset.offset < 0) {
     const name = `${offset.topic}-${offset.partition}`
     throw invalid(`offset of ${name} is ${offset.offset}; it must be an integer of 0..2^53-1`)
   }
-  return { ...offset, topicId: place.topicId, place }
+  return { ...offset, topicId: topicPartition.topicId, topicPartition }
 }
 
 function processedOf(partition: GroupPartition): PartitionCommit[] {

@@ -9,7 +9,7 @@
  */
 import type { CommittedOffset } from '@stratalog/client'
 import type { TopicPartition } from '@stratalog/proto'
-import { ChangeSignal, Milestone } from '../change-signal.ts'
+import { ChangeSignal, Latch } from '../change-signal.ts'
 import { createTracker } from '../delivery-tracking.ts'
 import type { PartitionState } from '../partition-state.ts'
 import type { SubscriptionState } from '../subscription-state.ts'
@@ -19,7 +19,7 @@ import type { CommitPosition, OffsetRange, OffsetTracker } from './offset-tracke
 type Interruption = NonNullable<CommittedOffset['interruption']>
 
 export class GroupPartition {
-  readonly place: MemberPartition
+  readonly topicPartition: MemberPartition
   readonly key: string
   /** null until its first offset is known. */
   state: PartitionState | null = null
@@ -37,21 +37,21 @@ export class GroupPartition {
   /** Whether `onAssigned` has returned, so that records may be delivered. */
   isReady = false
   /** Completes when `onAssigned` has returned, or will not be called. */
-  readonly started: Milestone = new Milestone()
+  readonly started: Latch = new Latch()
   readonly #leaving = new AbortController()
   readonly #lost = new AbortController()
   readonly #settled = new ChangeSignal()
   readonly #onSettled: ((partition: GroupPartition) => void) | undefined
 
   /** @param onSettled called when a record is no longer being processed. */
-  constructor(place: MemberPartition, onSettled?: (partition: GroupPartition) => void) {
-    this.place = place
+  constructor(topicPartition: MemberPartition, onSettled?: (partition: GroupPartition) => void) {
+    this.topicPartition = topicPartition
     this.#onSettled = onSettled
-    this.key = partitionKey(place)
+    this.key = partitionKey(topicPartition)
   }
 
   get name(): TopicPartition {
-    const { topic, partition } = this.place
+    const { topic, partition } = this.topicPartition
     return { topic, partition }
   }
 

@@ -4,7 +4,7 @@
  */
 
 import { StratalogError } from '@stratalog/client'
-import { Milestone } from '../change-signal.ts'
+import { Latch } from '../change-signal.ts'
 import { type Item, trackDelivery } from '../delivery-tracking.ts'
 import type { PartitionState } from '../partition-state.ts'
 import { type GroupCommits, INTERVAL_COMMIT_TIMEOUT_MS } from './group-commits.ts'
@@ -23,10 +23,10 @@ export class GroupSession<K, V> {
   readonly member: MemberDriver
   readonly handover: PartitionHandover
   readonly stalledHandlers: StalledHandlerDetector
-  readonly joined: Milestone = new Milestone()
-  readonly left: Milestone = new Milestone()
+  readonly joined: Latch = new Latch()
+  readonly left: Latch = new Latch()
   readonly #context: GroupContext
-  readonly #ending = new AbortController()
+  readonly #abortController = new AbortController()
   /**
    * The trackers of lost partitions with a record that is still being processed. The member rejoins when none is left.
    */
@@ -61,7 +61,7 @@ export class GroupSession<K, V> {
 
   /** Aborted when the member has left, or has failed. */
   get ended(): AbortSignal {
-    return this.#ending.signal
+    return this.#abortController.signal
   }
 
   /** Whether the application is processing any record. */
@@ -108,7 +108,7 @@ export class GroupSession<K, V> {
 
   stop(): void {
     if (this.ended.aborted) return
-    this.#ending.abort()
+    this.#abortController.abort()
     this.handover.stop()
     this.stalledHandlers.stop()
     this.member.stop()
@@ -198,7 +198,7 @@ export class GroupSession<K, V> {
     const text = `a handler has been at offset ${offset} of ${name.topic}-${name.partition} for ${maxProcessingTimeMs} ms`
     const hint = 'Find out what the handler waits for, or raise maxProcessingTimeMs.'
     const reason = new StratalogError('STALLED', text, { ...name, hint })
-    const places = partitions.map(({ place }) => place)
-    this.member.dispatch((membership, nowMs) => membership.leaveWhileStalled(places, reason, nowMs))
+    const topicPartitions = partitions.map(({ topicPartition }) => topicPartition)
+    this.member.dispatch((membership, nowMs) => membership.leaveWhileStalled(topicPartitions, reason, nowMs))
   }
 }

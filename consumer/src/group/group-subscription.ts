@@ -146,20 +146,20 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
    * @param options the signal also ends the partitions' iterations.
    */
   async *partitions(options: IterationOptions = {}): AsyncGenerator<PartitionStream<K, V>, void, undefined> {
-    const given = new WeakSet<PartitionState>()
+    const yielded = new WeakSet<PartitionState>()
     const { assigned } = this.#session.handover
     const stopListening = onAbort(options.signal, () => assigned.notify())
     try {
       while (!this.closed) {
         throwIfAborted(options.signal)
-        const next = this.core.partitions.find((state) => !given.has(state) && !state.halted)
+        const next = this.core.partitions.find((state) => !yielded.has(state) && !state.halted)
         if (next === undefined) {
           this.#partitionWaiterCount++
           await assigned.wait()
           this.#partitionWaiterCount--
           continue
         }
-        given.add(next)
+        yielded.add(next)
         yield new PartitionStream(this.delivery, this.delivery.cursor(next), options, () => this.#observer)
       }
       if (this.#failure !== null) throw this.#failure
@@ -219,7 +219,7 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
       throw new StratalogError('PARTITION_NOT_OWNED', undefined, { topic, partition: number })
     })
     // If a partition has several offsets, the last one wins.
-    const latest = new Map(wanted.map((commit) => [commit.place, commit]))
+    const latest = new Map(wanted.map((commit) => [commit.topicPartition, commit]))
     throwFirst(await commits.commit(() => [...latest.values()], requestTimeoutMs))
   }
 
@@ -244,9 +244,10 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
   /**
    * Returns the last known committed offset; null = none. Errors: INVALID_REQUEST for a partition that is not assigned.
    */
-  committed(place: TopicPartition): number | null {
-    const partition = this.#session.handover.find(place)
-    if (partition === null) throw invalid(`partition ${place.partition} of topic ${place.topic} is not assigned`)
+  committed(topicPartition: TopicPartition): number | null {
+    const partition = this.#session.handover.find(topicPartition)
+    if (partition === null)
+      throw invalid(`partition ${topicPartition.partition} of topic ${topicPartition.topic} is not assigned`)
     return partition.committed?.offset ?? null
   }
 
@@ -301,8 +302,8 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
 
   #handle(handler: RecordHandler<K, V>, record: ConsumerRecord<K, V>, context: HandlerContext): void | Promise<void> {
     const { handover } = this.#session
-    const isOver = (): boolean => handover.find(record)?.tracker?.find(record.offset)?.state !== 'processing'
-    return callWithin(this, isOver, () => handler(record, context))
+    const isFinished = (): boolean => handover.find(record)?.tracker?.find(record.offset)?.state !== 'processing'
+    return callWithin(this, isFinished, () => handler(record, context))
   }
 
   #close(error: StratalogError | null): Promise<void> {

@@ -7,7 +7,7 @@
 import { randomUUID } from 'node:crypto'
 import { afterReading, type Client, ClosingTime, isStratalogError, StratalogError } from '@stratalog/client'
 import { fromErrorDetail, GroupsService, type stratalog } from '@stratalog/proto'
-import type { Heartbeat, HeartbeatAnswer, MemberEffect, MemberPartition } from './member-effects.ts'
+import type { Heartbeat, HeartbeatResponse, MemberEffect, MemberPartition } from './member-effects.ts'
 import { Membership } from './membership.ts'
 import type { ResolvedSubscribeOptions } from './subscribe-options.ts'
 
@@ -18,7 +18,7 @@ const HEARTBEAT_TIMEOUT_MIN_MS = 10_000
  * Fraction of the timeout for which the coordinator may hold a heartbeat. The rest is for the coordinator lookup and
  * the network.
  */
-const HOLD_SHARE = 0.5
+const HOLD_FRACTION = 0.5
 
 export class MemberDriver {
   readonly client: Client
@@ -101,7 +101,7 @@ export class MemberDriver {
     }
     const joining = this.#membership.isMember ? null : this.#inFlight
     this.#closing = new ClosingTime(timeoutMs, {
-      silentMs: () => this.#unansweredMs(),
+      silentMs: () => this.#unresponsiveMs(),
       onOver: () => this.#onCloseTimeout(),
     })
     this.dispatch((membership, nowMs) => membership.close(nowMs, Number.POSITIVE_INFINITY))
@@ -118,7 +118,7 @@ export class MemberDriver {
   }
 
   /** Time since the coordinator stopped responding, in ms; 0 while it responds. */
-  #unansweredMs(): number {
+  #unresponsiveMs(): number {
     const coordinator = this.client.groups.peekCoordinator(this.group)
     const silentMs = coordinator === null ? 0 : this.client.silentMs(coordinator)
     return Math.max(silentMs, this.#failingSinceMs === null ? 0 : performance.now() - this.#failingSinceMs)
@@ -136,7 +136,7 @@ export class MemberDriver {
       client.notices.report({ code: 'OFFSETS_NOT_COMMITTED', message: text, hint, details })
     }
     const reason = new StratalogError('REQUEST_TIMED_OUT', text, { hint, cause: lastError ?? undefined })
-    this.dispatch((membership, nowMs) => membership.abandonRest(reason, nowMs))
+    this.dispatch((membership, nowMs) => membership.abandonRemaining(reason, nowMs))
   }
 
   #schedule(): void {
@@ -157,10 +157,10 @@ export class MemberDriver {
     const inFlight = new AbortController()
     this.#inFlight = inFlight
     void this.#call(heartbeat, inFlight.signal).then(
-      (answer) => {
+      (response) => {
         this.lastError = null
         this.#failingSinceMs = null
-        this.dispatch((membership, nowMs) => membership.answered(heartbeat.id, answer, nowMs))
+        this.dispatch((membership, nowMs) => membership.onHeartbeatResponse(heartbeat.id, response, nowMs))
       },
       (error: unknown) => {
         if (!isStratalogError(error)) throw error
@@ -170,7 +170,7 @@ export class MemberDriver {
     )
   }
 
-  async #call(heartbeat: Heartbeat, signal: AbortSignal): Promise<HeartbeatAnswer> {
+  async #call(heartbeat: Heartbeat, signal: AbortSignal): Promise<HeartbeatResponse> {
     const { client, group, memberId } = this
     const { instanceId, sessionTimeoutMs } = this.#options
     const isLeave = heartbeat.memberEpoch < 0
@@ -183,7 +183,7 @@ export class MemberDriver {
       ...(heartbeat.isFull ? { subscription: subscriptionOf(this.#options, client.options.clientId) } : {}),
       ...(heartbeat.owned === null ? {} : { owned: { partitions: byTopic(heartbeat.owned) } }),
       stalls: isLeave ? [] : this.#stalls(),
-      maxWaitMs: isLeave ? 0 : Math.floor(timeoutMs * HOLD_SHARE),
+      maxWaitMs: isLeave ? 0 : Math.floor(timeoutMs * HOLD_FRACTION),
     }
     const response = await client.groups.call(group, GroupsService.heartbeat, request, {
       signal,

@@ -21,7 +21,7 @@ export interface Heartbeat {
   readonly owned: readonly MemberPartition[] | null
 }
 
-export interface HeartbeatAnswer {
+export interface HeartbeatResponse {
   readonly memberEpoch: number
   /** 0 = unchanged. */
   readonly heartbeatIntervalMs: number

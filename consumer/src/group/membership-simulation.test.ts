@@ -9,7 +9,7 @@ import assert from 'node:assert/strict'
 import { it } from 'node:test'
 import { StratalogError } from '@stratalog/client'
 import { fixedSeeds } from '@stratalog/test-support'
-import type { Heartbeat, HeartbeatAnswer, MemberEffect, MemberPartition } from './member-effects.ts'
+import type { Heartbeat, HeartbeatResponse, MemberEffect, MemberPartition } from './member-effects.ts'
 import { Membership } from './membership.ts'
 
 const SEEDS = 100
@@ -46,7 +46,7 @@ class ModelCoordinator {
   readonly members = new Map<string, ModelMember>()
   #epoch = 0
 
-  beat(id: string, heartbeat: Heartbeat, nowMs: number): HeartbeatAnswer | StratalogError {
+  beat(id: string, heartbeat: Heartbeat, nowMs: number): HeartbeatResponse | StratalogError {
     const { memberEpoch, owned } = heartbeat
     const known = this.members.get(id)
     if (memberEpoch < 0) {
@@ -266,7 +266,7 @@ class Simulation {
       if (isLost()) this.#later(fail)
       else if (answer instanceof StratalogError) {
         this.#later(() => member.apply(member.core.failed(heartbeat.id, answer, this.#nowMs)))
-      } else this.#later(() => member.apply(member.core.answered(heartbeat.id, answer, this.#nowMs)))
+      } else this.#later(() => member.apply(member.core.onHeartbeatResponse(heartbeat.id, answer, this.#nowMs)))
     })
   }
 

@@ -37,7 +37,7 @@ class Driven {
   answer(memberEpoch: number, partitions: readonly number[] | null, heartbeatIntervalMs = 3_000): string[] {
     const assignment = partitions === null ? null : partitions.map(place)
     return this.see(
-      this.member.answered(this.heartbeat!.id, { memberEpoch, heartbeatIntervalMs, assignment }, this.nowMs),
+      this.member.onHeartbeatResponse(this.heartbeat!.id, { memberEpoch, heartbeatIntervalMs, assignment }, this.nowMs),
     )
   }
 
@@ -84,7 +84,7 @@ describe('a member of a group', () => {
     assert.deepEqual(driven.see(driven.member.onClockGap(driven.nowMs)), ['suspend', 'send 3 owned 0,1'])
     assert.deepEqual(driven.see(driven.member.onClockGap(driven.nowMs)), ['send 3 owned 0,1'])
     const stale = { memberEpoch: 3, heartbeatIntervalMs: 3_000, assignment: null }
-    assert.deepEqual(driven.see(driven.member.answered(before.id, stale, driven.nowMs)), [])
+    assert.deepEqual(driven.see(driven.member.onHeartbeatResponse(before.id, stale, driven.nowMs)), [])
     assert.deepEqual(driven.fail('NETWORK_EXCEPTION'), [])
     driven.next()
     assert.deepEqual(driven.answer(4, [1]), ['revoke 0', 'resume', 'send 4 owned 0,1'])
@@ -156,7 +156,7 @@ describe('a member of a group', () => {
     // What it said of its partitions may never have arrived: it is said again.
     assert.deepEqual(driven.see(driven.member.heartbeatNow(driven.nowMs)), ['send 3 owned 0,1'])
     const late = { memberEpoch: 7, heartbeatIntervalMs: 0, assignment: [] }
-    assert.deepEqual(driven.see(driven.member.answered(id, late, driven.nowMs)), [])
+    assert.deepEqual(driven.see(driven.member.onHeartbeatResponse(id, late, driven.nowMs)), [])
     assert.equal(driven.member.memberEpoch, 3)
   })
 

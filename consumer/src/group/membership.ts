@@ -16,7 +16,7 @@
  */
 import { backoffDelayMs, RETRY_BACKOFF } from '@stratalog/client'
 import { type ErrorName, invariant, StratalogError } from '@stratalog/proto'
-import { type HeartbeatAnswer, type MemberEffect, type MemberPartition, partitionKey } from './member-effects.ts'
+import { type HeartbeatResponse, type MemberEffect, type MemberPartition, partitionKey } from './member-effects.ts'
 
 export interface MembershipSettings {
   /**
@@ -43,7 +43,7 @@ interface OwnedPartition {
 const HEARTBEAT_INTERVAL_MS = 3_000
 const HEARTBEAT_INTERVAL_MIN_MS = 10
 /** Fraction of the rebalance timeout that a revocation may take. The rest is for the heartbeat that reports it. */
-const REVOCATION_SHARE = 0.8
+const REVOCATION_FRACTION = 0.8
 /** How long to wait, beyond the session timeout, for the previous static member to be released. */
 const RELEASE_SLACK_MS = 5_000
 
@@ -144,7 +144,7 @@ export class Membership {
     return this.#settle(nowMs)
   }
 
-  answered(id: number, answer: HeartbeatAnswer, nowMs: number): MemberEffect[] {
+  onHeartbeatResponse(id: number, response: HeartbeatResponse, nowMs: number): MemberEffect[] {
     if (id !== this.#inFlightId) return []
     this.#inFlightId = null
     if (this.#stage === 'leaving') return this.#afterLeaving(nowMs)
@@ -153,22 +153,22 @@ export class Membership {
     this.#isFullDue = false
     if (id === this.#ownedReportId) this.#isOwnedReported = true
     // The coordinator acknowledges owned partitions only for the epoch in which they were reported.
-    if (answer.memberEpoch !== this.#memberEpoch) this.#ownedChanged()
-    this.#memberEpoch = answer.memberEpoch
-    if (answer.heartbeatIntervalMs > 0) {
-      this.#intervalMs = Math.max(HEARTBEAT_INTERVAL_MIN_MS, answer.heartbeatIntervalMs)
+    if (response.memberEpoch !== this.#memberEpoch) this.#ownedChanged()
+    this.#memberEpoch = response.memberEpoch
+    if (response.heartbeatIntervalMs > 0) {
+      this.#intervalMs = Math.max(HEARTBEAT_INTERVAL_MIN_MS, response.heartbeatIntervalMs)
     }
     // Measured from send to send, because a response may take the whole interval. An assignment is acknowledged
     // immediately.
-    this.#heartbeatDueMs = answer.assignment === null ? Math.max(nowMs, this.#sentMs + this.#intervalMs) : nowMs
+    this.#heartbeatDueMs = response.assignment === null ? Math.max(nowMs, this.#sentMs + this.#intervalMs) : nowMs
     if (this.#stage === 'joining') {
       this.#stage = 'in'
       this.#effects.push({ kind: 'joined' })
     } else {
       this.#fenceCount = 0
     }
-    if (answer.assignment !== null) {
-      this.#target = new Map(answer.assignment.map((partition) => [partitionKey(partition), partition]))
+    if (response.assignment !== null) {
+      this.#target = new Map(response.assignment.map((partition) => [partitionKey(partition), partition]))
       if (this.#goal === 'member') this.#reconcile(nowMs)
     }
     this.#resume()
@@ -236,7 +236,7 @@ export class Membership {
       owned.filter((entry) => entry !== undefined),
       reason,
     )
-    this.#revoke([...this.#owned.values()], nowMs + this.#settings.rebalanceTimeoutMs * REVOCATION_SHARE)
+    this.#revoke([...this.#owned.values()], nowMs + this.#settings.rebalanceTimeoutMs * REVOCATION_FRACTION)
     return this.#settle(nowMs)
   }
 
@@ -259,7 +259,7 @@ export class Membership {
   }
 
   /** Handles the timeout of `close`: the remaining partitions are lost, and the member leaves. */
-  abandonRest(reason: StratalogError, nowMs: number): MemberEffect[] {
+  abandonRemaining(reason: StratalogError, nowMs: number): MemberEffect[] {
     this.#goal = 'end'
     this.#lose([...this.#owned.values()], reason)
     return this.#settle(nowMs)
@@ -286,7 +286,7 @@ export class Membership {
 
   #reconcile(nowMs: number): void {
     const unwanted = [...this.#owned].filter(([key]) => !this.#target.has(key)).map(([, owned]) => owned)
-    this.#revoke(unwanted, nowMs + this.#settings.rebalanceTimeoutMs * REVOCATION_SHARE)
+    this.#revoke(unwanted, nowMs + this.#settings.rebalanceTimeoutMs * REVOCATION_FRACTION)
     const wanted = [...this.#target].filter(([key]) => !this.#owned.has(key)).map(([, partition]) => partition)
     if (wanted.length === 0) return
     for (const partition of wanted) this.#own(partition)

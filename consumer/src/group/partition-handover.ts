@@ -8,7 +8,7 @@
  */
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
 import { messageOf, type TopicPartition } from '@stratalog/proto'
-import { ChangeSignal, Milestone } from '../change-signal.ts'
+import { ChangeSignal, Latch } from '../change-signal.ts'
 import type { Fetcher } from '../fetcher.ts'
 import type { OutOfRangePolicy } from '../options.ts'
 import type { PartitionState } from '../partition-state.ts'
@@ -54,7 +54,7 @@ export class PartitionHandover {
   readonly #byState = new Map<PartitionState, GroupPartition>()
   readonly #leavingListeners = new Set<(partition: GroupPartition) => void>()
   #finished: MemberPartition[] = []
-  #suspension: Milestone | null = null
+  #suspension: Latch | null = null
   /** Hooks run one after another, however long one takes. */
   #lastHook: Promise<void> = Promise.resolve()
 
@@ -82,7 +82,8 @@ export class PartitionHandover {
   /** Returns null if the member does not own the partition. */
   find({ topic, partition }: TopicPartition): GroupPartition | null {
     // Take the last match, because the old partition of a re-created topic may still be leaving.
-    const isNamed = ({ place }: GroupPartition): boolean => place.topic === topic && place.partition === partition
+    const isNamed = ({ topicPartition }: GroupPartition): boolean =>
+      topicPartition.topic === topic && topicPartition.partition === partition
     return [...this.#partitions.values()].findLast(isNamed) ?? null
   }
 
@@ -103,7 +104,7 @@ export class PartitionHandover {
 
   /** Delivers nothing until `resume`, because the group may have removed this member. */
   suspend(): void {
-    this.#suspension = new Milestone()
+    this.#suspension = new Latch()
     for (const { state } of this.#partitions.values()) if (state !== null) this.#context.core.halt(state)
   }
 
@@ -117,8 +118,8 @@ export class PartitionHandover {
     this.commits.stop()
   }
 
-  assign(places: readonly MemberPartition[]): void {
-    const partitions = places.map((place) => new GroupPartition(place, this.#onSettled))
+  assign(topicPartitions: readonly MemberPartition[]): void {
+    const partitions = topicPartitions.map((topicPartition) => new GroupPartition(topicPartition, this.#onSettled))
     for (const partition of partitions) this.#partitions.set(partition.key, partition)
     const starting = this.starts.locate(partitions, (located) => this.#start(located), this.#ended)
     starting.catch((error: unknown) => {
@@ -127,20 +128,20 @@ export class PartitionHandover {
     })
   }
 
-  revoke(places: readonly MemberPartition[]): void {
-    for (const partition of this.#present(places)) void this.#finish(partition)
+  revoke(topicPartitions: readonly MemberPartition[]): void {
+    for (const partition of this.#owned(topicPartitions)) void this.#finish(partition)
   }
 
-  async commit(places: readonly MemberPartition[]): Promise<void> {
+  async commit(topicPartitions: readonly MemberPartition[]): Promise<void> {
     if (this.#context.options.autoCommit) {
-      await this.commits.commitProcessed(this.#present(places), LAST_COMMIT_TIMEOUT_MS)
+      await this.commits.commitProcessed(this.#owned(topicPartitions), LAST_COMMIT_TIMEOUT_MS)
     }
-    this.#member.dispatch((membership, nowMs) => membership.committed(places, nowMs))
+    this.#member.dispatch((membership, nowMs) => membership.committed(topicPartitions, nowMs))
   }
 
-  async release(places: readonly MemberPartition[]): Promise<void> {
+  async release(topicPartitions: readonly MemberPartition[]): Promise<void> {
     const { options, emit } = this.#context
-    const partitions = this.#present(places)
+    const partitions = this.#owned(topicPartitions)
     const names = partitions.filter(({ isAnnounced }) => isAnnounced).map(({ name }) => name)
     if (names.length > 0) await this.#tryHook('onRevoked', async () => options.hooks.onRevoked?.(names))
     // Exclude partitions that were lost while the hook ran.
@@ -149,15 +150,15 @@ export class PartitionHandover {
     if (names.length > 0) emit('revoked', names)
     this.#member.dispatch((membership, nowMs) =>
       membership.released(
-        released.map(({ place }) => place),
+        released.map(({ topicPartition }) => topicPartition),
         nowMs,
       ),
     )
   }
 
-  lose(places: readonly MemberPartition[], reason: StratalogError): void {
+  lose(topicPartitions: readonly MemberPartition[], reason: StratalogError): void {
     const { client, options, emit } = this.#context
-    const partitions = this.#present(places)
+    const partitions = this.#owned(topicPartitions)
     for (const partition of partitions) {
       partition.lose()
       this.#leave(partition)
@@ -167,12 +168,12 @@ export class PartitionHandover {
     client.options.logger.warn({ group, memberId, partitions: partitions.map(({ name }) => name) }, reason.message)
     const names = partitions.filter(({ isAnnounced }) => isAnnounced).map(({ name }) => name)
     if (names.length === 0) return
-    const telling = this.#tryHook('onLost', async () => options.hooks.onLost?.(names, reason))
-    void telling.then(() => emit('lost', { partitions: names, reason }))
+    const onLostCall = this.#tryHook('onLost', async () => options.hooks.onLost?.(names, reason))
+    void onLostCall.then(() => emit('lost', { partitions: names, reason }))
   }
 
-  #present(places: readonly MemberPartition[]): GroupPartition[] {
-    return places.flatMap((place) => this.#partitions.get(partitionKey(place)) ?? [])
+  #owned(topicPartitions: readonly MemberPartition[]): GroupPartition[] {
+    return topicPartitions.flatMap((topicPartition) => this.#partitions.get(partitionKey(topicPartition)) ?? [])
   }
 
   #endSuspension(): void {
@@ -195,7 +196,7 @@ export class PartitionHandover {
       const isSymbolic = planned?.isSymbolic
       const bounds = planned?.bounds ?? { logStartOffset: 0, highWatermark: offset, visibleEnd: offset }
       const state = core.add({
-        ...partition.place,
+        ...partition.topicPartition,
         offset,
         endOffset: null,
         bounds,
@@ -258,11 +259,11 @@ export class PartitionHandover {
       if (start !== null) await this.commits.commit(() => [commitOf(partition, start)], LAST_COMMIT_TIMEOUT_MS)
     }
     // Batch the partitions that finish in one event loop turn, so that one commit covers them all.
-    if (this.#finished.push(partition.place) > 1) return
+    if (this.#finished.push(partition.topicPartition) > 1) return
     queueMicrotask(() => {
-      const places = this.#finished
+      const topicPartitions = this.#finished
       this.#finished = []
-      this.#member.dispatch((membership, nowMs) => membership.finished(places, nowMs))
+      this.#member.dispatch((membership, nowMs) => membership.finished(topicPartitions, nowMs))
     })
   }
 

@@ -13,7 +13,7 @@ import type { ResolvedSubscribeOptions } from './subscribe-options.ts'
 /** Records in processing for this long are reported to the coordinator, even if `maxProcessingTimeMs` is higher. */
 const REPORT_AFTER_MS = 5_000
 /** After a pause of this fraction of the session timeout, the process must verify that it is still a member. */
-const CLOCK_GAP_SHARE = 0.5
+const CLOCK_GAP_FRACTION = 0.5
 
 export type StalledEntry = readonly [GroupPartition, DeliveredEntry]
 
@@ -61,13 +61,13 @@ export class StalledHandlerDetector {
   stalls(): stratalog.v1.MemberStall.$Properties[] {
     const reportAfterMs = Math.min(REPORT_AFTER_MS, this.#options.maxProcessingTimeMs)
     const stalls: stratalog.v1.MemberStall.$Properties[] = []
-    for (const { place, tracker } of this.#partitions()) {
+    for (const { topicPartition, tracker } of this.#partitions()) {
       let oldest: DeliveredEntry | null = null
       for (const entry of tracker?.processing ?? []) {
         if (oldest === null || this.ageMs(entry) > this.ageMs(oldest)) oldest = entry
       }
       if (oldest === null || this.ageMs(oldest) < reportAfterMs) continue
-      stalls.push({ ...place, offset: oldest.offset, forMs: Math.round(this.ageMs(oldest)) })
+      stalls.push({ ...topicPartition, offset: oldest.offset, forMs: Math.round(this.ageMs(oldest)) })
     }
     return stalls
   }
@@ -75,7 +75,7 @@ export class StalledHandlerDetector {
   #tick(): void {
     const nowMs = performance.now()
     const { maxProcessingTimeMs, sessionTimeoutMs } = this.#options
-    if (nowMs - this.#lastTickMs >= this.#tickMs + sessionTimeoutMs * CLOCK_GAP_SHARE) this.#onClockGap()
+    if (nowMs - this.#lastTickMs >= this.#tickMs + sessionTimeoutMs * CLOCK_GAP_FRACTION) this.#onClockGap()
     this.nowMs += Math.min(nowMs - this.#lastTickMs, this.#tickMs * 2)
     this.#lastTickMs = nowMs
     const stalled: StalledEntry[] = []

@@ -70,14 +70,14 @@ class LatestEnds {
     const deadlineMs = performance.now() + Math.min(timeoutMs, LEADERS_TIMEOUT_MS)
     let due = wanted.flatMap((topic) => topic.partitions.map(({ partition }) => ({ topic, partition })))
     for (let failureCount = 1; due.length > 0; failureCount++) {
-      due = await this.#ask(client, due, Math.max(1, deadlineMs - performance.now()), signal)
+      due = await this.#queryLeaders(client, due, Math.max(1, deadlineMs - performance.now()), signal)
       const waitMs = backoffDelayMs(failureCount, RETRY_BACKOFF, Math.random)
       if (due.length === 0 || performance.now() + waitMs >= deadlineMs) return
       await delay(waitMs, signal)
     }
   }
 
-  async #ask(
+  async #queryLeaders(
     client: Client,
     due: readonly LeaderQuery[],
     timeoutMs: number,
@@ -85,11 +85,11 @@ class LatestEnds {
   ): Promise<LeaderQuery[]> {
     const queries = due.map(({ topic, partition }) => ({ topic: topic.name, partition, position: 'latest' as const }))
     try {
-      const answers = await client.admin.listOffsets(queries, { signal, timeoutMs: Math.ceil(timeoutMs) })
+      const results = await client.admin.listOffsets(queries, { signal, timeoutMs: Math.ceil(timeoutMs) })
       return due.filter(({ topic, partition }, index) => {
-        const answer = answers[index]
-        if (answer === undefined || answer.error !== null) return answer?.error?.retriable === true
-        this.#topics.get(topic.topicId.toString('hex'))?.ends.set(partition, answer.visibleEnd)
+        const result = results[index]
+        if (result === undefined || result.error !== null) return result?.error?.retriable === true
+        this.#topics.get(topic.topicId.toString('hex'))?.ends.set(partition, result.visibleEnd)
         return false
       })
     } catch (error) {
@@ -107,11 +107,11 @@ export class StartOffsets {
   /** null unless the subscription begins at `latest`. */
   #ends: LatestEnds | null = null
 
-  constructor(member: MemberDriver, what: ResolvedSubscribeOptions, policy: OutOfRangePolicy) {
+  constructor(member: MemberDriver, options: ResolvedSubscribeOptions, policy: OutOfRangePolicy) {
     this.#member = member
-    this.#from = what.from
+    this.#from = options.from
     // With a pattern any topic may be assigned.
-    this.#topics = what.topicPattern === '' ? what.topics : []
+    this.#topics = options.topicPattern === '' ? options.topics : []
     this.#policy = policy
   }
 
@@ -136,26 +136,26 @@ export class StartOffsets {
     for (let failureCount = 1; ; failureCount++) {
       due = due.filter(({ leaving }) => !leaving.aborted)
       if (due.length === 0 || signal.aborted) return
-      const again: GroupPartition[] = []
+      const retries: GroupPartition[] = []
       let located: LocatedPartition[] = []
       let needsHeartbeat = false
       const onError = (partition: GroupPartition, error: StratalogError, isRetriable: boolean): void => {
         needsHeartbeat ||= isUnknownTopic(error) || retryKind(error) === 'heartbeat'
-        if (isRetriable || isUnknownTopic(error)) again.push(partition)
+        if (isRetriable || isUnknownTopic(error)) retries.push(partition)
         else located.push(failed(partition, error))
       }
       const open: GroupPartition[] = []
-      const answers = await this.#fetchCommitted(due, signal)
+      const results = await this.#fetchCommitted(due, signal)
       for (const partition of due) {
-        const answer = answers instanceof StratalogError ? undefined : answers.get(partition.key)
-        const error = answers instanceof StratalogError ? answers : answer?.error
+        const result = results instanceof StratalogError ? undefined : results.get(partition.key)
+        const error = results instanceof StratalogError ? results : result?.error
         if (error) {
           onError(partition, error, retryKind(error) !== 'final')
-        } else if (answer === undefined || answer.offset === null) {
+        } else if (result === undefined || result.offset === null) {
           open.push(partition)
         } else {
-          partition.interrupted = answer.interruption
-          const start = { offset: answer.offset, leaderEpoch: answer.leaderEpoch ?? -1 }
+          partition.interrupted = result.interruption
+          const start = { offset: result.offset, leaderEpoch: result.leaderEpoch ?? -1 }
           located.push({ partition, start, committed: start, planned: null, error: null })
         }
       }
@@ -170,8 +170,8 @@ export class StartOffsets {
         else located.push({ partition, start, committed: null, planned, error: null })
       }
       if (located.length > 0) onStart(located)
-      if (again.length === 0) return
-      due = again
+      if (retries.length === 0) return
+      due = retries
       if (needsHeartbeat) this.#member.heartbeatNow()
       await delay(backoffDelayMs(failureCount, RETRY_BACKOFF, Math.random))
     }
@@ -183,11 +183,11 @@ export class StartOffsets {
    * `latest`.
    */
   async latestOf(partition: GroupPartition, signal: AbortSignal): Promise<CommitPosition | null> {
-    const offset = this.#ends?.endOf(partition.place) ?? null
+    const offset = this.#ends?.endOf(partition.topicPartition) ?? null
     if (offset === null) return null
-    const answers = await this.#fetchCommitted([partition], signal)
-    const answer = answers instanceof StratalogError ? undefined : answers.get(partition.key)
-    return answer === undefined || answer.error !== null || answer.offset !== null ? null : { offset, leaderEpoch: -1 }
+    const results = await this.#fetchCommitted([partition], signal)
+    const result = results instanceof StratalogError ? undefined : results.get(partition.key)
+    return result === undefined || result.error !== null || result.offset !== null ? null : { offset, leaderEpoch: -1 }
   }
 
   async #fetchCommitted(
@@ -195,10 +195,10 @@ export class StartOffsets {
     signal: AbortSignal,
   ): Promise<ReadonlyMap<string, CommittedOffset> | StratalogError> {
     const { client, group, memberId, memberEpoch } = this.#member
-    const selection = byTopic(partitions.map(({ place }) => place))
+    const selection = byTopic(partitions.map(({ topicPartition }) => topicPartition))
     try {
-      const answers = await client.groups.fetchOffsets(group, selection, { memberId, memberEpoch }, { signal })
-      return new Map(answers.map((answer) => [partitionKey(answer), answer]))
+      const results = await client.groups.fetchOffsets(group, selection, { memberId, memberEpoch }, { signal })
+      return new Map(results.map((result) => [partitionKey(result), result]))
     } catch (error) {
       if (!isStratalogError(error)) throw error
       return error
@@ -216,8 +216,8 @@ export class StartOffsets {
         return new StratalogError('NO_COMMITTED_OFFSET', text, name)
       })
     }
-    const requests = partitions.map(({ place, name }) => {
-      const latestOffset = this.#ends?.endOf(place) ?? undefined
+    const requests = partitions.map(({ topicPartition, name }) => {
+      const latestOffset = this.#ends?.endOf(topicPartition) ?? undefined
       return { ...name, start, latestOffset, end: null }
     })
     try {

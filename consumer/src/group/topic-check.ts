@@ -8,7 +8,7 @@ import { type Client, isStratalogError } from '@stratalog/client'
 import type { ResolvedSubscribeOptions } from './subscribe-options.ts'
 import { matchesAny } from './topic-pattern.ts'
 
-const AGAIN_MS = 10_000
+const RECHECK_INTERVAL_MS = 10_000
 const NAMES_MAX = 10
 
 interface Finding {
@@ -21,7 +21,7 @@ interface Finding {
 export class TopicCheck {
   readonly #client: Client
   readonly #options: ResolvedSubscribeOptions
-  readonly #ending = new AbortController()
+  readonly #abortController = new AbortController()
   #timer: NodeJS.Timeout | null = null
   #isRunning = false
   #isComplete = true
@@ -32,13 +32,13 @@ export class TopicCheck {
   }
 
   stop(): void {
-    this.#ending.abort()
+    this.#abortController.abort()
     this.#cancel()
   }
 
   /** Schedules a check after `waitMs`, replacing one that is already scheduled. */
   schedule(waitMs = 0): void {
-    if (this.#ending.signal.aborted || this.#isRunning) return
+    if (this.#abortController.signal.aborted || this.#isRunning) return
     this.#cancel()
     this.#timer = setTimeout(() => void this.#run(), waitMs).unref()
   }
@@ -62,14 +62,14 @@ export class TopicCheck {
       this.#isComplete = !error.retriable
     }
     this.#isRunning = false
-    if (!this.#isComplete) this.schedule(AGAIN_MS)
+    if (!this.#isComplete) this.schedule(RECHECK_INTERVAL_MS)
   }
 
   /** @returns whether all topics exist and the pattern matches one. */
   async #check(): Promise<boolean> {
     const { topics, topicPattern, group } = this.#options
     const { metadata, admin } = this.#client
-    const { signal } = this.#ending
+    const { signal } = this.#abortController
     if (topics.length > 0) await metadata.refresh(topics, { signal })
     const missing = topics.filter((topic) => metadata.peekError(topic)?.code === 'UNKNOWN_TOPIC_OR_PARTITION')
     const more = missing.length > NAMES_MAX ? ` and ${missing.length - NAMES_MAX} more` : ''

@@ -29,7 +29,8 @@ export function transactionOffsets<K, V>(
   items: readonly Committable<K, V>[] | null,
 ): TransactionOffsets | null {
   const partitions = [...session.handover.partitions]
-  if (items === null && partitions.some(({ tracker }) => (tracker?.processing.size ?? 0) > 0)) throw unclear()
+  if (items === null && partitions.some(({ tracker }) => (tracker?.processing.size ?? 0) > 0))
+    throw ambiguousCommitError()
   const named = namedItems(session, items ?? [])
   const offsets = new Map<GroupPartition, PartitionCommit>()
   for (const partition of partitions) {
@@ -60,10 +61,7 @@ export interface HandledRecord {
  * count as processed when the transaction commits.
  * @param handled at least one; in order within each partition.
  */
-export function offsetsBehind<K, V>(
-  session: GroupSession<K, V>,
-  handled: readonly HandledRecord[],
-): TransactionOffsets {
+export function offsetsAfter<K, V>(session: GroupSession<K, V>, handled: readonly HandledRecord[]): TransactionOffsets {
   const last = new Map(handled.map(({ partition, entry }) => [partition, entry]))
   const offsets = new Map<GroupPartition, PartitionCommit>()
   for (const [partition, { nextOffset, leaderEpoch }] of last) {
@@ -94,7 +92,7 @@ function namedItems<K, V>(
 /**
  * Only the application knows whether the transaction contains the outputs of a record that is still being processed.
  */
-function unclear(): StratalogError {
+function ambiguousCommitError(): StratalogError {
   const text =
     'commitOffsets was called while records of the subscription are being processed, without saying whether they count'
   return new StratalogError('INVALID_REQUEST', text, {
@@ -120,8 +118,8 @@ function stagedOffsets<K, V>(
       for (const { commit, error } of outcomes) {
         // A topic that was deleted meanwhile needs no offset.
         if (error === null || isUnknownTopic(error)) continue
-        const { topic, partition, place } = commit
-        if (member.isOwned(place)) throw error
+        const { topic, partition, topicPartition } = commit
+        if (member.isOwned(topicPartition)) throw error
         throw new StratalogError('PARTITION_NOT_OWNED', undefined, { topic, partition, cause: error })
       }
     },

@@ -5,7 +5,7 @@
  * responds.
  */
 import { ClosingTime } from '@stratalog/client'
-import { Milestone } from '../change-signal.ts'
+import { Latch } from '../change-signal.ts'
 
 /** Resolves if the cluster responds. */
 export type Probe = (signal: AbortSignal) => Promise<unknown>
@@ -14,8 +14,8 @@ const PROBE_MS = 250
 
 export class CloseDeadline {
   readonly #probe: Probe
-  readonly #over = new Milestone()
-  readonly #ending = new AbortController()
+  readonly #expired = new Latch()
+  readonly #abortController = new AbortController()
   readonly #time: ClosingTime
   readonly #timer: NodeJS.Timeout | undefined
   #isProbing = false
@@ -25,7 +25,10 @@ export class CloseDeadline {
   /** @param timeoutMs undefined = 30 s while the cluster responds, 3 s while it does not. */
   constructor(timeoutMs: number | undefined, probe: Probe) {
     this.#probe = probe
-    this.#time = new ClosingTime(timeoutMs, { silentMs: () => this.#silentTicks * PROBE_MS, onOver: this.#over.finish })
+    this.#time = new ClosingTime(timeoutMs, {
+      silentMs: () => this.#silentTicks * PROBE_MS,
+      onOver: this.#expired.finish,
+    })
     if (timeoutMs === undefined) this.#timer = setInterval(() => void this.#tick(), PROBE_MS)
   }
 
@@ -36,11 +39,11 @@ export class CloseDeadline {
   /** Resolves when the work is finished or the time is up. */
   async limit(work: Promise<unknown>): Promise<void> {
     try {
-      await Promise.race([work, this.#over.done])
+      await Promise.race([work, this.#expired.done])
     } finally {
       this.#time.end()
       clearInterval(this.#timer)
-      this.#ending.abort()
+      this.#abortController.abort()
     }
   }
 
@@ -48,7 +51,7 @@ export class CloseDeadline {
     this.#silentTicks++
     if (this.#isProbing) return
     this.#isProbing = true
-    const [{ status }] = await Promise.allSettled([this.#probe(this.#ending.signal)])
+    const [{ status }] = await Promise.allSettled([this.#probe(this.#abortController.signal)])
     if (status === 'fulfilled') this.#silentTicks = 0
     this.#isProbing = false
   }

@@ -5,7 +5,7 @@ import { retrying } from '../retrying.ts'
 import { bytesOf, headerMessages } from './job-messages.ts'
 import type { JobRecord } from './job-tracing.ts'
 import type { JobTiming } from './put-options.ts'
-import { isUnsent } from './put-when-room.ts'
+import { isUnsent } from './put-with-backpressure.ts'
 import type { QueueCalls } from './queue-calls.ts'
 
 type DelayedJob = stratalog.v1.DelayedJob.$Properties
@@ -65,11 +65,11 @@ async function send(
   const isIdempotent = isDeduplicated || timing.unlessPut || (isSchedule && timing.id !== '')
   const mayRetry = (error: StratalogError): boolean =>
     isIdempotent ? error.retriable : isUnsent(error) || NO_COORDINATOR.has(error.code)
-  const patienceMs = Math.min(client.options.requestTimeoutMs, RETRY_MS_MAX)
+  const retryTimeoutMs = Math.min(client.options.requestTimeoutMs, RETRY_MS_MAX)
   const untilMs = performance.now() + PENDING_MS_MAX
   for (;;) {
     const call = () => client.call(QueuesService.delayJobs, request, { signal })
-    const { ids, pending } = await retrying(patienceMs, signal, call, mayRetry)
+    const { ids, pending } = await retrying(retryTimeoutMs, signal, call, mayRetry)
     // Until a due job is in the log, a later put of its key would overtake it.
     if (!pending || !isIdempotent || performance.now() >= untilMs) return ids
   }

@@ -32,13 +32,13 @@ export class JobExecutor<T> {
 
   /** Resolves with the handler's result. Errors: the handler's; HANDLER_TIMED_OUT. */
   async handle(job: Job<T>, message: JobMessage, outputs: JobOutputs | null): Promise<unknown> {
-    let isOver = false
+    let isFinished = false
     const call = (): unknown => (this.#options.timeoutMs === 0 ? this.#call(job, outputs) : this.#timed(job, outputs))
     try {
       const work = isHandlerTraced() ? () => traceHandler(this.#context, message, job, call) : call
-      return await callWithin(this.#context.scope, () => isOver, work)
+      return await callWithin(this.#context.scope, () => isFinished, work)
     } finally {
-      isOver = true
+      isFinished = true
     }
   }
 
@@ -52,7 +52,7 @@ export class JobExecutor<T> {
       await job.done().catch((error: unknown) => this.#warnUnstored(job, error))
       return
     }
-    if (mayBeRequest) outputs.hurry()
+    if (mayBeRequest) outputs.expedite()
     try {
       if ((await outputs.commit()) && mayBeRequest) await respondTo(client, queue, job, result)
     } catch (error) {
@@ -124,9 +124,9 @@ export class JobExecutor<T> {
       decision = await onError(error, job)
     })?.()
     // Ignore other return values, because a hook that only logs may return the result of its last call.
-    const isMeant = typeof decision === 'string' || (typeof decision === 'object' && decision !== null)
+    const isDecision = typeof decision === 'string' || (typeof decision === 'object' && decision !== null)
     try {
-      return isMeant ? checkedDecision('onError()', decision) : 'retry'
+      return isDecision ? checkedDecision('onError()', decision) : 'retry'
     } catch (invalid) {
       const { client, queue } = this.#context
       client.notices.reportOnce(`onError of ${queue}`, {

@@ -1,14 +1,14 @@
 /**
  * Prefetches jobs beyond a worker's concurrency, so that it need not wait for the broker between two jobs.
  *
- * It prefetches only as many jobs as the worker completes in {@link AHEAD_MS}, because other workers could process
+ * It prefetches only as many jobs as the worker completes in {@link PREFETCH_MS}, because other workers could process
  * them. With slow handlers it prefetches none.
  */
 import type { HeldJob } from './job-locks.ts'
 import type { JobDelivery, JobMessage } from './job-messages.ts'
 import type { WorkStream } from './work-stream.ts'
 
-const AHEAD_MS = 50
+const PREFETCH_MS = 50
 const COUNT_MAX = 1000
 const BYTES_MAX = 4 * 1024 * 1024
 /** For slower handlers the round trip to the broker is negligible. */
@@ -16,7 +16,7 @@ const HANDLER_MS_MAX = 10
 /** The window for measuring throughput. */
 const WINDOW_MS = 10
 /** The number of recent jobs that the averages cover. */
-const AVERAGE_OF = 16
+const AVERAGE_JOB_COUNT = 16
 
 class WaitingJob implements HeldJob {
   readonly message: JobMessage
@@ -68,7 +68,7 @@ export class JobPrefetch {
     const job = new WaitingJob(message, this.#onLost)
     this.#stream.hold(job)
     this.#jobs.push(job)
-    this.#jobBytes += ((message.value?.length ?? 0) - this.#jobBytes) / AVERAGE_OF
+    this.#jobBytes += ((message.value?.length ?? 0) - this.#jobBytes) / AVERAGE_JOB_COUNT
   }
 
   /** Removes and returns the next job; null if there is none. */
@@ -88,13 +88,13 @@ export class JobPrefetch {
   /** Records that a handler has finished. */
   handled(startMs: number, nowMs: number): void {
     const ms = nowMs - startMs
-    this.#handlerMs = this.#handlerMs === null ? ms : this.#handlerMs + (ms - this.#handlerMs) / AVERAGE_OF
+    this.#handlerMs = this.#handlerMs === null ? ms : this.#handlerMs + (ms - this.#handlerMs) / AVERAGE_JOB_COUNT
     this.#windowCount++
     const windowMs = nowMs - this.#windowStartMs
     if (windowMs < WINDOW_MS) return
     const countMax = Math.min(this.#countMax, BYTES_MAX / Math.max(1, this.#jobBytes))
     const isQuick = this.#handlerMs <= HANDLER_MS_MAX
-    this.#target = isQuick ? Math.floor(Math.min(countMax, (this.#windowCount / windowMs) * AHEAD_MS)) : 0
+    this.#target = isQuick ? Math.floor(Math.min(countMax, (this.#windowCount / windowMs) * PREFETCH_MS)) : 0
     this.#windowStartMs = nowMs
     this.#windowCount = 0
   }

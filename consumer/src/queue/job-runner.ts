@@ -39,8 +39,8 @@ export class JobRunner<T> {
   readonly #stream: WorkStream
   readonly #prefetch: JobPrefetch
   readonly #executor: JobExecutor<T>
-  readonly #over = withResolvers<void>()
-  readonly #ending = new AbortController()
+  readonly #finished = withResolvers<void>()
+  readonly #abortController = new AbortController()
   readonly #changed = new ChangeSignal()
   #runningCount = 0
   #storingCount = 0
@@ -60,11 +60,11 @@ export class JobRunner<T> {
     this.#context = context
     this.#origin = context.openStream({
       onJobs: (jobs) => this.#onJobs(jobs),
-      onEnded: (error) => (error.code === 'CLIENT_CLOSED' ? this.#over.resolve() : this.#over.reject(error)),
+      onEnded: (error) => (error.code === 'CLIENT_CLOSED' ? this.#finished.resolve() : this.#finished.reject(error)),
     })
     this.#stream = this.#origin.stream
     this.#prefetch = new JobPrefetch(this.#stream, WANT_MAX - options.concurrency)
-    this.#executor = new JobExecutor(options, context, this.#over.reject)
+    this.#executor = new JobExecutor(options, context, this.#finished.reject)
   }
 
   /** Resolves when the runner has stopped, or was aborted. */
@@ -75,9 +75,11 @@ export class JobRunner<T> {
     try {
       if (client.closed) throw client.closing.reason
       if (this.#stopping === null) {
-        this.#start().catch((error: unknown) => (client.closed ? this.#over.resolve() : this.#over.reject(error)))
+        this.#start().catch((error: unknown) =>
+          client.closed ? this.#finished.resolve() : this.#finished.reject(error),
+        )
       }
-      await this.#over.promise
+      await this.#finished.promise
     } finally {
       this.abort()
       clearInterval(checks)
@@ -93,7 +95,7 @@ export class JobRunner<T> {
 
   /** Ends the run now. Running handlers see their signals abort, and their jobs are redelivered. */
   abort(): void {
-    this.#ending.abort()
+    this.#abortController.abort()
     this.#stream.close()
     this.#executor.close()
     this.#changed.notify()
@@ -101,10 +103,10 @@ export class JobRunner<T> {
 
   async #start(): Promise<void> {
     const { transactions } = this.#options
-    const { signal } = this.#ending
+    const { signal } = this.#abortController
     await this.#context.createQueue(signal)
     if (transactions !== undefined && this.#stopping === null) {
-      const onFailed = (error: StratalogError): void => this.#over.reject(error)
+      const onFailed = (error: StratalogError): void => this.#finished.reject(error)
       this.#series = await openJobSeries({ transactions, onFailed, signal })
     }
     this.#resume()
@@ -126,14 +128,14 @@ export class JobRunner<T> {
     const stopped = this.stop()
     await this.#until(() => this.#runningCount === 0)
     await new CloseDeadline(closeTimeoutMs, probe).limit(
-      Promise.race([stopped, this.#over.promise.catch(() => undefined)]),
+      Promise.race([stopped, this.#finished.promise.catch(() => undefined)]),
     )
     this.abort()
   }
 
   /** Resolves when the condition holds or the run has ended. */
   async #until(condition: () => boolean): Promise<void> {
-    while (!condition() && !this.#ending.signal.aborted) await this.#changed.wait()
+    while (!condition() && !this.#abortController.signal.aborted) await this.#changed.wait()
   }
 
   #onJobs(jobs: readonly JobMessage[]): void {
@@ -150,7 +152,7 @@ export class JobRunner<T> {
   /** Starts jobs while there is capacity, and requests more. */
   #fill(): void {
     if (!this.#isActive()) return
-    const capacity = this.#series?.room() ?? null
+    const capacity = this.#series?.waitForCapacity() ?? null
     if (capacity !== null) {
       this.#isSuspended = true
       void capacity.then(() => this.#resume())
@@ -171,7 +173,7 @@ export class JobRunner<T> {
   }
 
   #isActive(): boolean {
-    return !this.#isSuspended && this.#stopping === null && !this.#ending.signal.aborted
+    return !this.#isSuspended && this.#stopping === null && !this.#abortController.signal.aborted
   }
 
   /** Called before each handler. Suspends the runner for the rest of a turn of the event loop that has lasted too long. */
@@ -202,7 +204,7 @@ export class JobRunner<T> {
     } catch (error) {
       outputs?.drop()
       // After the run has ended, the error is probably only the handler's reaction to its signal.
-      if (!this.#ending.signal.aborted) stored = this.#executor.failed(job, error)
+      if (!this.#abortController.signal.aborted) stored = this.#executor.failed(job, error)
     }
     this.#prefetch.handled(startMs, performance.now())
     this.#runningCount--
@@ -210,7 +212,7 @@ export class JobRunner<T> {
     this.#changed.notify()
     this.#fill()
     // No further job can join the next transaction, so start it now.
-    if (this.#runningCount === 0) outputs?.hurry()
+    if (this.#runningCount === 0) outputs?.expedite()
     await stored
     this.#storingCount--
     this.#changed.notify()

@@ -23,9 +23,9 @@ export async function openJobSeries({ transactions, ...options }: JobSeriesOptio
   const series = await transactions.transaction((tx) =>
     tx.series<JobOutputs>({
       ...options,
-      offsetsOf: (all) => together(all.map((each) => each.part)),
+      offsetsOf: (all) => combineOffsets(all.map((each) => each.part)),
       onDropped: (outputs) => outputs.settle(false),
-      onRefused: (outputs, error) => outputs.refuse(error),
+      onRefused: (outputs, error) => outputs.reject(error),
     }),
   )
   return new JobSeries(series)
@@ -41,7 +41,7 @@ export class JobSeries {
   /**
    * Returns null while there is capacity for more outputs, or else a promise that resolves when that may have changed.
    */
-  room(): Promise<void> | null {
+  waitForCapacity(): Promise<void> | null {
     return this.#series.isFull ? this.#series.changed() : null
   }
 
@@ -94,7 +94,7 @@ export class JobOutputs {
   }
 
   /** Starts the next transaction without waiting for more jobs. */
-  hurry(): void {
+  expedite(): void {
     void this.#input.settled()
   }
 
@@ -107,14 +107,14 @@ export class JobOutputs {
     this.#ended.resolve(isCommitted)
   }
 
-  refuse(error: StratalogError): void {
+  reject(error: StratalogError): void {
     this.#ended.reject(error)
     this.drop()
   }
 }
 
 /** Combines the parts. They are staged concurrently, and each rejected part receives its own error. */
-function together(parts: readonly TransactionOffsets[]): TransactionOffsets {
+function combineOffsets(parts: readonly TransactionOffsets[]): TransactionOffsets {
   return {
     groupId: parts[0]!.groupId,
     stage: async (transaction, timeoutMs) => {

@@ -7,7 +7,7 @@ import { idOf, serializeValue } from './job-messages.ts'
 import { type JobRecord, tracePut } from './job-tracing.ts'
 import { KeyOrder, whenStarted } from './key-order.ts'
 import { PRIORITIES, type PutOptions, type ResolvedPutOptions, resolvePutOptions } from './put-options.ts'
-import { putWhenRoom } from './put-when-room.ts'
+import { putWithBackpressure } from './put-with-backpressure.ts'
 import { isQueueMissing, type QueueCalls } from './queue-calls.ts'
 import type { QueueSetup, SetupRequest } from './queue-setup.ts'
 import { type RequestOptions, requestJob, resolveRequestOptions } from './request.ts'
@@ -70,8 +70,8 @@ export class JobWriter<T> {
     if (earlier !== null) await whenStarted(earlier, put.signal)
     return await tracePut([record], async ([traced]) => {
       for (let attempt = 0; ; attempt++) {
-        const patienceMs = deadlineMs - performance.now()
-        await this.#setup.ensure({ ...this.#setupRequest(put, attempt > 0), patienceMs })
+        const retryTimeoutMs = deadlineMs - performance.now()
+        await this.#setup.ensure({ ...this.#setupRequest(put, attempt > 0), retryTimeoutMs })
         this.#checkSupport(put)
         try {
           return await requestJob(this.#calls.client, traced!, { timeoutMs, deadlineMs, signal: put.signal })
@@ -96,7 +96,7 @@ export class JobWriter<T> {
    * Assigns the partition for a job's priority. Jobs of normal priority are assigned later, by {@link
    * #normalPartition}.
    */
-  #placed(
+  #partitioned(
     records: readonly JobRecord[],
     { key, headers, priority = 'normal' }: ResolvedPutOptions,
   ): readonly JobRecord[] {
@@ -126,7 +126,7 @@ export class JobWriter<T> {
   }
 
   async #send(records: readonly JobRecord[], options: ResolvedPutOptions): Promise<string[]> {
-    const { timing, roomTimeoutMs, signal } = options
+    const { timing, fullTimeoutMs, signal } = options
     const { client } = this.#calls
     if (records.length === 0) return []
     if (timing !== null) {
@@ -134,18 +134,24 @@ export class JobWriter<T> {
       const request = { queue: this.#queue, timing, priority, isDeduplicated: this.#setup.hasFeatures, signal }
       return await tracePut(records, (traced) => delayJobs(this.#calls, { ...request, records: traced }))
     }
-    const placed = this.#placed(records, options)
-    if (roomTimeoutMs !== null) {
-      return await tracePut(placed, async ([traced]) => {
+    const partitioned = this.#partitioned(records, options)
+    if (fullTimeoutMs !== null) {
+      return await tracePut(partitioned, async ([traced]) => {
         const record = { ...traced!, partition: traced!.partition ?? this.#normalPartition() ?? undefined }
         return [
-          idOf(await this.#calls.abortable(signal, (either) => putWhenRoom(client, record, roomTimeoutMs, either))),
+          idOf(
+            await this.#calls.abortable(signal, (combinedSignal) =>
+              putWithBackpressure(client, record, fullTimeoutMs, combinedSignal),
+            ),
+          ),
         ]
       })
     }
     // The producer calls the partitioner once it has the topic's current metadata.
     this.#producer ??= createProducer(client, { partitioner: () => this.#normalPartition() })
-    const acks = await (signal ? this.#producer.sendBatch(placed, { signal }) : this.#producer.sendBatch(placed))
+    const acks = await (signal
+      ? this.#producer.sendBatch(partitioned, { signal })
+      : this.#producer.sendBatch(partitioned))
     return acks.map(idOf)
   }
 
@@ -159,8 +165,8 @@ export class JobWriter<T> {
  * Returns the put's route for KeyOrder. Only the producer keeps the order of concurrent puts, and only within a
  * partition.
  */
-function routeOf({ timing, roomTimeoutMs, priority = 'normal' }: ResolvedPutOptions): string | null {
-  return timing === null && roomTimeoutMs === null ? priority : null
+function routeOf({ timing, fullTimeoutMs, priority = 'normal' }: ResolvedPutOptions): string | null {
+  return timing === null && fullTimeoutMs === null ? priority : null
 }
 
 /** Whether all jobs of a put failed because their topic or partition is gone. */

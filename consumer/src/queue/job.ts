@@ -134,7 +134,7 @@ export class Job<T> {
       return Promise.reject(invalidValue('progress', value, `at most ${PROGRESS_BYTES_MAX} bytes as JSON`))
     }
     const report = async (): Promise<void> => {
-      if (this.#isEnded) throw this.#endedBefore()
+      if (this.#isEnded) throw this.#alreadyEndedError()
       if (this.#loss !== null) throw this.#loss
       await this.#settle({ progress })
     }
@@ -146,7 +146,7 @@ export class Job<T> {
 
   /** For `tx.done` of a producer's transaction. Errors: JOB_ENDED. */
   transactionJob(): TransactionOffsets {
-    if (this.#isEnded) throw this.#endedBefore()
+    if (this.#isEnded) throw this.#alreadyEndedError()
     const { stream } = this.#origin
     return {
       groupId: stream.group,
@@ -196,12 +196,12 @@ export class Job<T> {
     if (this.#loss !== null) throw this.#loss
   }
 
-  #endedBefore(): StratalogError {
+  #alreadyEndedError(): StratalogError {
     return new StratalogError('JOB_ENDED', `job ${this.id} of ${this.#origin.queue} was ended before`)
   }
 
   async #end(outcome: JobOutcome): Promise<void> {
-    if (this.#isEnded) throw this.#endedBefore()
+    if (this.#isEnded) throw this.#alreadyEndedError()
     this.#isEnded = true
     try {
       await this.#settle(outcome)

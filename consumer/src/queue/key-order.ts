@@ -5,14 +5,14 @@
  * put starts when all earlier ones of its key have ended.
  */
 import { onAbort } from '@stratalog/client'
-import { Milestone } from '../change-signal.ts'
+import { Latch } from '../change-signal.ts'
 
 /** Consecutive puts of a key that may be in flight together. */
 interface Stage {
   readonly route: string | null
   /** Resolves when the stage before it has ended; null if there was none. */
   readonly start: Promise<void> | null
-  readonly ended: Milestone
+  readonly ended: Latch
   putCount: number
 }
 
@@ -31,7 +31,7 @@ export class KeyOrder {
   enter(key: string, route: string | null): Turn {
     const last = this.#stages.get(key)
     const isShared = route !== null && last?.route === route && last.putCount > 0
-    const stage = isShared ? last : { route, start: last?.ended.done ?? null, ended: new Milestone(), putCount: 0 }
+    const stage = isShared ? last : { route, start: last?.ended.done ?? null, ended: new Latch(), putCount: 0 }
     this.#stages.set(key, stage)
     stage.putCount++
     return { start: stage.start, end: () => this.#leave(key, stage) }

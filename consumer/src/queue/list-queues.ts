@@ -2,7 +2,7 @@
 import { Client, type ClientOptions, checkClientOptions, createClient } from '@stratalog/client'
 import { QueueAdminService, type stratalog } from '@stratalog/proto'
 import { type QueueCallOptions, signalOf } from './option-checks.ts'
-import { known } from './queue-backlog.ts'
+import { nullIfUnknown } from './queue-backlog.ts'
 import { QueueCalls } from './queue-calls.ts'
 
 export interface QueueSummary {
@@ -61,15 +61,15 @@ function summaryOf(message: stratalog.v1.QueueSummary.$Properties): QueueSummary
     partitionCount: message.partitionCount ?? 0,
     order: message.byKey ? 'key' : 'put',
     priorities: message.priorities ?? false,
-    scheduled: known(message.scheduled),
-    dead: known(message.dead),
+    scheduled: nullIfUnknown(message.scheduled),
+    dead: nullIfUnknown(message.dead),
     groups: (message.groups ?? []).map((group) => ({
       group: group.group ?? '',
-      ready: known(group.ready),
-      taken: known(group.taken),
-      delayed: known(group.delayed),
-      oldestAt: known(group.oldestAtMs),
-      waitingWorkers: known(group.waitingWorkers),
+      ready: nullIfUnknown(group.ready),
+      taken: nullIfUnknown(group.taken),
+      delayed: nullIfUnknown(group.delayed),
+      oldestAt: nullIfUnknown(group.oldestAtMs),
+      waitingWorkers: nullIfUnknown(group.waitingWorkers),
       paused: group.paused ?? false,
     })),
   }

@@ -61,9 +61,9 @@ export class PendingResults {
       else this.#requestSizes.shift()
       left -= first
     }
-    const refused = new Map(refusals.map(({ index, error }) => [index ?? 0, error]))
+    const errors = new Map(refusals.map(({ index, error }) => [index ?? 0, error]))
     for (const [index, { resolve, reject }] of this.#sent.splice(0, count).entries()) {
-      const error = refused.get(index)
+      const error = errors.get(index)
       if (error) reject(fromErrorDetail(error))
       else resolve()
     }

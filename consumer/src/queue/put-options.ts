@@ -70,7 +70,7 @@ export interface ResolvedPutOptions {
   /** Null for a job that is written directly to the topic. */
   readonly timing: JobTiming | null
   /** How long to wait while the queue is full; null = as long as a producer does. */
-  readonly roomTimeoutMs: number | null
+  readonly fullTimeoutMs: number | null
   readonly signal: AbortSignal | undefined
 }
 
@@ -122,8 +122,8 @@ export function resolvePutOptions(options: PutOptions, jobCount: number): Resolv
     throw invalidValue('priority', priority, "'high', 'normal' or 'low'")
   }
   const timing = timingOf(options)
-  const roomTimeoutMs = timeoutMs === undefined ? null : checkedInteger('timeoutMs', timeoutMs, TIMEOUT_MS)
-  if (timing !== null && roomTimeoutMs !== null) {
+  const fullTimeoutMs = timeoutMs === undefined ? null : checkedInteger('timeoutMs', timeoutMs, TIMEOUT_MS)
+  if (timing !== null && fullTimeoutMs !== null) {
     throw invalidOption(
       'timeoutMs',
       timeoutMs,
@@ -131,10 +131,10 @@ export function resolvePutOptions(options: PutOptions, jobCount: number): Resolv
     )
   }
   if (jobCount > 1 && timing?.id) throw invalidOption('id', timing.id, 'given for one job')
-  if (jobCount > 1 && roomTimeoutMs !== null) throw invalidOption('timeoutMs', timeoutMs, 'given for one job')
+  if (jobCount > 1 && fullTimeoutMs !== null) throw invalidOption('timeoutMs', timeoutMs, 'given for one job')
   const gatedOption = attempts !== undefined ? 'option attempts' : backoff !== undefined ? 'option backoff' : null
   const signal = checkedSignal(options.signal)
-  return { key, priority, headers: allHeaders(options), gatedOption, timing, roomTimeoutMs, signal }
+  return { key, priority, headers: allHeaders(options), gatedOption, timing, fullTimeoutMs, signal }
 }
 
 function allHeaders({ headers, ttlMs, attempts, backoff }: PutOptions): JobHeaders {

@@ -70,7 +70,15 @@ export class QueueBacklog<T> {
     if (description === null) await onMissing?.(signal)
     if (description === null) return { ...EMPTY, dead: this.#target.queue.endsWith(DEAD_SUFFIX) ? null : 0 }
     const { ready, taken, delayed, scheduled, dead, oldestAtMs, waitingWorkers } = description
-    return { ready, taken, delayed, scheduled, waitingWorkers, dead: known(dead), oldestAt: known(oldestAtMs) }
+    return {
+      ready,
+      taken,
+      delayed,
+      scheduled,
+      waitingWorkers,
+      dead: nullIfUnknown(dead),
+      oldestAt: nullIfUnknown(oldestAtMs),
+    }
   }
 
   async peek(count: number | undefined, options: QueueCallOptions): Promise<PeekedJob<T>[]> {
@@ -158,6 +166,6 @@ export class QueueBacklog<T> {
 }
 
 /** Converts the protocol's -1, for an unknown or absent number, to null. */
-export function known(value: number | null | undefined): number | null {
+export function nullIfUnknown(value: number | null | undefined): number | null {
   return value === -1 ? null : (value ?? 0)
 }

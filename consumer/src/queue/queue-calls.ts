@@ -9,19 +9,19 @@ const GRPC_UNIMPLEMENTED = 12
 
 export class QueueCalls {
   readonly client: Client
-  readonly #ending = new AbortController()
+  readonly #abortController = new AbortController()
   readonly #changed = new ChangeSignal()
   #isOpen = true
   #inFlightCount = 0
 
   constructor(client: Client) {
     this.client = client
-    setMaxListeners(0, this.#ending.signal)
+    setMaxListeners(0, this.#abortController.signal)
   }
 
   /** Aborts with CLIENT_CLOSED when the queue has stopped waiting for its calls. */
   get ended(): AbortSignal {
-    return this.#ending.signal
+    return this.#abortController.signal
   }
 
   /** Errors: CLIENT_CLOSED. */
@@ -46,10 +46,10 @@ export class QueueCalls {
     work: (signal: AbortSignal) => Promise<Result>,
   ): Promise<Result> {
     if (signal === undefined) return await work(this.ended)
-    const either = new AbortController()
-    const stops = [signal, this.ended].map((each) => onAbort(each, (error) => either.abort(error)))
+    const combined = new AbortController()
+    const stops = [signal, this.ended].map((each) => onAbort(each, (error) => combined.abort(error)))
     try {
-      return await work(either.signal)
+      return await work(combined.signal)
     } finally {
       for (const stop of stops) stop()
     }
@@ -58,7 +58,7 @@ export class QueueCalls {
   /** Repeats an idempotent attempt after retriable errors, for the client's `requestTimeoutMs`. */
   retry<Result>(signal: AbortSignal | undefined, attempt: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
     const { requestTimeoutMs } = this.client.options
-    return this.abortable(signal, (either) => retrying(requestTimeoutMs, either, () => attempt(either)))
+    return this.abortable(signal, (combined) => retrying(requestTimeoutMs, combined, () => attempt(combined)))
   }
 
   /** As {@link retry}, for one method. */
@@ -67,7 +67,7 @@ export class QueueCalls {
     request: RequestIn,
     signal: AbortSignal | undefined,
   ): Promise<ResponseOut> {
-    return this.retry(signal, (either) => this.client.call(method, request, { signal: either }))
+    return this.retry(signal, (combined) => this.client.call(method, request, { signal: combined }))
   }
 
   /** As {@link call}. Creates nothing, and resolves with null if the queue does not exist. */
@@ -95,7 +95,7 @@ export class QueueCalls {
   /** Fails all operations with CLIENT_CLOSED. */
   end(): void {
     this.#isOpen = false
-    this.#ending.abort(queueClosed())
+    this.#abortController.abort(queueClosed())
   }
 }
 

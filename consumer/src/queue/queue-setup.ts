@@ -13,7 +13,7 @@ import type { QueueLayout } from './queue-options.ts'
 export interface SetupRequest {
   readonly signal: AbortSignal | undefined
   /** How long to retry; default: the client's `requestTimeoutMs`. */
-  readonly patienceMs?: number
+  readonly retryTimeoutMs?: number
   /** `required` requests priorities for an existing queue too; `preferred` only for a new one. */
   readonly priorities?: 'required' | 'preferred' | undefined
   /** Whether to query the broker even if the queue is known to exist. */
@@ -73,7 +73,7 @@ export class QueueSetup {
 
   /** Resolves when the queue exists. Errors: CANCELLED, CLIENT_CLOSED; those of CreateQueue. */
   ensure(request: SetupRequest): Promise<void> {
-    const { signal, patienceMs = this.#calls.client.options.requestTimeoutMs } = request
+    const { signal, retryTimeoutMs = this.#calls.client.options.requestTimeoutMs } = request
     if (signal?.aborted) return Promise.reject(abortError(signal))
     if (this.#waiters.size === 0 && this.#isSatisfied(request)) {
       this.#refreshIfDue()
@@ -86,7 +86,7 @@ export class QueueSetup {
         if (error === null) resolve()
         else reject(error)
       }
-      const waiter = { request, deadlineMs: performance.now() + patienceMs, settle }
+      const waiter = { request, deadlineMs: performance.now() + retryTimeoutMs, settle }
       const stopListening = onAbort(signal, settle)
       this.#waiters.add(waiter)
       if (!this.#isRunning) void this.#run()
@@ -180,9 +180,9 @@ export class QueueSetup {
     const served = new Set(this.#waiters)
     if (served.size === 0) return served
     const { partitionCount = 0, order, priorities: declared } = this.#layout
-    const asks = ({ request }: Waiter): boolean =>
+    const wantsPriorities = ({ request }: Waiter): boolean =>
       request.priorities === 'required' || (isNew && request.priorities === 'preferred')
-    const priorities = declared || [...served].some(asks)
+    const priorities = declared || [...served].some(wantsPriorities)
     const request = { queue, partitionCount, byKey: order === 'key', priorities }
     const response = await client.call(QueuesService.createQueue, request, { signal })
     const topic = await this.lookUp(signal)

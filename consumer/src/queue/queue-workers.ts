@@ -40,7 +40,7 @@ export class QueueWorkers<T> {
     const { signal } = options
     const untilMs = performance.now() + waitMs
     if (this.#isStopped) throw queueClosed()
-    await this.#setup.ensure({ signal, patienceMs: Math.max(waitMs, this.#calls.client.options.requestTimeoutMs) })
+    await this.#setup.ensure({ signal, retryTimeoutMs: Math.max(waitMs, this.#calls.client.options.requestTimeoutMs) })
     if (this.#isStopped) throw queueClosed()
     this.#taker ??= this.#openStream(false, {
       exclusive: false,
@@ -65,7 +65,7 @@ export class QueueWorkers<T> {
       scope: this,
       probe: (signal) => this.probe(signal),
       closeTimeoutMs: this.#options.closeTimeoutMs ?? client.options.closeTimeoutMs,
-      createQueue: (signal) => this.#setup.ensure({ signal, patienceMs: Number.POSITIVE_INFINITY, isFresh: true }),
+      createQueue: (signal) => this.#setup.ensure({ signal, retryTimeoutMs: Number.POSITIVE_INFINITY, isFresh: true }),
       openStream: (handlers) => this.#openStream(transactions !== undefined, { ...handlers, exclusive }),
     })
     this.#runners.add(runner)

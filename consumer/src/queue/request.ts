@@ -6,7 +6,7 @@ import type { Job } from './job.ts'
 import { bytesOf, headerMessages, headerText } from './job-messages.ts'
 import type { JobRecord } from './job-tracing.ts'
 import { type PutOptions, type ResolvedPutOptions, resolvePutOptions } from './put-options.ts'
-import { isUnsent } from './put-when-room.ts'
+import { isUnsent } from './put-with-backpressure.ts'
 
 export interface RequestOptions
   extends Pick<PutOptions, 'key' | 'headers' | 'ttlMs' | 'attempts' | 'backoff' | 'signal'> {
@@ -32,7 +32,7 @@ const REQUEST: OptionNames<RequestOptions> = {
 }
 const TIMEOUT_MS: NumberRange = { default: 30_000, min: 1, max: 3_600_000 }
 /** Added to the call's timeout, so that the broker reports the timeout first. */
-const NETWORK_MS = 2000
+const TIMEOUT_GRACE_MS = 2000
 /** How long a worker retries its response while brokers fail. */
 const RESPONSE_RETRY_MS = 10_000
 /** The limit of Queues.AnswerJob. */
@@ -61,7 +61,11 @@ export async function requestJob(client: Client, record: JobRecord, limits: Requ
   const send = (): Promise<{ readonly value?: Uint8Array | null }> => {
     const timeoutMs = isRetry ? Math.max(1, Math.ceil(deadlineMs - performance.now())) : limits.timeoutMs
     isRetry = true
-    return client.call(QueuesService.requestJob, { ...job, timeoutMs }, { signal, timeoutMs: timeoutMs + NETWORK_MS })
+    return client.call(
+      QueuesService.requestJob,
+      { ...job, timeoutMs },
+      { signal, timeoutMs: timeoutMs + TIMEOUT_GRACE_MS },
+    )
   }
   const { value } = await retrying(deadlineMs - performance.now(), signal, send, isUnsent)
   return value ? RESPONSES.deserialize(Buffer.from(value), queue) : undefined

@@ -54,15 +54,15 @@ export function topicRecreated(
 
 /** CORRUPT_MESSAGE. Metadata: `offset`, and `file` and `position` unless the batch came from a cluster. */
 export function batchCorrupt(
-  place: TopicPartition,
+  topicPartition: TopicPartition,
   offset: number,
   reason: string,
   file: { readonly path: string; readonly position: number } | null,
   cause?: unknown,
 ): StratalogError {
   const where = file === null ? '' : `, in ${file.path} at byte ${file.position}`
-  const message = `the batch at offset ${offset} of ${place.topic}-${place.partition} is corrupt: ${reason}${where}`
-  return partitionError('CORRUPT_MESSAGE', place, message, {
+  const message = `the batch at offset ${offset} of ${topicPartition.topic}-${topicPartition.partition} is corrupt: ${reason}${where}`
+  return partitionError('CORRUPT_MESSAGE', topicPartition, message, {
     ...(cause === undefined ? {} : { cause }),
     hint: 'Read it from another replica, or skip it with skipCorrupt, which reports what was left out.',
     metadata: {
@@ -99,10 +99,10 @@ export function filesMissing(
 }
 
 /** OFFSET_OUT_OF_RANGE: the source ends before the end of the plan. */
-export function endsBefore(place: TopicPartition, wantedEnd: number, readableEnd: number): StratalogError {
-  const name = `${place.topic}-${place.partition}`
+export function endsBefore(topicPartition: TopicPartition, wantedEnd: number, readableEnd: number): StratalogError {
+  const name = `${topicPartition.topic}-${topicPartition.partition}`
   const message = `${name} was requested up to offset ${wantedEnd}, but its known committed end is ${readableEnd}`
-  return partitionError('OFFSET_OUT_OF_RANGE', place, message, {
+  return partitionError('OFFSET_OUT_OF_RANGE', topicPartition, message, {
     hint: 'The source is older than the plan: read from another replica, or plan from this one.',
     metadata: { reason: 'beyond-end', wantedEnd: String(wantedEnd), visibleEnd: String(readableEnd) },
   })

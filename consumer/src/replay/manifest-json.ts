@@ -23,9 +23,10 @@ type Fields = Readonly<Record<string, unknown>>
  */
 export function parseManifest(json: unknown): ReplayManifest {
   const manifest = fieldsOf(json, 'manifest')
-  if (manifest['format'] !== REPLAY_MANIFEST_FORMAT) throw wrong('format', manifest['format'], REPLAY_MANIFEST_FORMAT)
+  if (manifest['format'] !== REPLAY_MANIFEST_FORMAT)
+    throw invalidManifest('format', manifest['format'], REPLAY_MANIFEST_FORMAT)
   if (manifest['version'] !== REPLAY_MANIFEST_VERSION) {
-    throw wrong('version', manifest['version'], `${REPLAY_MANIFEST_VERSION}, the one that this release reads`)
+    throw invalidManifest('version', manifest['version'], `${REPLAY_MANIFEST_VERSION}, the one that this release reads`)
   }
   if (manifest['clusterId'] !== null) textOf(manifest['clusterId'], 'clusterId')
   integerOf(manifest['createdAtMs'], 'createdAtMs')
@@ -38,7 +39,7 @@ export function parseManifest(json: unknown): ReplayManifest {
   checkSplits(listOf(manifest['splits'], 'splits'), ranges)
   const checked = json as ReplayManifest
   const id = manifestId(checked)
-  if (checked.id !== id) throw wrong('id', checked.id, `${id}, which follows from its ranges and splits`)
+  if (checked.id !== id) throw invalidManifest('id', checked.id, `${id}, which follows from its ranges and splits`)
   return checked
 }
 
@@ -55,7 +56,8 @@ function checkTopic(
     const partition = integerOf(range['partition'], `${name}.partition`, INT32_MAX)
     const startOffset = integerOf(range['startOffset'], `${name}.startOffset`)
     const endOffset = integerOf(range['endOffset'], `${name}.endOffset`)
-    if (endOffset < startOffset) throw wrong(`${name}.endOffset`, endOffset, `${startOffset} (startOffset) or more`)
+    if (endOffset < startOffset)
+      throw invalidManifest(`${name}.endOffset`, endOffset, `${startOffset} (startOffset) or more`)
     integerOf(range['bytes'], `${name}.bytes`)
     for (const [at, epoch] of listOf(range['leaderEpochs'], `${name}.leaderEpochs`).entries()) {
       const fields = fieldsOf(epoch, `${name}.leaderEpochs[${at}]`)
@@ -63,7 +65,7 @@ function checkTopic(
       integerOf(fields['startOffset'], `${name}.leaderEpochs[${at}].startOffset`)
     }
     const key = `${topic}/${partition}`
-    if (ranges.has(key)) throw wrong(`${name}.partition`, partition, 'named once')
+    if (ranges.has(key)) throw invalidManifest(`${name}.partition`, partition, 'named once')
     ranges.set(key, { range: entry as ReplayPartition, topicId: topicId as string })
   }
 }
@@ -79,18 +81,18 @@ function checkSplits(
     const split = checkedSplit(value, field)
     const key = `${split.topic}/${split.partition}`
     const found = ranges.get(key)
-    if (found === undefined) throw wrong(field, split.id, 'of a partition in topics')
-    if (split.topicId !== found.topicId) throw wrong(`${field}.topicId`, split.topicId, found.topicId)
+    if (found === undefined) throw invalidManifest(field, split.id, 'of a partition in topics')
+    if (split.topicId !== found.topicId) throw invalidManifest(`${field}.topicId`, split.topicId, found.topicId)
     const expected = ends.get(key) ?? found.range.startOffset
     if (split.startOffset !== expected) {
-      throw wrong(`${field}.startOffset`, split.startOffset, `${expected}, where the split before it ends`)
+      throw invalidManifest(`${field}.startOffset`, split.startOffset, `${expected}, where the split before it ends`)
     }
     ends.set(key, split.endOffset)
   }
   for (const [key, { range }] of ranges) {
     const end = ends.get(key) ?? range.startOffset
     if (end !== range.endOffset)
-      throw wrong('splits', `${end} as the end of ${key}`, `${range.endOffset}, its range's end`)
+      throw invalidManifest('splits', `${end} as the end of ${key}`, `${range.endOffset}, its range's end`)
   }
 }
 
@@ -106,9 +108,10 @@ function checkedSplit(value: unknown, field: string): ReplaySplit {
   const partition = integerOf(split['partition'], `${field}.partition`, INT32_MAX)
   const startOffset = integerOf(split['startOffset'], `${field}.startOffset`)
   const endOffset = integerOf(split['endOffset'], `${field}.endOffset`)
-  if (endOffset <= startOffset) throw wrong(`${field}.endOffset`, endOffset, `more than ${startOffset} (startOffset)`)
+  if (endOffset <= startOffset)
+    throw invalidManifest(`${field}.endOffset`, endOffset, `more than ${startOffset} (startOffset)`)
   const id = splitId(topic, partition, startOffset, endOffset)
-  if (split['id'] !== id) throw wrong(`${field}.id`, split['id'], id)
+  if (split['id'] !== id) throw invalidManifest(`${field}.id`, split['id'], id)
   integerOf(split['bytes'], `${field}.bytes`)
   if (split['leaderEpoch'] !== null) integerOf(split['leaderEpoch'], `${field}.leaderEpoch`, INT32_MAX)
   for (const [index, host] of listOf(split['hosts'], `${field}.hosts`).entries()) {
@@ -121,31 +124,32 @@ function checkedSplit(value: unknown, field: string): ReplaySplit {
 }
 
 function checkNames(topic: unknown, topicId: unknown, field: string): asserts topic is string {
-  if (typeof topic !== 'string' || !TOPIC_NAME.test(topic)) throw wrong(`${field}.topic`, topic, 'the name of a topic')
+  if (typeof topic !== 'string' || !TOPIC_NAME.test(topic))
+    throw invalidManifest(`${field}.topic`, topic, 'the name of a topic')
   if (typeof topicId === 'string' && TOPIC_ID.test(topicId)) return
-  throw wrong(`${field}.topicId`, topicId, '32 hexadecimal digits')
+  throw invalidManifest(`${field}.topicId`, topicId, '32 hexadecimal digits')
 }
 
 function fieldsOf(value: unknown, field: string): Fields {
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Fields
-  throw wrong(field, value, 'an object')
+  throw invalidManifest(field, value, 'an object')
 }
 
 function listOf(value: unknown, field: string): readonly unknown[] {
   if (Array.isArray(value)) return value
-  throw wrong(field, value, 'a list')
+  throw invalidManifest(field, value, 'a list')
 }
 
-function integerOf(value: unknown, field: string, most = Number.MAX_SAFE_INTEGER): number {
-  if (Number.isSafeInteger(value) && (value as number) >= 0 && (value as number) <= most) return value as number
-  throw wrong(field, value, `an integer of 0..${most}`)
+function integerOf(value: unknown, field: string, max = Number.MAX_SAFE_INTEGER): number {
+  if (Number.isSafeInteger(value) && (value as number) >= 0 && (value as number) <= max) return value as number
+  throw invalidManifest(field, value, `an integer of 0..${max}`)
 }
 
 function textOf(value: unknown, field: string): void {
-  if (typeof value !== 'string') throw wrong(field, value, 'a string')
+  if (typeof value !== 'string') throw invalidManifest(field, value, 'a string')
 }
 
-function wrong(field: string, value: unknown, expected: string): StratalogError {
+function invalidManifest(field: string, value: unknown, expected: string): StratalogError {
   const found = JSON.stringify(value)?.slice(0, 100) ?? 'missing'
   return new StratalogError('INVALID_REQUEST', `not a replay manifest: ${field} is ${found}; it must be ${expected}`, {
     metadata: { field },

@@ -16,8 +16,8 @@ export function openReplaySource(
 ): ReplaySource {
   if (spec.kind === 'folder') return folderSource(spec.dir, { unsafeToLogEnd: spec.unsafeToLogEnd })
   const { kind: _, readFrom, isolation, retryTimeoutMs, stallTimeoutMs, bootstrap, ...options } = spec
-  const place = access.transport === undefined ? { bootstrap } : {}
-  return owningClusterSource(createClient({ ...options, ...place, ...access }), {
+  const address = access.transport === undefined ? { bootstrap } : {}
+  return owningClusterSource(createClient({ ...options, ...address, ...access }), {
     readFrom,
     isolation,
     retryTimeoutMs,

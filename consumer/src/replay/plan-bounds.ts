@@ -7,7 +7,7 @@ import type { ReplaySource, SourceBounds, SourceCallOptions } from './source.ts'
 
 export type CheckedBound =
   | { readonly kind: 'earliest' | 'latest' }
-  | { readonly kind: 'offset'; readonly offsetOf: (place: TopicPartition) => number }
+  | { readonly kind: 'offset'; readonly offsetOf: (topicPartition: TopicPartition) => number }
   | { readonly kind: 'timestamp'; readonly timestampMs: number }
   | { readonly kind: 'group'; readonly groupId: string }
 
@@ -48,8 +48,8 @@ export function checkBound(bound: ReplayBound, field: string, nowMs: number): Ch
       throw invalidField(`${field}.group`, `${field}.group is ${JSON.stringify(bound.group)}; it must name a group`)
     }
   }
-  const what = "it must be 'earliest', 'latest', {offset}, {offsets}, {timestamp}, {ago} or {group}"
-  throw invalidField(field, `${field} is ${JSON.stringify(bound)}; ${what}`)
+  const expected = "it must be 'earliest', 'latest', {offset}, {offsets}, {timestamp}, {ago} or {group}"
+  throw invalidField(field, `${field} is ${JSON.stringify(bound)}; ${expected}`)
 }
 
 /** The bound in words, for the manifest. */
@@ -63,16 +63,19 @@ export function boundText(bound: ReplayBound): string {
 }
 
 /** Errors: INVALID_REQUEST if `from` is after `to` regardless of the log's content. */
-export function checkOrder(from: CheckedBound, to: CheckedBound, places: readonly TopicPartition[]): void {
+export function checkOrder(from: CheckedBound, to: CheckedBound, topicPartitions: readonly TopicPartition[]): void {
   if (from.kind === 'timestamp' && to.kind === 'timestamp' && from.timestampMs > to.timestampMs) {
     throw invalidField('from', `from (${iso(from.timestampMs)}) is after to (${iso(to.timestampMs)})`)
   }
   if (from.kind !== 'offset' || to.kind !== 'offset') return
-  for (const place of places) {
-    const start = from.offsetOf(place)
-    const end = to.offsetOf(place)
+  for (const topicPartition of topicPartitions) {
+    const start = from.offsetOf(topicPartition)
+    const end = to.offsetOf(topicPartition)
     if (start > end) {
-      throw invalidField('from', `from (${start}) is after to (${end}) in ${place.topic}-${place.partition}`)
+      throw invalidField(
+        'from',
+        `from (${start}) is after to (${end}) in ${topicPartition.topic}-${topicPartition.partition}`,
+      )
     }
   }
 }
@@ -84,7 +87,7 @@ export function checkOrder(from: CheckedBound, to: CheckedBound, places: readonl
 export async function resolveBound(
   source: ReplaySource,
   bound: CheckedBound,
-  places: readonly TopicPartition[],
+  topicPartitions: readonly TopicPartition[],
   bounds: readonly SourceBounds[],
   options: SourceCallOptions,
 ): Promise<(number | null)[]> {
@@ -94,16 +97,16 @@ export async function resolveBound(
     case 'latest':
       return bounds.map(({ visibleEnd }) => visibleEnd)
     case 'offset':
-      return places.map((place) => bound.offsetOf(place))
+      return topicPartitions.map((topicPartition) => bound.offsetOf(topicPartition))
     case 'timestamp': {
       const { timestampMs } = bound
-      const questions = places.map(({ topic, partition }) => ({ topic, partition, timestampMs }))
-      const found = await source.offsetsForTime(questions, options)
+      const queries = topicPartitions.map(({ topic, partition }) => ({ topic, partition, timestampMs }))
+      const found = await source.offsetsForTime(queries, options)
       // Ignore records that arrived after the bounds were read, so that all partitions are planned as of one moment.
       return found.map((offset, index) => Math.min(offset ?? Number.MAX_SAFE_INTEGER, bounds[index]!.visibleEnd))
     }
     case 'group': {
-      const committed = await source.committedOffsets(bound.groupId, places, options)
+      const committed = await source.committedOffsets(bound.groupId, topicPartitions, options)
       // A group that has read everything may have committed an offset after the control batches at the end.
       return committed.map((offset, index) => (offset === null ? null : Math.min(offset, bounds[index]!.visibleEnd)))
     }
@@ -113,17 +116,17 @@ export async function resolveBound(
 /** Errors: OFFSET_OUT_OF_RANGE for an offset outside of the log, unless the policy is to take the nearest one. */
 export function withinLog(
   field: string,
-  place: TopicPartition,
+  topicPartition: TopicPartition,
   offset: number,
   { logStartOffset, visibleEnd }: SourceBounds,
   policy: 'fail' | 'clamp',
 ): number {
   const nearest = Math.min(Math.max(offset, logStartOffset), visibleEnd)
   if (nearest === offset || policy === 'clamp') return nearest
-  const because = offset < logStartOffset ? 'those records have been deleted' : 'the log ends before it'
-  const name = `${place.topic}-${place.partition}`
-  const message = `${field} is offset ${offset} of ${name}, which has ${logStartOffset} to ${visibleEnd}: ${because}`
-  throw partitionError('OFFSET_OUT_OF_RANGE', place, message, {
+  const reason = offset < logStartOffset ? 'those records have been deleted' : 'the log ends before it'
+  const name = `${topicPartition.topic}-${topicPartition.partition}`
+  const message = `${field} is offset ${offset} of ${name}, which has ${logStartOffset} to ${visibleEnd}: ${reason}`
+  throw partitionError('OFFSET_OUT_OF_RANGE', topicPartition, message, {
     hint: "Choose an offset that exists, 'earliest' or 'latest', or use the nearest offset with onOutOfRange 'clamp'.",
     metadata: {
       field,

@@ -43,25 +43,25 @@ export async function planReplay(source: ReplaySource, options: PlanReplayOption
   const call = { signal }
   const clusterId = await source.clusterId(call)
   const topics = await mapConcurrently(options.topics, (name) => source.topic(name, call))
-  const places = topics.flatMap((topic) =>
+  const topicPartitions = topics.flatMap((topic) =>
     chosenPartitions(topic, options.partitions).map((partition) => ({
       topic: topic.topic,
       topicId: topic.topicId,
       partition,
     })),
   )
-  checkOrder(checkedFrom, checkedTo, places)
-  const bounds = await source.bounds(places, call)
-  const starts = await resolveBound(source, checkedFrom, places, bounds, call)
-  const ends = await resolveBound(source, checkedTo, places, bounds, call)
-  const asked = places.map((place, index) =>
-    rangeOf(place, starts[index] ?? null, ends[index] ?? null, bounds[index]!, options),
+  checkOrder(checkedFrom, checkedTo, topicPartitions)
+  const bounds = await source.bounds(topicPartitions, call)
+  const starts = await resolveBound(source, checkedFrom, topicPartitions, bounds, call)
+  const ends = await resolveBound(source, checkedTo, topicPartitions, bounds, call)
+  const requested = topicPartitions.map((topicPartition, index) =>
+    rangeOf(topicPartition, starts[index] ?? null, ends[index] ?? null, bounds[index]!, options),
   )
-  if (asked.length > 0 && asked.every(({ startOffset, endOffset }) => startOffset > endOffset)) {
+  if (requested.length > 0 && requested.every(({ startOffset, endOffset }) => startOffset > endOffset)) {
     throw invalidField('from', `from (${boundText(from)}) is after to (${boundText(to)}) in every partition`)
   }
   // If `from` is after `to` in some partitions only, nothing is read from these.
-  const ranges = asked.map((range) => ({ ...range, endOffset: Math.max(range.startOffset, range.endOffset) }))
+  const ranges = requested.map((range) => ({ ...range, endOffset: Math.max(range.startOffset, range.endOffset) }))
   const found = await planRanges(source, ranges, options)
   const incomplete = found.flatMap(({ range, missing }) => (missing.length === 0 ? [] : [{ ...range, missing }]))
   if (incomplete.length > 0 && options.skipCorrupt !== true) throw filesMissing(incomplete)
@@ -107,8 +107,8 @@ function checkPlan({ topics, splits, splitBytes, partitions, onOutOfRange }: Pla
   }
 }
 
-function isBetween(value: number, least: number, most: number): boolean {
-  return Number.isSafeInteger(value) && value >= least && value <= most
+function isBetween(value: number, min: number, max: number): boolean {
+  return Number.isSafeInteger(value) && value >= min && value <= max
 }
 
 function chosenPartitions({ topic, partitions }: SourceTopic, chosen: readonly number[] | undefined): number[] {
@@ -121,19 +121,19 @@ function chosenPartitions({ topic, partitions }: SourceTopic, chosen: readonly n
 }
 
 function rangeOf(
-  place: TopicPartition & { readonly topicId: string },
+  topicPartition: TopicPartition & { readonly topicId: string },
   start: number | null,
   end: number | null,
   bounds: SourceBounds,
   { onOutOfRange = 'fail' }: PlanReplayOptions,
 ): RangeOfPartition {
   if (end === null) {
-    const name = `${place.topic}-${place.partition}`
+    const name = `${topicPartition.topic}-${topicPartition.partition}`
     throw invalidField('to', `to refers to a group that has no committed offset in ${name}`)
   }
-  const startOffset = withinLog('from', place, start ?? bounds.logStartOffset, bounds, onOutOfRange)
-  const endOffset = withinLog('to', place, end, bounds, onOutOfRange)
-  return { ...place, startOffset, endOffset }
+  const startOffset = withinLog('from', topicPartition, start ?? bounds.logStartOffset, bounds, onOutOfRange)
+  const endOffset = withinLog('to', topicPartition, end, bounds, onOutOfRange)
+  return { ...topicPartition, startOffset, endOffset }
 }
 
 interface PlannedRange {

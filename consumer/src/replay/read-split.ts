@@ -164,10 +164,10 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
         stats.recordCount += recordCount
         stats.filteredCount += filteredCount
       },
-      onDamage: (cause, damagedFrom, walkedCount, isFirst) => {
-        const error = this.#damage(chunk, position, cause, damagedFrom)
+      onDamage: (cause, corruptFrom, walkedCount, isFirst) => {
+        const error = this.#corruptionError(chunk, position, cause, corruptFrom)
         if (this.#options.skipCorrupt !== true) return error
-        if (isFirst) this.#gaps.add('corrupt', damagedFrom, endOffset, presentCount - walkedCount, error.message)
+        if (isFirst) this.#gaps.add('corrupt', corruptFrom, endOffset, presentCount - walkedCount, error.message)
         return null
       },
     })
@@ -192,7 +192,7 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
   }
 
   /** Reports corruption in a batch whose CRC matches, which means that its producer wrote invalid records. */
-  #damage(chunk: SourceChunk, position: number, cause: StratalogError, offset: number): StratalogError {
+  #corruptionError(chunk: SourceChunk, position: number, cause: StratalogError, offset: number): StratalogError {
     const reason = cause instanceof CorruptMessageError ? cause.reason : cause.message
     const file = chunk.file === null ? null : { path: chunk.file.path, position: chunk.file.position + position }
     return batchCorrupt(this.split, offset, reason, file, cause)
@@ -221,6 +221,6 @@ function isOutsideTime(header: BatchHeader, filter: ReplayFilter | null): boolea
   if (fromTimestampMs !== undefined && header.maxTimestamp < fromTimestampMs) return true
   // Producer timestamps need not ascend within a batch, so the first is not a lower bound. Log append timestamps are
   // all equal.
-  const least = header.timestampType === 'append' ? header.maxTimestamp : null
-  return toTimestampMs !== undefined && least !== null && least >= toTimestampMs
+  const minTimestamp = header.timestampType === 'append' ? header.maxTimestamp : null
+  return toTimestampMs !== undefined && minTimestamp !== null && minTimestamp >= toTimestampMs
 }

@@ -128,8 +128,8 @@ export class ReplayBatch implements Iterable<LogRecord> {
 
   /** Returns if the rest of the batch is to be skipped, and throws otherwise. */
   #onError(error: unknown, nextOffset: number, readCount: number): void {
-    const isDamage = error instanceof CorruptMessageError || error instanceof UnsupportedCompressionError
-    const reported = isDamage ? this.#parts.onDamage(error, nextOffset, readCount, !this.#isCounted) : error
+    const isCorruption = error instanceof CorruptMessageError || error instanceof UnsupportedCompressionError
+    const reported = isCorruption ? this.#parts.onDamage(error, nextOffset, readCount, !this.#isCounted) : error
     if (reported !== null) throw reported
   }
 }

@@ -102,7 +102,7 @@ export interface ReplaySource extends AsyncDisposable {
   bounds(partitions: readonly TopicPartition[], options?: SourceCallOptions): Promise<SourceBounds[]>
   /** Returns, for each query in order, the first offset with this timestamp (ms) or a later one; `null` for none. */
   offsetsForTime(
-    questions: readonly (TopicPartition & { readonly timestampMs: number })[],
+    queries: readonly (TopicPartition & { readonly timestampMs: number })[],
     options?: SourceCallOptions,
   ): Promise<(number | null)[]>
   /**

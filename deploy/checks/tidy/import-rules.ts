@@ -50,10 +50,11 @@ export function packageViolations(
         if (!isTestFile(path)) problems.push(`${path} imports its own package by name`)
         continue
       }
-      if (target.folder === TEST_SUPPORT && (isTestFile(path) || /\/testing\/|^deploy\/checks\//.test(path))) continue
-      const row = layers.packages[own.folder]
+      if (target.directory === TEST_SUPPORT && (isTestFile(path) || /\/testing\/|^deploy\/checks\//.test(path)))
+        continue
+      const row = layers.packages[own.directory]
       const allowed = isTestFile(path) ? [...(row?.imports ?? []), ...(row?.testOnly ?? [])] : (row?.imports ?? [])
-      if (!allowed.includes(target.folder)) problems.push(`${path} imports ${module}: ${own.folder} may not`)
+      if (!allowed.includes(target.directory)) problems.push(`${path} imports ${module}: ${own.directory} may not`)
     }
   }
   return problems
@@ -65,14 +66,14 @@ export function columnViolations(imports: readonly FileImports[], columns: Layer
     imports
       .filter(({ path }) => path.startsWith(`${base}/`) && !isTestFile(path))
       .flatMap(({ path, files }) => {
-        const own = folderWithin(path, base)
+        const own = directoryWithin(path, base)
         if (own === 'testing') return []
         if (!column.includes(own)) return [`${path}: the directory ${own} is not in layers.json`]
         return files
           .filter(
-            (file) => file.startsWith(`${base}/`) && column.indexOf(folderWithin(file, base)) < column.indexOf(own),
+            (file) => file.startsWith(`${base}/`) && column.indexOf(directoryWithin(file, base)) < column.indexOf(own),
           )
-          .map((file) => `${path} imports ${file}: ${folderWithin(file, base)} is above ${own}`)
+          .map((file) => `${path} imports ${file}: ${directoryWithin(file, base)} is above ${own}`)
       }),
   )
 }
@@ -91,16 +92,16 @@ export function reachViolations(imports: readonly FileImports[], reaches: Layers
 }
 
 /** Files that use protobuf messages outside of the codecs. */
-export function protobufViolations(files: readonly SourceFile[], places: Layers['protobuf']): string[] {
-  return Object.entries(places).flatMap(([base, allowed]) =>
+export function protobufViolations(files: readonly SourceFile[], allowedPaths: Layers['protobuf']): string[] {
+  return Object.entries(allowedPaths).flatMap(([base, allowed]) =>
     files
       .filter(({ path, text }) => {
-        const place = path.slice(base.length + 1)
+        const relativePath = path.slice(base.length + 1)
         return (
           path.startsWith(`${base}/`) &&
           !isTestFile(path) &&
-          !place.startsWith('testing/') &&
-          !allowed.some((each) => place === each || place.startsWith(`${each}/`)) &&
+          !relativePath.startsWith('testing/') &&
+          !allowed.some((each) => relativePath === each || relativePath.startsWith(`${each}/`)) &&
           /import (type )?\{[^}]*\bstratalog\b[^}]*\} from '@stratalog\/proto'/.test(text)
         )
       })
@@ -109,7 +110,7 @@ export function protobufViolations(files: readonly SourceFile[], places: Layers[
 }
 
 /** Reports every file in an import cycle, type imports included, with its shortest cycle: `a -> b -> a`. */
-export function importCircles(imports: readonly FileImports[]): string[] {
+export function importCycles(imports: readonly FileImports[]): string[] {
   const filesOf = new Map(imports.map(({ path, files }) => [path, files]))
   return imports.flatMap(({ path: start }) => {
     const trails = [[start]]
@@ -125,7 +126,7 @@ export function importCircles(imports: readonly FileImports[]): string[] {
   })
 }
 
-function folderWithin(path: string, base: string): string {
+function directoryWithin(path: string, base: string): string {
   const rest = path.slice(base.length + 1)
   return rest.includes('/') ? rest.slice(0, rest.indexOf('/')) : '.'
 }

@@ -28,7 +28,7 @@ export interface Layers {
 
 export interface WorkspacePackage {
   /** Path from the root, such as `broker/raft-ts`. */
-  readonly folder: string
+  readonly directory: string
   readonly name: string
   /** Names that others may import, such as `@stratalog/proto/records`; `*` stands for any text. */
   readonly entries: readonly string[]
@@ -41,22 +41,22 @@ export function readLayers(): Layers {
 }
 
 export function readPackages(layers: Layers): WorkspacePackage[] {
-  return Object.keys(layers.packages).map((folder) => {
-    const manifest = JSON.parse(readFileSync(join(ROOT, folder, 'package.json'), 'utf8')) as {
+  return Object.keys(layers.packages).map((directory) => {
+    const manifest = JSON.parse(readFileSync(join(ROOT, directory, 'package.json'), 'utf8')) as {
       name: string
       exports?: Record<string, unknown>
     }
     const entries = Object.keys(manifest.exports ?? {}).map((key) => manifest.name + key.slice(1))
-    return { folder, name: manifest.name, entries }
+    return { directory, name: manifest.name, entries }
   })
 }
 
 /** `null` for files of the root. */
 export function packageOf(path: string, packages: readonly WorkspacePackage[]): WorkspacePackage | null {
   return packages
-    .filter((each) => path.startsWith(`${each.folder}/`))
+    .filter((each) => path.startsWith(`${each.directory}/`))
     .reduce<WorkspacePackage | null>(
-      (best, each) => (best && best.folder.length > each.folder.length ? best : each),
+      (best, each) => (best && best.directory.length > each.directory.length ? best : each),
       null,
     )
 }

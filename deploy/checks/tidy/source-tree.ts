@@ -28,9 +28,9 @@ export function isTestFile(path: string): boolean {
 /** Files with one of these endings, sorted by path. Reads the disk instead of asking git, so it also finds untracked files. */
 export function readTree(endings: readonly string[], root: string = ROOT): SourceFile[] {
   const files: SourceFile[] = []
-  const walk = (folder: string): void => {
-    for (const entry of readdirSync(join(root, folder), { withFileTypes: true })) {
-      const path = folder === '' ? entry.name : `${folder}/${entry.name}`
+  const walk = (directory: string): void => {
+    for (const entry of readdirSync(join(root, directory), { withFileTypes: true })) {
+      const path = directory === '' ? entry.name : `${directory}/${entry.name}`
       if (entry.isDirectory()) {
         if (!SKIPPED_NAMES.has(entry.name) && !SKIPPED_PATHS.has(path)) walk(path)
       } else if (endings.some((ending) => entry.name.endsWith(ending))) {

@@ -14,7 +14,7 @@ import {
 } from './content-rules.ts'
 import {
   columnViolations,
-  importCircles,
+  importCycles,
   packageViolations,
   protobufViolations,
   reachViolations,
@@ -49,7 +49,7 @@ test('only codecs of the broker use protobuf messages', () => {
 })
 
 test('no file imports itself through others, types included', () => {
-  none(importCircles(imports))
+  none(importCycles(imports))
 })
 
 test('circles are found through types, re-exports and modules that are loaded later, and only where they are', () => {
@@ -60,7 +60,7 @@ test('circles are found through types, re-exports and modules that are loaded la
     'last.ts': "import { readFile } from 'node:fs'\n",
   }
   const read = readImports(Object.entries(sources).map(([path, text]) => ({ path, text })))
-  assert.deepEqual(importCircles(read), [
+  assert.deepEqual(importCycles(read), [
     'a/main.ts -> a/part.ts -> a/more.ts -> a/main.ts',
     'a/part.ts -> a/more.ts -> a/main.ts -> a/part.ts',
     'a/more.ts -> a/main.ts -> a/part.ts -> a/more.ts',

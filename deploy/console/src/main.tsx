@@ -1,8 +1,8 @@
 /** Entry point of the web console, which renders pages from the JSON API of the broker that served it. */
 import { effect } from '@preact/signals'
 import { render } from 'preact'
-import { ask, RefusedError } from './api/client.ts'
-import { retryWith, silence } from './api/connection.ts'
+import { ApiResponseError, callApi } from './api/client.ts'
+import { outage, retryWith } from './api/connection.ts'
 import { sessionError, setSession } from './api/session.ts'
 import { refreshAll } from './api/source.ts'
 import { Frame } from './frame/frame.tsx'
@@ -11,9 +11,9 @@ import { listenToKeys } from './frame/shortcuts.ts'
 
 async function readSession(): Promise<void> {
   try {
-    setSession(await ask('describeSession', {}))
+    setSession(await callApi('describeSession', {}))
   } catch (error) {
-    if (error instanceof RefusedError) sessionError.value = error.error
+    if (error instanceof ApiResponseError) sessionError.value = error.error
   }
 }
 
@@ -21,7 +21,7 @@ followAddress()
 listenToKeys()
 retryWith(readSession)
 effect(() => {
-  if (silence.value === null) void refreshAll()
+  if (outage.value === null) void refreshAll()
 })
 void readSession()
 render(<Frame />, document.getElementById('console')!)

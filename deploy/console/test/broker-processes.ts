@@ -28,11 +28,11 @@ export interface ClusterOptions {
 }
 
 export class BrokerProcesses implements AsyncDisposable {
-  readonly #folder: string
+  readonly #directory: string
   readonly #brokers: readonly BrokerProcess[]
 
   private constructor(folder: string, brokers: readonly BrokerProcess[]) {
-    this.#folder = folder
+    this.#directory = folder
     this.#brokers = brokers
   }
 
@@ -60,7 +60,7 @@ export class BrokerProcesses implements AsyncDisposable {
   /** Fills the small disk of a broker. @returns a function that frees the space. */
   fillDisk(brokerId: number): () => void {
     const { child } = this.#brokers[brokerId - 1]!
-    const disk = join(rootSeenBy(child), this.#folder, String(brokerId))
+    const disk = join(rootSeenBy(child), this.#directory, String(brokerId))
     const { bavail, bsize } = statfsSync(disk)
     const filler = join(disk, 'filler')
     writeFileSync(filler, Buffer.alloc(Math.floor(bavail * bsize - DISK_BYTES * LEFT_SHARE)))
@@ -77,7 +77,7 @@ export class BrokerProcesses implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.#brokers.map((_, index) => this.kill(index + 1)))
-    rmSync(this.#folder, { recursive: true, force: true })
+    rmSync(this.#directory, { recursive: true, force: true })
   }
 }
 

@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline/promises'
 import { escapeControls } from '@stratalog/proto/terminal-text'
 import { usageError } from './command-error.ts'
 
-export interface Danger {
+export interface Confirmation {
   /** A description of the effect, such as `This deletes all records of x.` */
   readonly warning: string
   /** The name that the user must type to confirm. */
@@ -14,9 +14,9 @@ export interface Danger {
 }
 
 /** Resolves if the user confirms. Errors: `USAGE`. @param yes whether `--yes` was given. */
-export async function confirm(danger: Danger, yes: boolean): Promise<void> {
+export async function confirm(confirmation: Confirmation, yes: boolean): Promise<void> {
   if (yes) return
-  const { warning, name, refusal } = danger
+  const { warning, name, refusal } = confirmation
   if (!process.stdin.isTTY) throw usageError(refusal, 'add --yes to skip the confirmation')
   const terminal = createInterface({ input: process.stdin, output: process.stderr })
   const answer = await terminal.question(escapeControls(`${warning} Type ${name} to confirm: `))

@@ -14,7 +14,7 @@ export const EXIT_STATUS = {
   unhealthy: 6,
   cannotListen: 69,
   defect: 70,
-  dataFolder: 73,
+  dataDirectory: 73,
   inUse: 75,
   config: 78,
   interrupted: 130,
@@ -37,7 +37,7 @@ export const EXIT_STATUS_TEXT: readonly (readonly [ExitStatus, string])[] = [
   [EXIT_STATUS.cannotListen, 'the broker cannot listen on that address'],
   [EXIT_STATUS.defect, 'the broker stopped itself because an invariant was violated'],
   [
-    EXIT_STATUS.dataFolder,
+    EXIT_STATUS.dataDirectory,
     'the data directory contains foreign files, belongs to another broker, or cannot be read or written',
   ],
   [EXIT_STATUS.inUse, 'the data or output directory or the port is in use by another process'],

@@ -7,10 +7,10 @@ import { createClient } from '@stratalog/client'
 import { createConsumer, createQueue } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 import { completes, NEVER_MS } from '@stratalog/test-support'
-import { TemporaryFolder } from '../test/temporary-folder.ts'
+import { TemporaryDirectory } from '../test/temporary-directory.ts'
 import { type EmbeddedBroker, embed } from './embed.ts'
 
-const directory = new TemporaryFolder()
+const directory = new TemporaryDirectory()
 const OPTIONS = {
   folder: directory.path,
   port: 0,

@@ -73,7 +73,7 @@ export function resolveEmbedOptions(options: EmbedOptions): ResolvedEmbedOptions
   const flags = {
     'log.level': 'silent',
     'reflection.enabled': false,
-    ...(folder === undefined ? memorySettings(memoryBytesMax) : folderSettings(folder)),
+    ...(folder === undefined ? memorySettings(memoryBytesMax) : diskSettings(folder)),
     ...(port === undefined ? {} : { listen: `127.0.0.1:${checkedInteger('port', port, PORT)}` }),
     ...settings,
   }
@@ -88,7 +88,7 @@ export function resolveEmbedOptions(options: EmbedOptions): ResolvedEmbedOptions
 }
 
 /** A job that crashes its worker also crashes the broker, which must still count the attempt. */
-function folderSettings(folder: string): Readonly<Record<string, string | boolean>> {
+function diskSettings(folder: string): Readonly<Record<string, string | boolean>> {
   return { 'data.dir': folder, 'queue.deliveries.durable': true }
 }
 

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { createClient } from '@stratalog/client'
 import { clusterSource, createConsumer, createQueue, replay } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
-import { TemporaryFolder } from '../test/temporary-folder.ts'
+import { TemporaryDirectory } from '../test/temporary-directory.ts'
 import { type EmbeddedBroker, embed } from './embed.ts'
 
 const MIB = 1024 * 1024
@@ -82,14 +82,14 @@ test('groups, replays and errors are those of any broker', async () => {
   assert.equal(seen.size, count)
   await subscription.close()
 
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   const sink = { kind: 'files', dir: folder.join('out'), format: 'ndjson' } as const
   const { recordCount } = await replay({ source: clusterSource(client), plan: { topics: ['orders'] }, sink })
   assert.equal(recordCount, count)
 })
 
 test('buffered records are flushed on close, and are present after reopening the directory', async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   const options = { folder: folder.path, topics: ['orders'] }
   const broker = await embed(options)
   const producer = createProducer(broker)
@@ -103,7 +103,7 @@ test('buffered records are flushed on close, and are present after reopening the
 })
 
 test('opening a directory that is in use reports the process that holds it', async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   await using broker = await embed({ folder: folder.path })
   await assert.rejects(embed({ folder: folder.path }), { code: 'DATA_DIRECTORY_IN_USE', message: /this one/ })
   const folderText = JSON.stringify(folder.path)

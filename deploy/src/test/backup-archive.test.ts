@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
 import { runCommand } from './run-command.ts'
-import { TemporaryFolder } from './temporary-folder.ts'
+import { TemporaryDirectory } from './temporary-directory.ts'
 
 const ARCHIVE = fileURLToPath(new URL('../../testdata/backup-1', import.meta.url))
 const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
@@ -57,7 +57,7 @@ test('format 1: files, records, offsets, groups, users and ACLs', async () => {
 })
 
 test('a directory that is not a backup, or belongs to another cluster, is left unchanged', async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   cpSync(ARCHIVE, folder.join('other'), { recursive: true })
   const cases: readonly (readonly [string[], number, RegExp])[] = [
     [['backup', folder.join('other')], 2, /BACKUP_MISMATCH.*ea1bca81/],
@@ -76,7 +76,7 @@ test('a directory that is not a backup, or belongs to another cluster, is left u
 })
 
 test('read permission suffices to back up a topic and its offsets; users need Alter on the cluster', async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   writeFileSync(folder.join('admin'), 'the word of the admin')
   writeFileSync(folder.join('alice'), 'secret-of-alice')
   const login = { 'super.users': 'User:admin', 'super.password.file': folder.join('admin') }

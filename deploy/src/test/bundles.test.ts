@@ -6,7 +6,7 @@ import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
-import { TemporaryFolder } from './temporary-folder.ts'
+import { TemporaryDirectory } from './temporary-directory.ts'
 
 const ROOT = join(import.meta.dirname, '..', '..', '..')
 const PROGRAM_TIMEOUT_MS = 120_000
@@ -48,7 +48,7 @@ for (const [format, outfile, js] of [
   ['cjs', 'app.cjs', ''],
 ] as const) {
   test(`a bundle in the format ${format} runs without installed packages`, async () => {
-    using directory = new TemporaryFolder()
+    using directory = new TemporaryDirectory()
     writeFileSync(directory.join('app.js'), PROGRAM)
     const esbuild = createRequire(join(ROOT, 'package.json'))('esbuild') as Bundler
     await esbuild.build({

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { test } from 'node:test'
 import { runProcess, startCommand, waitForOutput } from './command-process.ts'
 import { runCommand } from './run-command.ts'
-import { TemporaryFolder } from './temporary-folder.ts'
+import { TemporaryDirectory } from './temporary-directory.ts'
 
 async function stop(child: ChildProcess, signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
   const ended = once(child, 'close')
@@ -13,7 +13,7 @@ async function stop(child: ChildProcess, signal: NodeJS.Signals = 'SIGTERM'): Pr
 }
 
 test('the demo loads once, reads back, and keeps its data from one start to the next', async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   const args = ['demo', '--data', folder.path, '--port', '0']
   const first = startCommand(args)
   const text = await waitForOutput(first, /stop with Ctrl-C/)
@@ -48,7 +48,7 @@ test('the demo loads once, reads back, and keeps its data from one start to the 
 })
 
 test('dev serves until it is stopped, and no broker outlives it', async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   const args = ['dev', '--data', folder.path, '--port', '0', '--output', 'json']
   const dev = startCommand(args)
   const ready = JSON.parse(await waitForOutput(dev, /\n/))

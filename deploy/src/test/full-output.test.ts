@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
 import { createClient } from '@stratalog/client'
 import type { BrokerMessage } from '../cli/cluster/broker-messages.ts'
-import { TemporaryFolder } from './temporary-folder.ts'
+import { TemporaryDirectory } from './temporary-directory.ts'
 
 const MAIN = fileURLToPath(new URL('../main.ts', import.meta.url))
 const skip = process.platform !== 'linux' && 'needs /dev/full'
@@ -15,7 +15,7 @@ const skip = process.platform !== 'linux' && 'needs /dev/full'
 test('a broker serves and stops gracefully although its output and log cannot be written', {
   skip,
 }, async (t) => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   const args = ['broker', '--data', folder.join('data'), '--listen', '127.0.0.1:0', '--set', 'peer.listen=127.0.0.1:0']
   const full = openSync('/dev/full', 'w')
   const broker = spawn(process.execPath, ['--conditions=typescript-source', MAIN, ...args], {

@@ -184,8 +184,12 @@ test('groups are listed by state, as a table and as JSON', async () => {
   const listed = await json('group', 'list', '--state', 'empty')
   const own = listed.find(({ groupId }: Record<string, unknown>) => groupId === 'listed-1')
   assert.deepEqual(own, {
-    ...{ groupId: 'listed-1', state: 'empty', memberCount: 0, coordinatorId: 1 },
-    ...{ protocolType: 'consumer', isClassic: false },
+    groupId: 'listed-1',
+    state: 'empty',
+    memberCount: 0,
+    coordinatorId: 1,
+    protocolType: 'consumer',
+    isClassic: false,
   })
   assert.match(String((await command('group', 'list')).stdout), /^listed-1 +empty +0 +1 +consumer$/m)
   assert.deepEqual(await json('group', 'list', '--state', 'reconciling'), [])

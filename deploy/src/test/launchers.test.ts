@@ -8,7 +8,7 @@ import { test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { waitForOutput } from './command-process.ts'
-import { TemporaryFolder } from './temporary-folder.ts'
+import { TemporaryDirectory } from './temporary-directory.ts'
 
 const COMMAND = fileURLToPath(new URL('../../bin/stratalog.mjs', import.meta.url))
 const DEADLINE_MS = 60_000
@@ -23,7 +23,7 @@ interface Started extends Disposable {
 }
 
 /** Starts `script`, in which $1 is Node, $2 the command and the rest its arguments; resolves when the broker serves. */
-async function start(folder: TemporaryFolder, name: string, script: string): Promise<Started> {
+async function start(folder: TemporaryDirectory, name: string, script: string): Promise<Started> {
   const path = folder.join(name)
   mkdirSync(folder.join('node_modules', '.bin'), { recursive: true })
   writeFileSync(path, `#!/bin/sh\n${script}\n`)
@@ -78,7 +78,7 @@ async function stopped({ port, log }: Started): Promise<void> {
 }
 
 test('a broker stops gracefully when its shim script is terminated', { skip }, async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   // As pnpm writes it for a program without a script's first line: the shell stays, and passes no signal on.
   using started = await start(folder, 'node_modules/.bin/stratalog', '"$@" 2>"$LOG"\nexit $?')
   assert.ok(await serves(started.port))
@@ -87,7 +87,7 @@ test('a broker stops gracefully when its shim script is terminated', { skip }, a
 })
 
 test('a broker survives the exit of the script that started it, and SIGHUP', { skip }, async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   const script = 'nohup "$@" 2>"$LOG" </dev/null & echo $! >"$LOG.pid"; read -r line'
   using started = await start(folder, 'start.sh', script)
   const pid = Number(readFileSync(folder.join('broker.log.pid'), 'utf8'))

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { startTestBroker } from '@stratalog/broker/testing'
 import { startCommand, waitForOutput } from './command-process.ts'
 import { type CommandInput, type CommandResult, runCommand } from './run-command.ts'
-import { TemporaryFolder } from './temporary-folder.ts'
+import { TemporaryDirectory } from './temporary-directory.ts'
 
 let broker: Awaited<ReturnType<typeof startTestBroker>>
 before(async () => {
@@ -140,7 +140,7 @@ test('an interrupted input is sent as far as it was read', async () => {
 })
 
 test('several files are one input, and a failure reports where to resume', async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   await createTopic('files', 2)
   const files = [folder.join('a.jsonl'), folder.join('b.jsonl')] as const
   writeFileSync(files[0], '{"value":"1"}\r\n\r\n{"value":"2"}\r\n')
@@ -223,7 +223,7 @@ test('a missing topic, partition or file gives status 3', async () => {
 })
 
 test('all codecs, and JSON summaries', async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   const file = folder.join('input')
   const content = Array.from({ length: 2000 }, (_, index) => `line ${index} ${'ab'.repeat(index % 50)}\n`).join('')
   writeFileSync(file, content)
@@ -267,7 +267,7 @@ test('segment dump and verify read what the broker wrote, and detect corruption'
   assert.ok(lines.map((line) => JSON.parse(line)).some(({ kind, value }) => kind === 'record' && value === 'first'))
   assert.match(await output(['segment', 'verify', folder]), /0\.\.2 .* sound/)
 
-  using copy = new TemporaryFolder()
+  using copy = new TemporaryDirectory()
   const file = copy.join('00000000000000000000.log')
   copyFileSync(join(folder, '00000000000000000000.log'), file)
   const bytes = readFileSync(file)

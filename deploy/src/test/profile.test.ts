@@ -10,17 +10,17 @@ import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { missingTool } from '@stratalog/test-support'
 import { SHELLS } from '../cli/completion/shell-scripts.ts'
 import { type CommandResult, runCommand } from './run-command.ts'
-import { TemporaryFolder } from './temporary-folder.ts'
+import { TemporaryDirectory } from './temporary-directory.ts'
 
 const COMMAND = fileURLToPath(new URL('../../bin/stratalog.mjs', import.meta.url))
 
 let broker: TestBroker
-let folder: TemporaryFolder
+let folder: TemporaryDirectory
 let env: Readonly<Record<string, string>>
 
 before(async () => {
   broker = await startTestBroker()
-  folder = new TemporaryFolder()
+  folder = new TemporaryDirectory()
   env = { XDG_CONFIG_HOME: join(folder.path, 'config') }
   for (const name of ['orders', 'orders-archive']) {
     assert.equal((await runCommand(['topic', 'create', name], { bootstrap: broker.bootstrap })).status, 0)

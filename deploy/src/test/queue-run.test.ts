@@ -6,7 +6,7 @@ import { after, type TestContext, test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
 import { startCommand } from './command-process.ts'
 import { QueueCommands } from './queue-commands.ts'
-import { TemporaryFolder } from './temporary-folder.ts'
+import { TemporaryDirectory } from './temporary-directory.ts'
 
 const LIMITED = { timeout: 120_000 }
 const broker = await startTestBroker()
@@ -83,7 +83,7 @@ test('a stopped worker lets programs finish, and kills those that exceed --stop-
     [ $(cat) = quick ] && { until [ -e "$0" ]; do sleep 0.02; done; kill -INT $PPID; exec sleep 0.1; }
     touch "$0"
     sleep 1000`
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   const options = ['--concurrency', '2', '--stop-timeout', '2s']
   const worker = start(t, ['run', 'stopping', ...options, '--', 'sh', '-c', script, folder.join('started')])
   assert.equal(await closed(worker), 0)

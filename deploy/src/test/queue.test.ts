@@ -6,7 +6,7 @@ import { startTestBroker } from '@stratalog/broker/testing'
 import { createQueue } from '@stratalog/consumer'
 import { type JobData, QueueCommands } from './queue-commands.ts'
 import { runCommand } from './run-command.ts'
-import { TemporaryFolder } from './temporary-folder.ts'
+import { TemporaryDirectory } from './temporary-directory.ts'
 
 const LIMITED = { timeout: 120_000 }
 const broker = await startTestBroker()
@@ -39,7 +39,7 @@ test('bytes are kept by put, peek, get and take, and through JSON', LIMITED, asy
 })
 
 test('put reads files, encodings and keys as produce does, in input order', LIMITED, async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   writeFileSync(folder.join('jobs.txt'), Buffer.from('\ufeffskipped\r\na:Müller\r\nb:2\r\na:3\r\n', 'utf16le'))
   await cli.text(['put', 'keyed', '--file', folder.join('jobs.txt'), '--key-separator', ':', '--skip-lines', '1'])
   const jobs = (await cli.json('jobs keyed')).map(({ key, value }) => `${key} ${value}`)

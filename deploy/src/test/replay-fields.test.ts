@@ -7,7 +7,7 @@ import { createClient } from '@stratalog/client'
 import { clusterSource, type ReplaySummary, replay, topicCopy } from '@stratalog/consumer'
 import { createProducer, type ProducerRecord } from '@stratalog/producer'
 import { type CommandResult, runCommand } from './run-command.ts'
-import { TemporaryFolder } from './temporary-folder.ts'
+import { TemporaryDirectory } from './temporary-directory.ts'
 
 /** A zero byte, a schema id, and Avro that happens to be valid UTF-8. */
 const FRAMED = Buffer.from('00000000070a7573657231', 'hex')
@@ -62,7 +62,7 @@ test('a field of --where that no record has is reported, but not one that merely
 })
 
 test('the summary of files has the absent fields and the sampled precision, also after a resume', async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   const out = folder.join('out')
   const args = [
     'replay',

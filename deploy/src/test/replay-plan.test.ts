@@ -4,11 +4,11 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
 import { runCommand } from './run-command.ts'
-import { TemporaryFolder } from './temporary-folder.ts'
+import { TemporaryDirectory } from './temporary-directory.ts'
 
 test('--save-plan and --plan of the same plan resume each other', async () => {
   await using broker = await startTestBroker()
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   const run = async (args: readonly string[], expected = 0, input = ''): Promise<string> => {
     const { status, stderr } = await runCommand(args, { bootstrap: broker.bootstrap, input })
     assert.equal(status, expected, stderr)

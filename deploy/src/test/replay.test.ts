@@ -13,13 +13,13 @@ import { iterateBatches } from '@stratalog/proto/records'
 import { BrokerProcess } from '../cli/cluster/broker-process.ts'
 import { startCommand } from './command-process.ts'
 import { type CommandResult, runCommand } from './run-command.ts'
-import { TemporaryFolder } from './temporary-folder.ts'
+import { TemporaryDirectory } from './temporary-directory.ts'
 
 const PARTITIONS = 3
 const COUNT = 3_000
 
 describe('stratalog replay', () => {
-  const folder = new TemporaryFolder()
+  const folder = new TemporaryDirectory()
   let broker: BrokerProcess
   let outputs = 0
 

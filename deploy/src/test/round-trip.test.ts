@@ -10,13 +10,13 @@ import { verifySegment } from '@stratalog/broker'
 import { BrokerProcess } from '../cli/cluster/broker-process.ts'
 import { runProcess, startCommand, waitForOutput } from './command-process.ts'
 import { runCommand } from './run-command.ts'
-import { TemporaryFolder } from './temporary-folder.ts'
+import { TemporaryDirectory } from './temporary-directory.ts'
 
 /** Directory with the 16 sample logs of the loghub collection; see CONTRIBUTING.md. */
 const LOGHUB = process.env['LOGHUB_DIR'] ?? ''
 const HOST = '127.0.0.1'
 
-function startBroker(folder: TemporaryFolder, port = 0): Promise<BrokerProcess> {
+function startBroker(folder: TemporaryDirectory, port = 0): Promise<BrokerProcess> {
   const logPath = folder.join('broker.log')
   return BrokerProcess.start({ brokerId: 1, dataDir: folder.join('data'), host: HOST, port, logPath })
 }
@@ -43,7 +43,7 @@ function closedByNewline(content: Buffer): Buffer {
 
 /** Sends every file into a topic of its own, and compares before and after a kill. */
 async function sendKillAndCompare(
-  folder: TemporaryFolder,
+  folder: TemporaryDirectory,
   files: ReadonlyMap<string, string>,
   consume: Output,
 ): Promise<void> {
@@ -95,14 +95,14 @@ function awkwardBytes(): Buffer {
 }
 
 test('awkward bytes come back as they were, before and after kill -9', async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   const files = { awkward: awkwardBytes(), empty: Buffer.alloc(0), newline: Buffer.from('\n'), one: Buffer.from('x') }
   for (const [name, content] of Object.entries(files)) writeFileSync(folder.join(name), content)
   await sendKillAndCompare(folder, new Map(Object.keys(files).map((name) => [name, folder.join(name)])), pipedOutput)
 })
 
 test('a running total of what was acknowledged survives kill -9 in the middle of a load', async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   let broker = await startBroker(folder)
   try {
     await output(broker.address, ['topic', 'create', 'load', '--partitions', '1'])
@@ -122,7 +122,7 @@ test('a running total of what was acknowledged survives kill -9 in the middle of
 })
 
 test('consume --follow reports a lost broker, and resumes when it is back', async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   let broker = await startBroker(folder)
   try {
     await output(broker.address, ['topic', 'create', 'news', '--partitions', '1'])
@@ -161,7 +161,7 @@ async function waitUntilNotEmpty(bootstrap: string): Promise<void> {
 test('real logs come back as they were, before and after kill -9', {
   skip: LOGHUB === '' && 'LOGHUB_DIR is not set',
 }, async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   const names = readdirSync(LOGHUB).filter((name) => name.endsWith('.log'))
   assert.equal(names.length, 16)
   await sendKillAndCompare(

@@ -57,8 +57,13 @@ before(async () => {
     return join(folder.path, name)
   }
   const settings = {
-    ...{ tls: 'required', 'tls.client.certificates': 'requested', ...folder.settings },
-    ...{ auth: 'required', rights: 'on', 'super.users': 'User:admin', ...issuer.settings(file('keys', issuer.keys)) },
+    tls: 'required',
+    'tls.client.certificates': 'requested',
+    ...folder.settings,
+    auth: 'required',
+    rights: 'on',
+    'super.users': 'User:admin',
+    ...issuer.settings(file('keys', issuer.keys)),
     'super.password.file': file('password', ADMIN.password),
   }
   const logger = createLogger({ level: 'trace', brokerId: 1, destination: logFile })

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { parseEnv } from 'node:util'
 import { loadConfig } from '@stratalog/broker'
 import { runCommand } from './run-command.ts'
-import { TemporaryFolder } from './temporary-folder.ts'
+import { TemporaryDirectory } from './temporary-directory.ts'
 
 async function security(...args: string[]) {
   const { status, stdout, stderr } = await runCommand(['security', ...args])
@@ -17,7 +17,7 @@ function settingsOf(file: string): ReadonlyMap<string, unknown> {
 }
 
 test('init writes all that brokers and the administrator need, and nothing twice', async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   const dir = folder.join('made')
   const read = (path: string) => readFileSync(`${dir}/${path}`, 'utf8')
   const brokers = ['1=a.example', '2=b.example:9092,10.0.0.2', '3=127.0.0.1:9410'].flatMap((each) => ['--broker', each])
@@ -54,7 +54,7 @@ test('init writes all that brokers and the administrator need, and nothing twice
 })
 
 test('issue adds brokers and clients, and renews certificates', async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   const dir = folder.join('made')
   const read = (path: string) => readFileSync(`${dir}/${path}`, 'utf8')
   await security('init', '--dir', dir, '--broker', '1=a.example')
@@ -80,7 +80,7 @@ test('issue adds brokers and clients, and renews certificates', async () => {
 })
 
 test('renewal covers the administrator and all clients, and keeps the password and a bundle of CAs', async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   const dir = folder.join('made')
   const read = (path: string) => readFileSync(`${dir}/${path}`, 'utf8')
   await security('init', '--dir', dir, '--broker', '1=a.example', '--days', '1')
@@ -100,7 +100,7 @@ test('renewal covers the administrator and all clients, and keeps the password a
 })
 
 test('a new address reaches every settings file and profile, and edits by hand are kept or reported', async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   const dir = folder.join('made')
   const read = (path: string) => readFileSync(`${dir}/${path}`, 'utf8')
   const edit = (path: string, from: string, to: string) => writeFileSync(`${dir}/${path}`, read(path).replace(from, to))
@@ -130,7 +130,7 @@ test('a new address reaches every settings file and profile, and edits by hand a
 })
 
 test('invalid certificate subjects are rejected before anything is written', async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   const dir = folder.join('made')
   const wrong: [string[], RegExp][] = [
     [['init'], /required option '--broker/],

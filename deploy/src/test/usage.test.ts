@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { runProcess } from './command-process.ts'
 import { runCommand } from './run-command.ts'
-import { TemporaryFolder } from './temporary-folder.ts'
+import { TemporaryDirectory } from './temporary-directory.ts'
 
 /** Nothing listens on port 1, and connecting to it fails at once. */
 const NOWHERE = '127.0.0.1:1'
@@ -115,7 +115,7 @@ test('an unreachable cluster gives status 5, also with JSON output', async () =>
 })
 
 test('a broker that cannot start reports the cause: configuration, directory or port', async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   const start = (...args: string[]) => runProcess(['broker', '--listen', '127.0.0.1:0', ...args])
   const unknown = await start('--data', folder.join('a'), '--set', 'open.file.max=3')
   assert.equal(unknown.status, 78)
@@ -133,7 +133,7 @@ test('a broker that cannot start reports the cause: configuration, directory or 
 })
 
 test('a local cluster whose majority cannot start reports the cause and exits', { timeout: 60_000 }, async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   for (const name of ['broker-2', 'broker-3']) {
     mkdirSync(folder.join(name))
     writeFileSync(join(folder.join(name), 'letter.txt'), '')

@@ -5,7 +5,7 @@
 import { StratalogError, stratalog, toErrorDetail } from '@stratalog/proto'
 import { addSequence, decodeBatchSync, readBatchHeader, validateBatch } from '@stratalog/proto/records'
 import type { ProducerIdentity } from '../idempotence.ts'
-import type { KnownLeader, ProduceHandlers, ProduceStream, SenderPort } from '../sender-port.ts'
+import type { KnownLeader, ProduceHandlers, ProduceStream, SenderEnvironment } from '../sender-environment.ts'
 import type { VirtualTime } from './virtual-time.ts'
 
 /** How often, in 0..1, each fault happens to a batch or message. */
@@ -133,7 +133,7 @@ export class ModelCluster {
   }
 
   /** The sender's port to this cluster. */
-  port(): SenderPort {
+  port(): SenderEnvironment {
     const time = this.#time
     return {
       now: () => time.nowMs,
@@ -147,7 +147,7 @@ export class ModelCluster {
       },
       refresh: () => this.#refresh(),
       nextLeader: (_topic, partition, maxMs) => this.#nextLeader(partition, maxMs),
-      doubt: () => {},
+      markSuspect: () => {},
       applyLeader: ({ partition, leader }) => {
         const known = this.#known[partition ?? 0]!
         if (leader === null || leader.leaderId === null || leader.leaderEpoch <= known.leaderEpoch) return false

@@ -4,7 +4,7 @@
  */
 import { StratalogError } from '@stratalog/proto'
 import type { ProducerIdentity } from '../idempotence.ts'
-import type { CoordinatorCalls, EndAnswer, EndRequest, TransactionIdentity } from '../transactions/coordinator-calls.ts'
+import type { CoordinatorCalls, EndRequest, EndResult, TransactionIdentity } from '../transactions/coordinator-calls.ts'
 import type { ModelCluster, ModelPartition } from './model-cluster.ts'
 import type { VirtualTime } from './virtual-time.ts'
 
@@ -59,7 +59,7 @@ export class ModelCoordinator implements CoordinatorCalls {
     return identities
   }
 
-  readonly end = async (endings: readonly EndRequest[]): Promise<readonly EndAnswer[]> => {
+  readonly end = async (endings: readonly EndRequest[]): Promise<readonly EndResult[]> => {
     await this.#pause()
     if (this.#isFaulty(this.#faults.loss)) throw new StratalogError('NETWORK_EXCEPTION')
     const answers = endings.map((ending) => this.#end(ending))
@@ -68,7 +68,7 @@ export class ModelCoordinator implements CoordinatorCalls {
     return answers
   }
 
-  #end({ identity, commit, partitions }: EndRequest): EndAnswer {
+  #end({ identity, commit, partitions }: EndRequest): EndResult {
     const { producerId, producerEpoch } = identity
     const row = this.#rows.get(producerId)!
     const isCommitted = producerEpoch === row.committedEpoch

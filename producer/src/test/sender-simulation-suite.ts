@@ -44,7 +44,7 @@ async function simulate(
   const random = seededRandom(scenario.seed)
   const { partitionCount, rates, lingerMs, maxInFlight, deliveryTimeoutMs, recordsPerBatchMax } = scenario
   const cluster = new ModelCluster({ time, random, partitionCount, rates, faultsForMs: 3_000, recordsPerBatchMax })
-  const port = cluster.port()
+  const environment = cluster.port()
   const pool = new BuilderPool('none', undefined)
   const accumulator = new RecordAccumulator(
     pool,
@@ -57,14 +57,14 @@ async function simulate(
   )
   const idempotence = new Idempotence({
     init: (previous) => cluster.initProducerId(previous),
-    after: port.after,
+    after: environment.after,
     random,
     onIdentity: () => sender.wake(),
-    onRefused: (error) => sender.failAll(error),
+    onRejected: (error) => sender.failAll(error),
     logger: SILENT_LOGGER,
   })
   const sender = new Sender({
-    port,
+    environment: environment,
     accumulator,
     drainRate: new DrainRate(deliveryTimeoutMs),
     idempotence: idempotent ? idempotence : null,
@@ -191,8 +191,14 @@ async function afterFault(fault: 'crash' | 'freeze', numRuns: number): Promise<v
   await fc.assert(
     fc.asyncProperty(fc.integer(), fc.integer({ min: 1, max: 3 }), async (seed, partitionCount) => {
       const scenario: Scenario = {
-        ...{ seed, partitionCount, rates: CALM, recordCount: 400, maxInFlight: 5, lingerMs: 0 },
-        ...{ deliveryTimeoutMs: 60_000, recordsPerBatchMax: 1_000 },
+        seed,
+        partitionCount,
+        rates: CALM,
+        recordCount: 400,
+        maxInFlight: 5,
+        lingerMs: 0,
+        deliveryTimeoutMs: 60_000,
+        recordsPerBatchMax: 1_000,
       }
       let faultMs = 0
       const { sent, cluster } = await simulate(scenario, true, (model, time) => {

@@ -14,8 +14,14 @@ import { ModelCoordinator } from './model-coordinator.ts'
 import { seededRandom, VirtualTime } from './virtual-time.ts'
 
 export const NO_FAULTS: FaultRates = {
-  ...{ refuse: 0, doubt: 0, dropBefore: 0, dropAfter: 0 },
-  ...{ move: 0, crash: 0, freeze: 0, fatal: 0 },
+  refuse: 0,
+  doubt: 0,
+  dropBefore: 0,
+  dropAfter: 0,
+  move: 0,
+  crash: 0,
+  freeze: 0,
+  fatal: 0,
 }
 export const TOPIC = 'model'
 export const PARTITION_COUNT = 3
@@ -51,7 +57,11 @@ export class TransactionWorld {
     const partitionCount = PARTITION_COUNT
     this.random = random
     this.cluster = new ModelCluster({
-      ...{ time, random, rates, recordsPerBatchMax, partitionCount },
+      time,
+      random,
+      rates,
+      recordsPerBatchMax,
+      partitionCount,
       faultsForMs,
     })
     const faults = { loss, impatience, endMs: time.nowMs + faultsForMs }
@@ -61,7 +71,10 @@ export class TransactionWorld {
     const topic = { name: TOPIC, partitions, configs: {} } as unknown as TopicMetadata
     this.memory = new BufferMemory(memoryBytes)
     this.transactions = new Transactions<string, string>({
-      ...{ config, memory: this.memory, port: this.cluster.port(), logger: SILENT_LOGGER },
+      config,
+      memory: this.memory,
+      environment: this.cluster.port(),
+      logger: SILENT_LOGGER,
       calls: { init: model.init, end: model.end, initProducerId: model.initProducerId, ...calls(model) },
       topics: { peek: () => (random() < 0.9 ? topic : undefined), topic: async () => topic },
       preparer: new RecordPreparer({}, config),

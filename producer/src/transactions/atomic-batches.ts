@@ -10,13 +10,13 @@ import { asStratalogError, type StratalogError, topicPartitionKey } from '@strat
 import { addSequence } from '@stratalog/proto/records'
 import { Idempotence, type ProducerIdentity } from '../idempotence.ts'
 import type { EncodedBatch } from '../producer-batch.ts'
-import { BatchWriter, OUTDATED_ERRORS, type WriterContext } from './batch-writer.ts'
+import { BatchWriter, STALE_IDENTITY_ERRORS, type WriterContext } from './batch-writer.ts'
 import type { CoordinatorCalls } from './coordinator-calls.ts'
 import { notCommitted, type TransactionOutcome, TransactionOutcomeError } from './transaction-errors.ts'
 import type { WrittenEnd } from './visibility.ts'
 
 /** A producer id that one batch uses at a time. */
-interface Lane {
+interface ProducerIdSlot {
   readonly identity: ProducerIdentity
   /** Sequence number of the next batch, by partition. */
   readonly sequences: Map<string, number>
@@ -44,7 +44,7 @@ export interface AtomicBatchesOptions {
 export class AtomicBatches {
   readonly #options: AtomicBatchesOptions
   /** A stack, so that as few producer ids as possible are in use. */
-  readonly #idle: Lane[] = []
+  readonly #idle: ProducerIdSlot[] = []
   #closed: StratalogError | null = null
 
   constructor(options: AtomicBatchesOptions) {
@@ -58,12 +58,12 @@ export class AtomicBatches {
   async write(batch: EncodedBatch, startedMs: number, signal: AbortSignal): Promise<readonly WrittenEnd[] | null> {
     for (let attempt = 1; ; attempt++) {
       throwIfAborted(signal)
-      const lane = this.#idle.pop() ?? { identity: await this.#newIdentity(signal), sequences: new Map() }
-      const { failure, isUncertain, ends } = await this.#attempt(lane, batch, startedMs, false)
+      const slot = this.#idle.pop() ?? { identity: await this.#newIdentity(signal), sequences: new Map() }
+      const { failure, isUncertain, ends } = await this.#attempt(slot, batch, startedMs, false)
       if (failure === null) return ends
-      if (isUncertain) throw new TransactionOutcomeError(failure, () => this.#outcome(lane, batch))
+      if (isUncertain) throw new TransactionOutcomeError(failure, () => this.#outcome(slot, batch))
       if (failure.code === 'MESSAGE_TOO_LARGE' && batch.recordCount > 1) return null
-      if (!OUTDATED_ERRORS.has(failure.code) || attempt === ATTEMPTS_MAX) throw notCommitted(failure)
+      if (!STALE_IDENTITY_ERRORS.has(failure.code) || attempt === ATTEMPTS_MAX) throw notCommitted(failure)
     }
   }
 
@@ -73,15 +73,20 @@ export class AtomicBatches {
   }
 
   /** Resolves the outcome by resending the batch, which writes it unless it is already written. */
-  async #outcome(lane: Lane, batch: EncodedBatch): Promise<TransactionOutcome> {
-    const nowMs = this.#options.writers.port.now()
-    const failure = this.#closed ?? (await this.#attempt(lane, batch, nowMs, true)).failure
+  async #outcome(slot: ProducerIdSlot, batch: EncodedBatch): Promise<TransactionOutcome> {
+    const nowMs = this.#options.writers.environment.now()
+    const failure = this.#closed ?? (await this.#attempt(slot, batch, nowMs, true)).failure
     if (failure === null) return 'committed'
-    throw new TransactionOutcomeError(failure, () => this.#outcome(lane, batch))
+    throw new TransactionOutcomeError(failure, () => this.#outcome(slot, batch))
   }
 
-  async #attempt(lane: Lane, batch: EncodedBatch, startedMs: number, mayBeWritten: boolean): Promise<Attempt> {
-    const { identity, sequences } = lane
+  async #attempt(
+    slot: ProducerIdSlot,
+    batch: EncodedBatch,
+    startedMs: number,
+    mayBeWritten: boolean,
+  ): Promise<Attempt> {
+    const { identity, sequences } = slot
     const key = topicPartitionKey(batch.topic, batch.partition)
     const firstSequence = sequences.get(key) ?? 0
     const writer = new BatchWriter(this.#options.writers, { identity, firstSequence, keepsBatchesWhole: true })
@@ -92,13 +97,13 @@ export class AtomicBatches {
       const failure = asStratalogError(thrown)
       writer.stop(failure)
       const { isUncertain } = writer
-      if (!isUncertain && !OUTDATED_ERRORS.has(failure.code)) this.#idle.push(lane)
+      if (!isUncertain && !STALE_IDENTITY_ERRORS.has(failure.code)) this.#idle.push(slot)
       return { failure, isUncertain, ends: [] }
     }
     writer.end()
     sequences.set(key, addSequence(firstSequence, batch.recordCount))
     // Do not reuse the id of a batch in doubt, because the application may query its outcome later.
-    if (!mayBeWritten && sequences.size <= PARTITIONS_MAX) this.#idle.push(lane)
+    if (!mayBeWritten && sequences.size <= PARTITIONS_MAX) this.#idle.push(slot)
     return { failure: null, isUncertain: false, ends: writer.ends }
   }
 
@@ -109,13 +114,13 @@ export class AtomicBatches {
       let stop = (): void => {}
       const idempotence = new Idempotence({
         init: () => calls.initProducerId(),
-        after: (ms, callback) => void writers.port.after(ms, callback),
-        random: writers.port.random,
+        after: (ms, callback) => void writers.environment.after(ms, callback),
+        random: writers.environment.random,
         onIdentity: () => {
           stop()
           resolve(idempotence.current!)
         },
-        onRefused: (error) => {
+        onRejected: (error) => {
           stop()
           reject(error)
         },

@@ -3,7 +3,7 @@
  *
  * Invariant: a batch that fails permanently fails the writer, because the transaction is incomplete without it. The
  * owner then stops the writer.
- * Invariant: the identity is never renewed. A partition that rejects it fails the writer with one of OUTDATED_ERRORS.
+ * Invariant: the identity is never renewed. A partition that rejects it fails the writer with one of STALE_IDENTITY_ERRORS.
  */
 import { type ErrorName, StratalogError, type TopicPartition, topicPartitionKey } from '@stratalog/proto'
 import type { BuilderPool } from '../builder-pool.ts'
@@ -14,14 +14,14 @@ import type { EncodedBatch, ProducerBatch } from '../producer-batch.ts'
 import { RecordAccumulator } from '../record-accumulator.ts'
 import type { BatchAck } from '../record-ack.ts'
 import type { Sender } from '../sender.ts'
-import type { SenderPort } from '../sender-port.ts'
+import type { SenderEnvironment } from '../sender-environment.ts'
 import type { PreparedRecord } from '../topic-buffer.ts'
 import type { TransactionQueues } from './transaction-queues.ts'
 import type { WrittenEnd } from './visibility.ts'
 
 /** State shared by all writers of a producer. */
 export interface WriterContext {
-  readonly port: SenderPort
+  readonly environment: SenderEnvironment
   readonly sender: Pick<Sender, 'wake' | 'compress' | 'forget'>
   readonly queues: TransactionQueues
   readonly pool: BuilderPool
@@ -43,7 +43,7 @@ export interface WriterOptions {
  * The partition has seen a later epoch or lacks earlier sequence numbers. The batches can be written under a new
  * identity.
  */
-export const OUTDATED_ERRORS: ReadonlySet<ErrorName> = new Set([
+export const STALE_IDENTITY_ERRORS: ReadonlySet<ErrorName> = new Set([
   'INVALID_PRODUCER_EPOCH',
   'INVALID_TXN_STATE',
   'OUT_OF_ORDER_SEQUENCE_NUMBER',
@@ -64,7 +64,7 @@ export class BatchWriter {
   #wakeFailed: () => void = () => {}
 
   constructor(context: WriterContext, options: WriterOptions) {
-    const { port, pool, queues, config } = context
+    const { environment, pool, queues, config } = context
     const { identity, firstSequence = 0, keepsBatchesWhole = false, release = () => {} } = options
     this.#context = context
     this.#release = release
@@ -85,7 +85,7 @@ export class BatchWriter {
         maxInFlight: Math.min(config.maxInFlight, IDEMPOTENT_IN_FLIGHT_MAX),
         deliveryTimeoutMs: config.deliveryTimeoutMs,
         compresses: pool.compresses,
-        random: port.random,
+        random: environment.random,
         identities,
         firstSequence,
         keepsBatchesWhole,
@@ -138,7 +138,7 @@ export class BatchWriter {
   /** Adds a record to its partition's open batch, which it shares with records appended at about the same time. */
   append({ topic, partition }: TopicPartition, record: PreparedRecord, batchBytesMax: number): void {
     const queue = this.#accumulator.queue(topic, partition)
-    this.#accumulator.append(queue, record, record.recordBytes, batchBytesMax, record.takenMs)
+    this.#accumulator.append(queue, record, record.recordBytes, batchBytesMax, record.acceptedMs)
     this.#context.sender.wake()
   }
 
@@ -171,7 +171,7 @@ export class BatchWriter {
   }
 
   #onAcknowledged(batch: ProducerBatch, ack: BatchAck): void {
-    this.#note(batch)
+    this.#trackPartition(batch)
     const { topic, partition } = batch
     const endOffset = ack.baseOffset + batch.recordCount
     if (ack.baseOffset >= 0) this.#ends.set(topicPartitionKey(topic, partition), { topic, partition, endOffset })
@@ -180,7 +180,7 @@ export class BatchWriter {
   }
 
   #onFailed(batch: ProducerBatch, error: StratalogError): void {
-    this.#note(batch)
+    this.#trackPartition(batch)
     if (batch.uncertain) this.#isUncertain = true
     this.#context.drainRate.failed(batch)
     batch.fail(error)
@@ -188,7 +188,7 @@ export class BatchWriter {
     this.#fail(error)
   }
 
-  #note({ topic, partition, attemptCount, uncertain }: ProducerBatch): void {
+  #trackPartition({ topic, partition, attemptCount, uncertain }: ProducerBatch): void {
     if (attemptCount > 0 || uncertain) this.#partitions.set(topicPartitionKey(topic, partition), { topic, partition })
   }
 }

@@ -4,13 +4,13 @@
  */
 import { asStratalogError } from '@stratalog/proto'
 
-export const TAKEN: Promise<void> = Promise.resolve()
+export const ACCEPTED: Promise<void> = Promise.resolve()
 
 export class CallOrder {
   #failure: Error | null = null
   #waitingCount = 0
   /** Resolves when the last waiting record is accepted or rejected. */
-  #lastTaken: Promise<void> = TAKEN
+  #lastAccepted: Promise<void> = ACCEPTED
 
   /** The error of the first failed call; `null` if none has failed. */
   get failure(): Error | null {
@@ -29,10 +29,10 @@ export class CallOrder {
   }
 
   /** Runs `take`, which accepts a record, once all earlier records are accepted or rejected. */
-  takeLater(take: () => Promise<void>): Promise<void> {
+  acceptLater(take: () => Promise<void>): Promise<void> {
     this.#waitingCount++
-    const taken = this.#lastTaken.then(take)
-    this.#lastTaken = taken.then(
+    const accepted = this.#lastAccepted.then(take)
+    this.#lastAccepted = accepted.then(
       () => {
         this.#waitingCount--
       },
@@ -41,12 +41,12 @@ export class CallOrder {
         this.fail(error)
       },
     )
-    return taken
+    return accepted
   }
 
   /** Resolves when no record waits. Never rejects. */
-  async allTaken(): Promise<void> {
-    while (this.#waitingCount > 0) await this.#lastTaken
+  async allAccepted(): Promise<void> {
+    while (this.#waitingCount > 0) await this.#lastAccepted
   }
 }
 

@@ -16,7 +16,7 @@ import { asStratalogError, StratalogError } from '@stratalog/proto'
 import type { ProducerConfig } from '../config.ts'
 import type { EncodedBatch } from '../producer-batch.ts'
 import type { AtomicBatches } from './atomic-batches.ts'
-import { BatchWriter, OUTDATED_ERRORS, type WriterContext } from './batch-writer.ts'
+import { BatchWriter, STALE_IDENTITY_ERRORS, type WriterContext } from './batch-writer.ts'
 import { type EndRequest, type TransactionIdentity, transactionOf } from './coordinator-calls.ts'
 import type { EndRequests } from './end-transaction.ts'
 import type { IdentityPool } from './identity-pool.ts'
@@ -34,7 +34,7 @@ export interface CommitterOptions {
   readonly writers: WriterContext
   readonly atomicBatches: Pick<AtomicBatches, 'write'>
   readonly identities: IdentityPool
-  readonly endings: EndRequests
+  readonly endRequests: EndRequests
   readonly config: Pick<ProducerConfig, 'deliveryTimeoutMs'>
   readonly logger: Logger
 }
@@ -91,7 +91,7 @@ export class Committer {
     const { writers, atomicBatches, identities, config } = this.#options
     const { offsets, timeoutMs } = commit
     if (batches.length === 0 && offsets.length === 0) return []
-    const startedMs = writers.port.now()
+    const startedMs = writers.environment.now()
     const [first] = batches
     const { signal, stop } = this.#withDeadline(commit.signal)
     try {
@@ -105,7 +105,7 @@ export class Committer {
         writer.write(attempt === 1 ? batches : batches.map(copyOf), startedMs)
         const aborted = await this.#finish(writer, identity, { ...commit, signal }, startedMs)
         if (aborted === null) return writer.ends
-        const isLast = attempt === ATTEMPTS_MAX || writers.port.now() - startedMs >= config.deliveryTimeoutMs
+        const isLast = attempt === ATTEMPTS_MAX || writers.environment.now() - startedMs >= config.deliveryTimeoutMs
         if (isLast && aborted.next !== null) identities.put(aborted.next)
         if (isLast) throw aborted.error
         identity = aborted.next ?? (await identities.take(timeoutMs, signal))
@@ -123,7 +123,12 @@ export class Committer {
   ): Promise<readonly WrittenEnd[]> {
     const { signal, stop } = this.#withDeadline(commit.signal)
     try {
-      const aborted = await this.#finish(writer, identity, { ...commit, signal }, this.#options.writers.port.now())
+      const aborted = await this.#finish(
+        writer,
+        identity,
+        { ...commit, signal },
+        this.#options.writers.environment.now(),
+      )
       if (aborted === null) return writer.ends
       if (aborted.next !== null) this.#options.identities.put(aborted.next)
       throw aborted.error
@@ -134,7 +139,7 @@ export class Committer {
 
   /** Aborts a transaction in the background. @param groupIds the groups in which offsets may be staged. */
   abort(writer: BatchWriter, identity: TransactionIdentity, groupIds: readonly string[], reason: StratalogError): void {
-    const { identities, endings, logger } = this.#options
+    const { identities, endRequests, logger } = this.#options
     writer.stop(reason)
     const { partitions } = writer
     if (partitions.length === 0 && groupIds.length === 0) {
@@ -143,7 +148,7 @@ export class Committer {
     }
     if (this.#aborts.size >= ABORTS_MAX) return
     const ending: EndRequest = { identity, commit: false, partitions, groupIds }
-    const aborting = endings.end(ending, ABORT_TIMEOUT_MS).then(({ error, next }) => {
+    const aborting = endRequests.end(ending, ABORT_TIMEOUT_MS).then(({ error, next }) => {
       this.#aborts.delete(aborting)
       if (error !== null) logger.debug({ err: error }, 'a transaction is left to the cluster to abort')
       if (next !== null) identities.put(next)
@@ -158,7 +163,7 @@ export class Committer {
     { offsets, signal }: Commit,
     startedMs: number,
   ): Promise<Aborted | null> {
-    const { endings, identities, config, writers } = this.#options
+    const { endRequests, identities, config, writers } = this.#options
     const groupIds = [...new Set(offsets.map(({ groupId }) => groupId))]
     try {
       const deadlineMs = startedMs + config.deliveryTimeoutMs
@@ -167,22 +172,22 @@ export class Committer {
     } catch (thrown) {
       const failure = asStratalogError(thrown)
       this.abort(writer, identity, groupIds, failure)
-      if (OUTDATED_ERRORS.has(failure.code)) return { error: abortedByCluster(failure), next: null }
+      if (STALE_IDENTITY_ERRORS.has(failure.code)) return { error: abortedByCluster(failure), next: null }
       throw notCommitted(failure)
     }
     writer.end()
     const ending: EndRequest = { identity, commit: true, partitions: writer.partitions, groupIds }
-    const askedMs = writers.port.now()
-    const timeoutMs = Math.max(END_TIMEOUT_MS_MIN, startedMs + config.deliveryTimeoutMs - askedMs)
-    const { error, next, isUncertain } = await endings.end(ending, timeoutMs)
+    const requestedMs = writers.environment.now()
+    const timeoutMs = Math.max(END_TIMEOUT_MS_MIN, startedMs + config.deliveryTimeoutMs - requestedMs)
+    const { error, next, isUncertain } = await endRequests.end(ending, timeoutMs)
     if (error === null) {
       if (next !== null) identities.put(next)
       for (const each of offsets) each.committed()
       return null
     }
     if (error.code === 'UNKNOWN_PRODUCER_ID') identities.forgetIdle()
-    if (this.#isAborted(error, askedMs)) return { error: abortedByCluster(error), next }
-    if (isUncertain) throw new TransactionOutcomeError(error, () => this.#outcome(ending, offsets, askedMs))
+    if (this.#isAborted(error, requestedMs)) return { error: abortedByCluster(error), next }
+    if (isUncertain) throw new TransactionOutcomeError(error, () => this.#outcome(ending, offsets, requestedMs))
     if (error.code === 'PRODUCER_FENCED') throw fenced('a newer writer has taken over', error)
     this.abort(writer, identity, groupIds, error)
     throw notCommitted(error)
@@ -195,7 +200,7 @@ export class Committer {
     signal: AbortSignal,
   ): Promise<void> {
     const stage = (each: TransactionOffsets): Promise<void> => {
-      return each.stage(transactionOf(identity), Math.max(1, deadlineMs - this.#options.writers.port.now()))
+      return each.stage(transactionOf(identity), Math.max(1, deadlineMs - this.#options.writers.environment.now()))
     }
     const independent = Promise.all(offsets.filter(({ isIndependent }) => isIndependent).map(stage))
     // Avoids an unhandled rejection: the caller may already have received another error.
@@ -211,24 +216,24 @@ export class Committer {
   async #outcome(
     ending: EndRequest,
     offsets: readonly TransactionOffsets[],
-    askedMs: number,
+    requestedMs: number,
   ): Promise<TransactionOutcome> {
-    const { endings, config } = this.#options
-    const { error } = await endings.end(ending, config.deliveryTimeoutMs)
+    const { endRequests, config } = this.#options
+    const { error } = await endRequests.end(ending, config.deliveryTimeoutMs)
     if (error === null) {
       for (const each of offsets) each.committed()
       return 'committed'
     }
-    if (error.code === 'PRODUCER_FENCED' || this.#isAborted(error, askedMs)) return 'aborted'
-    throw new TransactionOutcomeError(error, () => this.#outcome(ending, offsets, askedMs))
+    if (error.code === 'PRODUCER_FENCED' || this.#isAborted(error, requestedMs)) return 'aborted'
+    throw new TransactionOutcomeError(error, () => this.#outcome(ending, offsets, requestedMs))
   }
 
   /**
-   * Whether this commit error means that the transaction was or will be aborted. @param askedMs time of the first
+   * Whether this commit error means that the transaction was or will be aborted. @param requestedMs time of the first
    * request, in ms since 1970.
    */
-  #isAborted({ code }: StratalogError, askedMs: number): boolean {
-    const isRemembered = this.#options.writers.port.now() - askedMs < OUTCOME_KEPT_MS
+  #isAborted({ code }: StratalogError, requestedMs: number): boolean {
+    const isRemembered = this.#options.writers.environment.now() - requestedMs < OUTCOME_KEPT_MS
     return code === 'TRANSACTION_ABORTED' || (code === 'UNKNOWN_PRODUCER_ID' && isRemembered)
   }
 
@@ -237,7 +242,7 @@ export class Committer {
     const { writers, config } = this.#options
     const ending = new AbortController()
     const stopListening = onAbort(outer, (error) => ending.abort(error))
-    const cancel = writers.port.after(config.deliveryTimeoutMs + DEADLINE_GRACE_MS, () => {
+    const cancel = writers.environment.after(config.deliveryTimeoutMs + DEADLINE_GRACE_MS, () => {
       const text = `it could not be written within ${config.deliveryTimeoutMs} ms`
       ending.abort(new StratalogError('DELIVERY_TIMED_OUT', text))
     })

@@ -29,7 +29,7 @@ export interface EndRequest {
   readonly groupIds: readonly string[]
 }
 
-export interface EndAnswer {
+export interface EndResult {
   /** `null` if the transaction ended as requested. */
   readonly error: StratalogError | null
   /** The identity for the next transaction; `null` if there is none. */
@@ -46,7 +46,7 @@ export interface CoordinatorCalls {
     endings: readonly EndRequest[],
     coordinatorId: number | null,
     timeoutMs: number,
-  ) => Promise<readonly EndAnswer[]>
+  ) => Promise<readonly EndResult[]>
   /** Requests a producer id for non-transactional batches. */
   readonly initProducerId: () => Promise<ProducerIdentity>
 }
@@ -63,19 +63,19 @@ export function coordinatorCalls(client: Client): CoordinatorCalls {
       throwIfAborted(client.closing)
       const broker = client.metadata.brokers.find(({ brokerId }) => brokerId !== null && brokerId === coordinatorId)
       const request = { endings: endings.map((ending) => toMessage(client, ending)) }
-      const answer = await client.call(TransactionsService.end, request, { timeoutMs, broker })
-      if (answer.ended.length !== endings.length) {
-        const text = `the broker returned results for ${answer.ended.length} of ${endings.length} transactions`
+      const response = await client.call(TransactionsService.end, request, { timeoutMs, broker })
+      if (response.ended.length !== endings.length) {
+        const text = `the broker returned results for ${response.ended.length} of ${endings.length} transactions`
         throw new StratalogError('UNKNOWN_SERVER_ERROR', text)
       }
-      return answer.ended.map(({ error, next }, index) => ({
+      return response.ended.map(({ error, next }, index) => ({
         error: error ? fromErrorDetail(error) : null,
-        next: next ? toIdentity(next, endings[index]!.identity.timeoutMs, answer.coordinatorId) : null,
+        next: next ? toIdentity(next, endings[index]!.identity.timeoutMs, response.coordinatorId) : null,
       }))
     },
     initProducerId: async () => {
-      const answer = await client.call(ProduceService.initProducerId, { producerId: -1, producerEpoch: -1 })
-      return { producerId: answer.producerId, producerEpoch: answer.producerEpoch }
+      const response = await client.call(ProduceService.initProducerId, { producerId: -1, producerEpoch: -1 })
+      return { producerId: response.producerId, producerEpoch: response.producerEpoch }
     },
   }
 }

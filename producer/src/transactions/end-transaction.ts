@@ -10,35 +10,35 @@
  */
 import { type BackoffOptions, backoffDelayMs } from '@stratalog/client'
 import { asStratalogError, type ErrorName, type StratalogError } from '@stratalog/proto'
-import type { SenderPort } from '../sender-port.ts'
-import type { CoordinatorCalls, EndAnswer, EndRequest } from './coordinator-calls.ts'
+import type { SenderEnvironment } from '../sender-environment.ts'
+import type { CoordinatorCalls, EndRequest, EndResult } from './coordinator-calls.ts'
 
-export interface Ended extends EndAnswer {
+export interface EndOutcome extends EndResult {
   /** Whether the transaction may have ended as requested despite the error. */
   readonly isUncertain: boolean
 }
 
-interface PendingEnding {
-  readonly ending: EndRequest
+interface PendingEnd {
+  readonly request: EndRequest
   readonly sinceMs: number
   readonly deadlineMs: number
   failureCount: number
   isUncertain: boolean
   /** Whether it is sent in a call of its own, because a broker rejected a call that contained it. */
   isAlone: boolean
-  readonly settle: (ended: Ended) => void
+  readonly settle: (ended: EndOutcome) => void
 }
 
 interface Lane {
   /** `null` = send to any broker. */
   readonly coordinatorId: number | null
-  waiting: PendingEnding[]
+  waiting: PendingEnd[]
   callCount: number
   isFlushDue: boolean
 }
 
 const CALLS_MAX = 4
-const ENDINGS_MAX = 1_000
+const REQUESTS_PER_CALL_MAX = 1_000
 /** Maximum partitions per call, to bound the message size. */
 const PARTITIONS_MAX = 10_000
 /** A coordinator that does not respond within this time may have been replaced, so the retry goes to any broker. */
@@ -58,14 +58,14 @@ const OUTCOMES: ReadonlySet<ErrorName> = new Set(['PRODUCER_FENCED', 'TRANSACTIO
 
 export interface EndRequestsOptions {
   readonly calls: Pick<CoordinatorCalls, 'end'>
-  readonly port: Pick<SenderPort, 'now' | 'soon' | 'after' | 'random'>
+  readonly environment: Pick<SenderEnvironment, 'now' | 'soon' | 'after' | 'random'>
 }
 
 export class EndRequests {
   readonly #options: EndRequestsOptions
   readonly #lanes = new Map<number | null, Lane>()
-  readonly #pending = new Set<PendingEnding>()
-  #answeredMs = 0
+  readonly #pending = new Set<PendingEnd>()
+  #lastResponseMs = 0
   #closed: StratalogError | null = null
 
   constructor(options: EndRequestsOptions) {
@@ -73,22 +73,22 @@ export class EndRequests {
   }
 
   /** Time without a response, in ms; 0 if no request is outstanding. */
-  unservedMs(): number {
+  unresponsiveMs(): number {
     const [oldest] = this.#pending
-    return oldest === undefined ? 0 : this.#options.port.now() - Math.max(oldest.sinceMs, this.#answeredMs)
+    return oldest === undefined ? 0 : this.#options.environment.now() - Math.max(oldest.sinceMs, this.#lastResponseMs)
   }
 
   /**
    * Ends a transaction. Never rejects. After `close`, only commits are sent, because a caller waits for their outcome.
    */
-  end(ending: EndRequest, timeoutMs: number): Promise<Ended> {
-    if (this.#closed !== null && !ending.commit) {
+  end(request: EndRequest, timeoutMs: number): Promise<EndOutcome> {
+    if (this.#closed !== null && !request.commit) {
       return Promise.resolve({ error: this.#closed, next: null, isUncertain: true })
     }
     return new Promise((resolve) => {
-      const sinceMs = this.#options.port.now()
-      const pending: PendingEnding = {
-        ending,
+      const sinceMs = this.#options.environment.now()
+      const pending: PendingEnd = {
+        request,
         sinceMs,
         deadlineMs: sinceMs + timeoutMs,
         failureCount: 0,
@@ -100,7 +100,7 @@ export class EndRequests {
         },
       }
       this.#pending.add(pending)
-      this.#add(pending, ending.identity.coordinatorId)
+      this.#add(pending, request.identity.coordinatorId)
     })
   }
 
@@ -110,7 +110,7 @@ export class EndRequests {
     for (const { settle } of [...this.#pending]) settle({ error, next: null, isUncertain: true })
   }
 
-  #add(pending: PendingEnding, coordinatorId: number | null): void {
+  #add(pending: PendingEnd, coordinatorId: number | null): void {
     if (!this.#pending.has(pending)) return
     let lane = this.#lanes.get(coordinatorId)
     if (lane === undefined) {
@@ -118,61 +118,61 @@ export class EndRequests {
       this.#lanes.set(coordinatorId, lane)
     }
     lane.waiting.push(pending)
-    this.#plan(lane)
+    this.#scheduleFlush(lane)
   }
 
-  #plan(lane: Lane): void {
+  #scheduleFlush(lane: Lane): void {
     if (lane.isFlushDue || lane.callCount >= CALLS_MAX) return
     if (lane.waiting.length === 0) {
       if (lane.callCount === 0) this.#lanes.delete(lane.coordinatorId)
       return
     }
     lane.isFlushDue = true
-    this.#options.port.soon(() => {
+    this.#options.environment.soon(() => {
       lane.isFlushDue = false
       lane.waiting = lane.waiting.filter((each) => this.#pending.has(each))
       const due = takeCall(lane)
       if (due.length > 0) void this.#send(lane, due)
-      this.#plan(lane)
+      this.#scheduleFlush(lane)
     })
   }
 
-  async #send(lane: Lane, due: readonly PendingEnding[]): Promise<void> {
-    const { calls, port } = this.#options
+  async #send(lane: Lane, due: readonly PendingEnd[]): Promise<void> {
+    const { calls, environment } = this.#options
     const { coordinatorId } = lane
-    const leftMs = Math.max(...due.map(({ deadlineMs }) => deadlineMs)) - port.now()
-    const timeoutMs = Math.min(coordinatorId === null ? ANY_BROKER_TIMEOUT_MS : COORDINATOR_TIMEOUT_MS, leftMs)
-    const endings = due.map(({ ending }) => ending)
+    const remainingMs = Math.max(...due.map(({ deadlineMs }) => deadlineMs)) - environment.now()
+    const timeoutMs = Math.min(coordinatorId === null ? ANY_BROKER_TIMEOUT_MS : COORDINATOR_TIMEOUT_MS, remainingMs)
+    const requests = due.map(({ request }) => request)
     lane.callCount++
     try {
-      const answers = await calls.end(endings, coordinatorId, Math.max(1, Math.ceil(timeoutMs)))
-      this.#answeredMs = port.now()
-      for (const [index, pending] of due.entries()) this.#onAnswer(pending, answers[index]!, coordinatorId)
+      const results = await calls.end(requests, coordinatorId, Math.max(1, Math.ceil(timeoutMs)))
+      this.#lastResponseMs = environment.now()
+      for (const [index, pending] of due.entries()) this.#onResult(pending, results[index]!, coordinatorId)
     } catch (thrown) {
       this.#onCallFailed(due, asStratalogError(thrown))
     } finally {
       lane.callCount--
-      this.#plan(lane)
+      this.#scheduleFlush(lane)
     }
   }
 
-  #onAnswer(pending: PendingEnding, { error, next }: EndAnswer, coordinatorId: number | null): void {
-    if (error !== null && isPassing(error)) {
+  #onResult(pending: PendingEnd, { error, next }: EndResult, coordinatorId: number | null): void {
+    if (error !== null && isTransient(error)) {
       const isWaiting = WAITING_ERRORS.has(error.code)
       if (!isWaiting) pending.isUncertain = true
-      this.#repeat(pending, error, isWaiting ? coordinatorId : null)
+      this.#retry(pending, error, isWaiting ? coordinatorId : null)
       return
     }
     const isKnown = error === null || OUTCOMES.has(error.code)
     pending.settle({ error, next, isUncertain: !isKnown && pending.isUncertain })
   }
 
-  #onCallFailed(due: readonly PendingEnding[], error: StratalogError): void {
-    if (isPassing(error)) {
+  #onCallFailed(due: readonly PendingEnd[], error: StratalogError): void {
+    if (isTransient(error)) {
       for (const pending of due) {
         // Uncertain even if the last broker was unreachable, because another one may have received an earlier attempt.
         pending.isUncertain = true
-        this.#repeat(pending, error, null)
+        this.#retry(pending, error, null)
       }
     } else if (due.length > 1 && error.code !== 'CLIENT_CLOSED') {
       for (const pending of due) {
@@ -185,28 +185,28 @@ export class EndRequests {
     }
   }
 
-  #repeat(pending: PendingEnding, error: StratalogError, coordinatorId: number | null): void {
-    const { port } = this.#options
+  #retry(pending: PendingEnd, error: StratalogError, coordinatorId: number | null): void {
+    const { environment } = this.#options
     pending.failureCount++
-    const waitMs = backoffDelayMs(pending.failureCount, BACKOFF, port.random)
-    if (port.now() + waitMs >= pending.deadlineMs) {
+    const waitMs = backoffDelayMs(pending.failureCount, BACKOFF, environment.random)
+    if (environment.now() + waitMs >= pending.deadlineMs) {
       pending.settle({ error, next: null, isUncertain: pending.isUncertain })
-    } else port.after(waitMs, () => this.#add(pending, coordinatorId))
+    } else environment.after(waitMs, () => this.#add(pending, coordinatorId))
   }
 }
 
 /** Whether the error is transient, so that a retry may get a different response. */
-function isPassing(error: StratalogError): boolean {
+function isTransient(error: StratalogError): boolean {
   return error.retriable || error.code === 'UNKNOWN_SERVER_ERROR'
 }
 
 /** Removes the requests for the next call from the lane; at least one if any is waiting. */
-function takeCall(lane: Lane): PendingEnding[] {
+function takeCall(lane: Lane): PendingEnd[] {
   let count = 0
   let partitionCount = 0
-  for (const { ending, isAlone } of lane.waiting) {
-    partitionCount += ending.partitions.length
-    if (count > 0 && (isAlone || count >= ENDINGS_MAX || partitionCount > PARTITIONS_MAX)) break
+  for (const { request, isAlone } of lane.waiting) {
+    partitionCount += request.partitions.length
+    if (count > 0 && (isAlone || count >= REQUESTS_PER_CALL_MAX || partitionCount > PARTITIONS_MAX)) break
     count++
     if (isAlone) break
   }

@@ -8,7 +8,7 @@
  */
 import { backoffDelayMs, type Logger, onAbort, RETRY_BACKOFF } from '@stratalog/client'
 import { asStratalogError, type StratalogError } from '@stratalog/proto'
-import type { SenderPort } from '../sender-port.ts'
+import type { SenderEnvironment } from '../sender-environment.ts'
 import type { CoordinatorCalls, TransactionIdentity } from './coordinator-calls.ts'
 
 /** Maximum identities per request. */
@@ -21,7 +21,7 @@ const IDLE_COUNT_MAX = 1_000
  * Maximum distinct timeout values with idle identities. Beyond it, the identities of the value that was used first are
  * dropped.
  */
-const SHELVES_MAX = 16
+const BUCKETS_MAX = 16
 
 interface IdleIdentity {
   readonly identity: TransactionIdentity
@@ -34,24 +34,24 @@ interface Waiter {
 }
 
 /** The identities for one timeout value. */
-interface Shelf {
+interface Bucket {
   readonly timeoutMs: number
   /** Longest idle first. */
   readonly idle: IdleIdentity[]
   waiters: Waiter[]
-  isAsking: boolean
+  isRequesting: boolean
   failureCount: number
 }
 
 export interface IdentityPoolOptions {
   readonly calls: Pick<CoordinatorCalls, 'init'>
-  readonly port: Pick<SenderPort, 'now' | 'soon' | 'after' | 'random'>
+  readonly environment: Pick<SenderEnvironment, 'now' | 'soon' | 'after' | 'random'>
   readonly logger: Logger
 }
 
 export class IdentityPool {
   readonly #options: IdentityPoolOptions
-  readonly #shelves = new Map<number, Shelf>()
+  readonly #buckets = new Map<number, Bucket>()
 
   constructor(options: IdentityPoolOptions) {
     this.#options = options
@@ -59,9 +59,9 @@ export class IdentityPool {
 
   /** Acquires an identity. Errors: non-retriable broker errors; the signal's reason. */
   take(timeoutMs: number, signal: AbortSignal): Promise<TransactionIdentity> {
-    const shelf = this.#shelf(timeoutMs)
-    const oldestMs = this.#options.port.now() - IDLE_MS_MAX
-    for (let idle = shelf.idle.shift(); idle !== undefined; idle = shelf.idle.shift()) {
+    const bucket = this.#bucket(timeoutMs)
+    const oldestMs = this.#options.environment.now() - IDLE_MS_MAX
+    for (let idle = bucket.idle.shift(); idle !== undefined; idle = bucket.idle.shift()) {
       if (idle.sinceMs > oldestMs) return Promise.resolve(idle.identity)
     }
     return new Promise((resolve, reject) => {
@@ -76,20 +76,21 @@ export class IdentityPool {
           reject(error)
         },
       }
-      shelf.waiters.push(waiter)
+      bucket.waiters.push(waiter)
       stop = onAbort(signal, (error) => {
-        shelf.waiters = shelf.waiters.filter((other) => other !== waiter)
+        bucket.waiters = bucket.waiters.filter((other) => other !== waiter)
         reject(error)
       })
-      this.#ask(shelf)
+      this.#requestIdentities(bucket)
     })
   }
 
   put(identity: TransactionIdentity): void {
-    const shelf = this.#shelf(identity.timeoutMs)
-    const waiter = shelf.waiters.shift()
+    const bucket = this.#bucket(identity.timeoutMs)
+    const waiter = bucket.waiters.shift()
     if (waiter !== undefined) waiter.take(identity)
-    else if (shelf.idle.length < IDLE_COUNT_MAX) shelf.idle.push({ identity, sinceMs: this.#options.port.now() })
+    else if (bucket.idle.length < IDLE_COUNT_MAX)
+      bucket.idle.push({ identity, sinceMs: this.#options.environment.now() })
   }
 
   /**
@@ -97,51 +98,51 @@ export class IdentityPool {
    * too.
    */
   forgetIdle(): void {
-    for (const { idle } of this.#shelves.values()) idle.length = 0
+    for (const { idle } of this.#buckets.values()) idle.length = 0
   }
 
-  #shelf(timeoutMs: number): Shelf {
-    let shelf = this.#shelves.get(timeoutMs)
-    if (shelf === undefined) {
-      const [first] = this.#shelves.values()
-      const isUnused = first !== undefined && first.waiters.length === 0 && !first.isAsking
-      if (isUnused && this.#shelves.size >= SHELVES_MAX) this.#shelves.delete(first.timeoutMs)
-      shelf = { timeoutMs, idle: [], waiters: [], isAsking: false, failureCount: 0 }
-      this.#shelves.set(timeoutMs, shelf)
+  #bucket(timeoutMs: number): Bucket {
+    let bucket = this.#buckets.get(timeoutMs)
+    if (bucket === undefined) {
+      const [first] = this.#buckets.values()
+      const isUnused = first !== undefined && first.waiters.length === 0 && !first.isRequesting
+      if (isUnused && this.#buckets.size >= BUCKETS_MAX) this.#buckets.delete(first.timeoutMs)
+      bucket = { timeoutMs, idle: [], waiters: [], isRequesting: false, failureCount: 0 }
+      this.#buckets.set(timeoutMs, bucket)
     }
-    return shelf
+    return bucket
   }
 
   /** Requests identities for the waiters. Transactions that begin in the same event loop turn share a call. */
-  #ask(shelf: Shelf): void {
-    if (shelf.isAsking || shelf.waiters.length === 0) return
-    shelf.isAsking = true
-    const waitMs = backoffDelayMs(shelf.failureCount, RETRY_BACKOFF, this.#options.port.random)
+  #requestIdentities(bucket: Bucket): void {
+    if (bucket.isRequesting || bucket.waiters.length === 0) return
+    bucket.isRequesting = true
+    const waitMs = backoffDelayMs(bucket.failureCount, RETRY_BACKOFF, this.#options.environment.random)
     const call = (): void => {
-      void this.#call(shelf).then(() => {
-        shelf.isAsking = false
-        this.#ask(shelf)
+      void this.#call(bucket).then(() => {
+        bucket.isRequesting = false
+        this.#requestIdentities(bucket)
       })
     }
-    if (waitMs === 0) this.#options.port.soon(call)
-    else this.#options.port.after(waitMs, call)
+    if (waitMs === 0) this.#options.environment.soon(call)
+    else this.#options.environment.after(waitMs, call)
   }
 
-  async #call(shelf: Shelf): Promise<void> {
+  async #call(bucket: Bucket): Promise<void> {
     const { calls, logger } = this.#options
-    if (shelf.waiters.length === 0) return
+    if (bucket.waiters.length === 0) return
     try {
       // Two per waiter, so that a transaction need not wait until the previous one has finished in all partitions.
-      const identities = await calls.init(Math.min(INIT_COUNT_MAX, 2 * shelf.waiters.length), shelf.timeoutMs)
-      shelf.failureCount = 0
+      const identities = await calls.init(Math.min(INIT_COUNT_MAX, 2 * bucket.waiters.length), bucket.timeoutMs)
+      bucket.failureCount = 0
       for (const identity of identities) this.put(identity)
     } catch (thrown) {
       const error = asStratalogError(thrown)
-      shelf.failureCount++
+      bucket.failureCount++
       logger.debug({ err: error }, 'no identity for a transaction yet')
       if (error.retriable || error.code === 'UNKNOWN_SERVER_ERROR') return
-      const { waiters } = shelf
-      shelf.waiters = []
+      const { waiters } = bucket
+      bucket.waiters = []
       for (const waiter of waiters) waiter.refuse(error)
     }
   }

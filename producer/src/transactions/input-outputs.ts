@@ -11,7 +11,7 @@ import type { ProducerRecord } from '../record.ts'
 import type { RecordPreparer } from '../record-preparer.ts'
 import { isSendTraced, traceSend } from '../send-tracing.ts'
 import { chosenPartition, type PreparedRecord } from '../topic-buffer.ts'
-import { CallOrder, errorOf, TAKEN } from './call-order.ts'
+import { ACCEPTED, CallOrder, errorOf } from './call-order.ts'
 import { lookUpTopic, type TopicLookup } from './topic-lookup.ts'
 
 /** The interface through which a handler sends its output records. */
@@ -47,7 +47,7 @@ export interface OutputsContext<K, V> extends TopicLookup {
   readonly account: (bytes: number) => void
 }
 
-const NO_LIST = 'sendBatch takes a list of records'
+const NOT_A_LIST_MESSAGE = 'sendBatch takes a list of records'
 
 export class InputOutputs<K, V> implements Outputs<K, V> {
   readonly #context: OutputsContext<K, V>
@@ -69,30 +69,31 @@ export class InputOutputs<K, V> implements Outputs<K, V> {
   }
 
   send(record: ProducerRecord<K, V>): Promise<void> {
-    const taken = isSendTraced() ? traceSend(record, (traced) => this.#send(traced)) : this.#send(record)
-    return this.#heeded(taken)
+    const accepted = isSendTraced() ? traceSend(record, (traced) => this.#send(traced)) : this.#send(record)
+    return this.#withRejectionHandled(accepted)
   }
 
   sendBatch(records: readonly ProducerRecord<K, V>[]): Promise<void> {
-    if (!Array.isArray(records)) return this.#heeded(this.#refuse(new StratalogError('INVALID_REQUEST', NO_LIST)))
-    return this.#heeded(Promise.all(records.map((record) => this.send(record))).then(() => {}))
+    if (!Array.isArray(records))
+      return this.#withRejectionHandled(this.#rejectCall(new StratalogError('INVALID_REQUEST', NOT_A_LIST_MESSAGE)))
+    return this.#withRejectionHandled(Promise.all(records.map((record) => this.send(record))).then(() => {}))
   }
 
   sendPlain(topic: string, { key = null, value, headers, timestamp }: PlainRecord): Promise<void> {
-    const nowMs = this.#context.port.now()
+    const nowMs = this.#context.environment.now()
     const keyLength = fieldLength(key)
     const valueLength = fieldLength(value)
     const recordBytes = estimateMeasuredBytes(keyLength, valueLength, headers)
-    const place = { partition: null, choose: null }
-    const times: Pick<PreparedRecord, 'timestamp' | 'takenMs'> = { timestamp: timestamp ?? nowMs, takenMs: nowMs }
-    return this.#heeded(
-      this.#takeSafely(topic, { key, value, keyLength, valueLength, headers, recordBytes, ...place, ...times }),
+    const partitioning = { partition: null, choose: null }
+    const times: Pick<PreparedRecord, 'timestamp' | 'acceptedMs'> = { timestamp: timestamp ?? nowMs, acceptedMs: nowMs }
+    return this.#withRejectionHandled(
+      this.#acceptCopy(topic, { key, value, keyLength, valueLength, headers, recordBytes, ...partitioning, ...times }),
     )
   }
 
   end(): Promise<void> | null {
     if (this.#phase === 'open') this.#phase = 'returned'
-    if (this.#calls.isWaiting) return this.#allTaken()
+    if (this.#calls.isWaiting) return this.#allAccepted()
     return this.#calls.failure === null ? null : Promise.reject(this.#calls.failure)
   }
 
@@ -105,22 +106,22 @@ export class InputOutputs<K, V> implements Outputs<K, V> {
   }
 
   /** Makes the rejection of an unawaited call fail the handler instead of crashing the process. */
-  #heeded(call: Promise<void>): Promise<void> {
-    if (call !== TAKEN) call.catch(() => {})
+  #withRejectionHandled(call: Promise<void>): Promise<void> {
+    if (call !== ACCEPTED) call.catch(() => {})
     return call
   }
 
   #send(record: ProducerRecord<K, V>): Promise<void> {
     try {
       this.#check()
-      const { preparer, port } = this.#context
-      return this.#takeSafely(record.topic, preparer.prepare(record, port.now()))
+      const { preparer, environment } = this.#context
+      return this.#acceptCopy(record.topic, preparer.prepare(record, environment.now()))
     } catch (error) {
-      return this.#refuse(error)
+      return this.#rejectCall(error)
     }
   }
 
-  #refuse(thrown: unknown): Promise<never> {
+  #rejectCall(thrown: unknown): Promise<never> {
     return Promise.reject(this.#phase === 'open' ? this.#calls.fail(thrown) : errorOf(thrown))
   }
 
@@ -132,34 +133,34 @@ export class InputOutputs<K, V> implements Outputs<K, V> {
   }
 
   /** @param prepared is copied, because it may be overwritten for later records. */
-  #takeSafely(topicName: string, prepared: PreparedRecord): Promise<void> {
+  #acceptCopy(topicName: string, prepared: PreparedRecord): Promise<void> {
     try {
       const record = copyOf(prepared)
       const topic = this.#calls.isWaiting ? undefined : this.#context.topics.peek(topicName)
-      if (topic === undefined) return this.#calls.takeLater(() => this.#takeLater(topicName, record))
-      this.#take(topic, record)
-      return TAKEN
+      if (topic === undefined) return this.#calls.acceptLater(() => this.#acceptLater(topicName, record))
+      this.#accept(topic, record)
+      return ACCEPTED
     } catch (error) {
-      return this.#refuse(error)
+      return this.#rejectCall(error)
     }
   }
 
-  async #takeLater(topicName: string, record: PreparedRecord): Promise<void> {
+  async #acceptLater(topicName: string, record: PreparedRecord): Promise<void> {
     const { topics, signal } = this.#context
-    this.#take(topics.peek(topicName) ?? (await lookUpTopic(this.#context, topicName, signal)), record)
+    this.#accept(topics.peek(topicName) ?? (await lookUpTopic(this.#context, topicName, signal)), record)
   }
 
-  async #allTaken(): Promise<void> {
-    await this.#calls.allTaken()
+  async #allAccepted(): Promise<void> {
+    await this.#calls.allAccepted()
     if (this.#calls.failure !== null) throw this.#calls.failure
   }
 
-  #take(topic: TopicMetadata, record: PreparedRecord): void {
+  #accept(topic: TopicMetadata, record: PreparedRecord): void {
     if (this.#phase === 'dropped') return
     const { name, partitions } = topic
     const { recordBytes } = record
     const { bytesMax, account } = this.#context
-    if (this.#bytes > 0 && this.#bytes + recordBytes > bytesMax) throw tooMuch(name, bytesMax)
+    if (this.#bytes > 0 && this.#bytes + recordBytes > bytesMax) throw outputTooLargeError(name, bytesMax)
     // Run the application's partitioner now, because it reads the application's record, which may change later.
     record.partition = chosenPartition(record, name, partitions.length)
     record.choose = null
@@ -182,7 +183,7 @@ function bytesOf(bytes: RecordBytes): RecordBytes {
   return bytes === null || typeof bytes === 'string' ? bytes : Buffer.from(bytes)
 }
 
-function tooMuch(topic: string, bytesMax: number): StratalogError {
+function outputTooLargeError(topic: string, bytesMax: number): StratalogError {
   const text = `the handler of one record has sent more than ${bytesMax} bytes, half of the producer's bufferMemoryBytes`
   return new StratalogError('RECORD_TOO_LARGE', text, {
     topic,

@@ -2,26 +2,26 @@
 import { backoffDelayMs, type MetadataCache, RETRY_BACKOFF, type TopicMetadata, withAbort } from '@stratalog/client'
 import { asStratalogError } from '@stratalog/proto'
 import type { ProducerConfig } from '../config.ts'
-import type { SenderPort } from '../sender-port.ts'
+import type { SenderEnvironment } from '../sender-environment.ts'
 
 export interface TopicLookup {
   readonly topics: Pick<MetadataCache, 'peek' | 'topic'>
   readonly config: Pick<ProducerConfig, 'deliveryTimeoutMs'>
-  readonly port: Pick<SenderPort, 'now' | 'after' | 'random'>
+  readonly environment: Pick<SenderEnvironment, 'now' | 'after' | 'random'>
 }
 
 /** Retries retriable errors until the delivery timeout. Errors: the last error; the signal's reason. */
 export async function lookUpTopic(lookup: TopicLookup, name: string, signal: AbortSignal): Promise<TopicMetadata> {
-  const { topics, config, port } = lookup
-  const deadlineMs = port.now() + config.deliveryTimeoutMs
+  const { topics, config, environment } = lookup
+  const deadlineMs = environment.now() + config.deliveryTimeoutMs
   for (let failureCount = 1; ; failureCount++) {
     try {
       return await topics.topic(name, { signal })
     } catch (thrown) {
       const error = asStratalogError(thrown)
-      const waitMs = backoffDelayMs(failureCount, RETRY_BACKOFF, port.random)
-      if (!error.retriable || port.now() + waitMs >= deadlineMs) throw error
-      await withAbort(new Promise<void>((resolve) => port.after(waitMs, resolve)), signal)
+      const waitMs = backoffDelayMs(failureCount, RETRY_BACKOFF, environment.random)
+      if (!error.retriable || environment.now() + waitMs >= deadlineMs) throw error
+      await withAbort(new Promise<void>((resolve) => environment.after(waitMs, resolve)), signal)
     }
   }
 }

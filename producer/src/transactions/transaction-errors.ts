@@ -9,12 +9,12 @@ export type TransactionOutcome = 'committed' | 'aborted'
  */
 export class TransactionOutcomeError extends StratalogError {
   override readonly name = 'TransactionOutcomeError'
-  readonly #ask: () => Promise<TransactionOutcome>
+  readonly #queryOutcome: () => Promise<TransactionOutcome>
 
-  constructor(cause: StratalogError, ask: () => Promise<TransactionOutcome>) {
+  constructor(cause: StratalogError, queryOutcome: () => Promise<TransactionOutcome>) {
     const text = `no broker has reported whether the transaction is committed; the last error: ${cause.code}: ${cause.message}`
     super('TRANSACTION_OUTCOME_UNKNOWN', text, { cause })
-    this.#ask = ask
+    this.#queryOutcome = queryOutcome
   }
 
   /**
@@ -23,7 +23,7 @@ export class TransactionOutcomeError extends StratalogError {
    * Errors: TRANSACTION_OUTCOME_UNKNOWN if there is still no response.
    */
   outcome(): Promise<TransactionOutcome> {
-    return this.#ask()
+    return this.#queryOutcome()
   }
 }
 
@@ -42,19 +42,23 @@ export function notCommitted(cause: StratalogError): StratalogError {
   if (code !== 'DELIVERY_TIMED_OUT') return cause
   const hint =
     'Nothing was committed, so run the transaction again. See the cause, or raise deliveryTimeoutMs to tolerate longer outages.'
-  return new StratalogError(code, `the transaction was not committed: ${message}`, { ...placeOf(cause), cause, hint })
+  return new StratalogError(code, `the transaction was not committed: ${message}`, {
+    ...topicPartitionOf(cause),
+    cause,
+    hint,
+  })
 }
 
 export function fenced(text: string, cause: StratalogError): StratalogError {
-  return new StratalogError('TRANSACTION_FENCED', `${text}: ${cause.message}`, { ...placeOf(cause), cause })
+  return new StratalogError('TRANSACTION_FENCED', `${text}: ${cause.message}`, { ...topicPartitionOf(cause), cause })
 }
 
 export function abortedByCluster(cause: StratalogError): StratalogError {
   if (cause.code === 'TRANSACTION_ABORTED') return cause
   const text = `the cluster has aborted the transaction: ${cause.code}: ${cause.message}`
-  return new StratalogError('TRANSACTION_ABORTED', text, { ...placeOf(cause), cause })
+  return new StratalogError('TRANSACTION_ABORTED', text, { ...topicPartitionOf(cause), cause })
 }
 
-function placeOf({ topic, partition }: StratalogError): { topic?: string; partition?: number } {
+function topicPartitionOf({ topic, partition }: StratalogError): { topic?: string; partition?: number } {
   return { ...(topic !== null && { topic }), ...(partition !== null && { partition }) }
 }

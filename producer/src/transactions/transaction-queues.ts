@@ -1,7 +1,7 @@
 /** The queues of all transactions that are being written, for the sender that they share. */
 import type { PartitionQueue } from '../partition-queue.ts'
 import type { RecordAccumulator } from '../record-accumulator.ts'
-import type { SenderQueues } from '../sender-port.ts'
+import type { SenderQueues } from '../sender-environment.ts'
 
 export class TransactionQueues implements SenderQueues {
   readonly active: Set<PartitionQueue> = new Set()

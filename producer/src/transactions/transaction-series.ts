@@ -87,7 +87,7 @@ const WAITING_BYTES_MAX = 16 * 1024 * 1024
 const BACKOFF: BackoffOptions = { initialMs: 25, maxMs: 1_000 }
 
 /** Transient errors, after which the same inputs can be retried. */
-const PASSING_ERRORS: ReadonlySet<ErrorName> = new Set([
+const TRANSIENT_ERRORS: ReadonlySet<ErrorName> = new Set([
   'TRANSACTION_ABORTED',
   'TRANSACTION_FENCED',
   'UNKNOWN_SERVER_ERROR',
@@ -126,12 +126,12 @@ class Input<K, V, Item> implements SeriesInput<K, V> {
   }
 
   drop(): void {
-    if (this.state === 'open') this.#series.left(this)
+    if (this.state === 'open') this.#series.abandon(this)
   }
 
   settled(): Promise<void> {
     if (this.state === 'settled') return Promise.resolve()
-    this.#series.hurry()
+    this.#series.expedite()
     return new Promise((resolve) => this.#whenSettled.push(resolve))
   }
 
@@ -161,8 +161,8 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
   #isEnding = false
   /** Whether a caller is waiting for the next transaction. */
   #isAwaited = false
-  readonly #givenUp = new AbortController()
-  #begunMs = Number.NEGATIVE_INFINITY
+  readonly #abortController = new AbortController()
+  #lastStartMs = Number.NEGATIVE_INFINITY
   #failureCount = 0
   /** The earliest start of the next transaction, which enforces the backoff after a failure. */
   #earliestMs = Number.NEGATIVE_INFINITY
@@ -209,11 +209,11 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
 
   async end(timeoutMs: number): Promise<void> {
     this.#isEnding = true
-    const cancel = this.#context.port.after(timeoutMs, () => {
-      this.#givenUp.abort(new StratalogError('CANCELLED'))
+    const cancel = this.#context.environment.after(timeoutMs, () => {
+      this.#abortController.abort(new StratalogError('CANCELLED'))
       if (!this.#isCommitting) this.#dropAll()
     })
-    this.#plan()
+    this.#scheduleCommit()
     while (this.#unsettledCount > 0) await this.changed()
     cancel()
   }
@@ -224,9 +224,9 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
   }
 
   /** Starts the next transaction without waiting for the interval. Called by Input. */
-  hurry(): void {
+  expedite(): void {
     this.#isAwaited = true
-    this.#plan()
+    this.#scheduleCommit()
   }
 
   /** Marks an input as finished, or drops it if its lane can no longer commit it. Called by Input. */
@@ -238,11 +238,11 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
     }
     input.state = 'finished'
     this.#readyCount += lane.advance()
-    this.#plan()
+    this.#scheduleCommit()
   }
 
   /** Drops an input and the later inputs of its lane. Called by Input. */
-  left(input: Input<K, V, Item>): void {
+  abandon(input: Input<K, V, Item>): void {
     this.#drop([input, ...input.lane.endAt(input.number)])
   }
 
@@ -270,7 +270,7 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
     for (const wake of waiters) wake()
   }
 
-  #plan(): void {
+  #scheduleCommit(): void {
     if (this.#isCommitting || this.#readyCount === 0) return
     const isDue =
       this.#isEnding ||
@@ -278,13 +278,13 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
       this.#inputCountMax < Number.POSITIVE_INFINITY ||
       this.#readyCount >= READY_COUNT_MAX ||
       this.isFull
-    const dueMs = isDue ? this.#earliestMs : Math.max(this.#earliestMs, this.#begunMs + INTERVAL_MS)
+    const dueMs = isDue ? this.#earliestMs : Math.max(this.#earliestMs, this.#lastStartMs + INTERVAL_MS)
     if (this.#timer !== null) {
       if (this.#timer.dueMs <= dueMs) return
       this.#timer.cancel()
     }
-    const { port } = this.#context
-    const cancel = port.after(Math.max(0, dueMs - port.now()), () => {
+    const { environment } = this.#context
+    const cancel = environment.after(Math.max(0, dueMs - environment.now()), () => {
       this.#timer = null
       void this.#commit()
     })
@@ -296,12 +296,12 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
     if (inputs.length === 0) return
     this.#isCommitting = true
     this.#isAwaited = false
-    this.#begunMs = this.#context.port.now()
+    this.#lastStartMs = this.#context.environment.now()
     const error = await this.#write(inputs)
     this.#isCommitting = false
     if (error === null) this.#onCommitted(inputs)
     else this.#onFailure(inputs, error)
-    this.#plan()
+    this.#scheduleCommit()
   }
 
   #take(): Input<K, V, Item>[] {
@@ -326,12 +326,12 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
    * TRANSACTION_OUTCOME_UNKNOWN.
    */
   async #write(inputs: readonly Input<K, V, Item>[]): Promise<StratalogError | null> {
-    const { commit, port } = this.#context
+    const { commit, environment } = this.#context
     let error: StratalogError
     try {
       const offsets = this.#options.offsetsOf(inputs.map(({ item }) => item))
       const records = inputs.flatMap(({ outputs }) => outputs?.records ?? [])
-      await commit(records, offsets, this.#givenUp.signal)
+      await commit(records, offsets, this.#abortController.signal)
       return null
     } catch (thrown) {
       error = asStratalogError(thrown)
@@ -344,7 +344,9 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
       } catch (thrown) {
         error = asStratalogError(thrown)
         if (isClosed(error)) return error
-        await new Promise<void>((resolve) => port.after(backoffDelayMs(failureCount, BACKOFF, port.random), resolve))
+        await new Promise<void>((resolve) =>
+          environment.after(backoffDelayMs(failureCount, BACKOFF, environment.random), resolve),
+        )
       }
     }
     return error
@@ -361,18 +363,18 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
   }
 
   #onFailure(inputs: readonly Input<K, V, Item>[], error: StratalogError): void {
-    const { port, onRetry } = this.#context
-    const kind = this.#givenUp.signal.aborted ? 'abandoned' : kindOf(error)
-    const refused = kind === 'rejected' && inputs.length === 1 ? inputs[0]! : null
-    if (refused !== null) refused.state = 'open'
+    const { environment, onRetry } = this.#context
+    const kind = this.#abortController.signal.aborted ? 'abandoned' : kindOf(error)
+    const rejected = kind === 'rejected' && inputs.length === 1 ? inputs[0]! : null
+    if (rejected !== null) rejected.state = 'open'
     if (kind === 'fatal') this.#options.onFailed(error)
     this.#drop([...new Set(inputs.map(({ lane }) => lane))].flatMap((lane) => lane.returned()))
     if (kind === 'fatal' || kind === 'abandoned') this.#dropAll()
-    else if (refused !== null) this.#options.onRefused(refused.item, error)
+    else if (rejected !== null) this.#options.onRefused(rejected.item, error)
     else if (kind === 'rejected') this.#inputCountMax = Math.ceil(inputs.length / 2)
     else if (inputs.some(({ isFinished }) => isFinished)) {
       this.#failureCount++
-      this.#earliestMs = port.now() + backoffDelayMs(this.#failureCount, BACKOFF, port.random)
+      this.#earliestMs = environment.now() + backoffDelayMs(this.#failureCount, BACKOFF, environment.random)
       onRetry(error, this.#failureCount)
     }
   }
@@ -381,7 +383,7 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
 /** `transient`: the same inputs can be retried. `rejected`: the cluster rejects some of their records. */
 function kindOf(error: StratalogError): 'transient' | 'rejected' | 'fatal' {
   if (error instanceof TransactionOutcomeError || error.code === 'CLIENT_CLOSED') return 'fatal'
-  if (error.retriable || PASSING_ERRORS.has(error.code)) return 'transient'
+  if (error.retriable || TRANSIENT_ERRORS.has(error.code)) return 'transient'
   return error.topic === null ? 'fatal' : 'rejected'
 }
 

@@ -25,8 +25,8 @@ import type { ProducerRecord } from '../record.ts'
 import { checkUnchanged, type RecordPreparer } from '../record-preparer.ts'
 import { isSendTraced, traceSend } from '../send-tracing.ts'
 import { batchBytesMaxOf, chosenPartition, type PreparedRecord } from '../topic-buffer.ts'
-import { BatchWriter, OUTDATED_ERRORS, type WriterContext } from './batch-writer.ts'
-import { CallOrder, errorOf, TAKEN } from './call-order.ts'
+import { BatchWriter, STALE_IDENTITY_ERRORS, type WriterContext } from './batch-writer.ts'
+import { ACCEPTED, CallOrder, errorOf } from './call-order.ts'
 import type { Committer } from './committer.ts'
 import type { TransactionIdentity } from './coordinator-calls.ts'
 import { HeldRecords } from './held-records.ts'
@@ -87,24 +87,24 @@ interface StickyPartition {
 }
 
 /** The state of a transaction that has started sending its records. */
-interface Flow {
+interface Streaming {
   readonly identity: TransactionIdentity
   readonly writer: BatchWriter
 }
 
 /** Maximum bytes that one transaction buffers in the client. */
 const HELD_BYTES_MAX = 16 * 1024 * 1024
-const NO_LIST = 'sendBatch of a transaction takes a list of records'
+const NOT_A_LIST_MESSAGE = 'sendBatch of a transaction takes a list of records'
 
 export class OpenTransaction<K, V> implements Transaction<K, V> {
   readonly #context: TransactionContext<K, V>
   readonly #timeoutMs: number
-  readonly #ending = new AbortController()
+  readonly #abortController = new AbortController()
   readonly #held: HeldRecords
   #heldBytes = 0
   readonly #offsets: TransactionOffsets[] = []
   readonly #sticky = new Map<string, StickyPartition>()
-  #flow: Flow | null = null
+  #streaming: Streaming | null = null
   /** Whether the callback has returned or thrown. */
   #hasReturned = false
   readonly #calls = new CallOrder()
@@ -117,27 +117,33 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
 
   /**
    * Runs the callback and commits. Errors: any error that it throws; those of the Committer; the signal's reason.
-   * @param waits whether to wait until the records are visible to consumers.
+   * @param waitsForVisibility whether to wait until the records are visible to consumers.
    */
   async run<T>(
     work: (tx: Transaction<K, V>) => T | Promise<T>,
     signal: AbortSignal | undefined,
-    waits: boolean = false,
+    waitsForVisibility: boolean = false,
   ): Promise<T> {
     const stopListening = onAbort(signal, (error) => this.cancel(error))
     try {
-      const result = await withAbort(this.#work(work), this.#ending.signal)
-      await this.#calls.allTaken()
-      throwIfAborted(this.#ending.signal)
+      const result = await withAbort(this.#work(work), this.#abortController.signal)
+      await this.#calls.allAccepted()
+      throwIfAborted(this.#abortController.signal)
       if (this.#calls.failure !== null) throw this.#calls.failure
       const ends = await this.#commit()
       const { visibleEnds, writers } = this.#context
-      if (waits) await untilVisible(ends, { visibleEnds, port: writers.port, signal: this.#ending.signal })
+      if (waitsForVisibility)
+        await untilVisible(ends, {
+          visibleEnds,
+          environment: writers.environment,
+          signal: this.#abortController.signal,
+        })
       return result
     } catch (error) {
-      if (!this.#ending.signal.aborted) this.#ending.abort(tooLate('a method of the transaction'))
-      await this.#calls.allTaken()
-      this.#abortFlow(error)
+      if (!this.#abortController.signal.aborted)
+        this.#abortController.abort(calledTooLateError('a method of the transaction'))
+      await this.#calls.allAccepted()
+      this.#abortStreaming(error)
       throw error
     } finally {
       stopListening()
@@ -156,17 +162,18 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
 
   /** Aborts the transaction with this error, unless the commit request has been sent. */
   cancel(error: StratalogError): void {
-    this.#ending.abort(error)
+    this.#abortController.abort(error)
   }
 
   send(record: ProducerRecord<K, V>): Promise<void> {
-    const taken = isSendTraced() ? traceSend(record, (traced) => this.#send(traced)) : this.#send(record)
-    return taken === TAKEN ? taken : this.#heeded(taken)
+    const accepted = isSendTraced() ? traceSend(record, (traced) => this.#send(traced)) : this.#send(record)
+    return accepted === ACCEPTED ? accepted : this.#withRejectionHandled(accepted)
   }
 
   sendBatch(records: readonly ProducerRecord<K, V>[]): Promise<void> {
-    if (!Array.isArray(records)) return this.#heeded(this.#refuse(new StratalogError('INVALID_REQUEST', NO_LIST)))
-    return this.#heeded(Promise.all(records.map((record) => this.send(record))).then(() => {}))
+    if (!Array.isArray(records))
+      return this.#withRejectionHandled(this.#rejectCall(new StratalogError('INVALID_REQUEST', NOT_A_LIST_MESSAGE)))
+    return this.#withRejectionHandled(Promise.all(records.map((record) => this.send(record))).then(() => {}))
   }
 
   commitOffsets<Items>(subscription: OffsetSource<Items>, items?: NoInfer<Items>): Promise<void> {
@@ -189,9 +196,9 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
       this.#check(method)
       const offsets = offsetsOf()
       if (offsets !== null) this.#offsets.push(offsets)
-      return TAKEN
+      return ACCEPTED
     } catch (error) {
-      return this.#heeded(this.#refuse(error instanceof StratalogError ? notCommitted(error) : error))
+      return this.#withRejectionHandled(this.#rejectCall(error instanceof StratalogError ? notCommitted(error) : error))
     }
   }
 
@@ -202,10 +209,10 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
   /** Sends already prepared records and their offsets, for a series. Errors: those of `send`. */
   async include(records: readonly OutputRecord[], offsets: TransactionOffsets): Promise<void> {
     this.#offsets.push(offsets)
-    const takenMs = this.#context.writers.port.now()
+    const acceptedMs = this.#context.writers.environment.now()
     for (const { topic, record } of records) {
-      const taken = this.#append(topic, { ...record, takenMs })
-      if (taken !== TAKEN) await taken
+      const accepted = this.#append(topic, { ...record, acceptedMs })
+      if (accepted !== ACCEPTED) await accepted
     }
   }
 
@@ -213,7 +220,7 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
    * While the callback runs, makes the rejection of an unawaited call fail the transaction instead of crashing the
    * process.
    */
-  #heeded(call: Promise<void>): Promise<void> {
+  #withRejectionHandled(call: Promise<void>): Promise<void> {
     if (!this.#hasReturned) call.catch(() => {})
     return call
   }
@@ -222,29 +229,29 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
     try {
       this.#check('send')
       const { preparer, writers } = this.#context
-      return this.#append(record.topic, preparer.prepare(record, writers.port.now()))
+      return this.#append(record.topic, preparer.prepare(record, writers.environment.now()))
     } catch (error) {
-      return this.#refuse(error)
+      return this.#rejectCall(error)
     }
   }
 
   /** @param record is copied if it must wait, because it may be overwritten for later records. */
   #append(topicName: string, record: PreparedRecord): Promise<void> {
-    const isLate = this.#calls.isWaiting || this.#flow !== null
+    const isLate = this.#calls.isWaiting || this.#streaming !== null
     const topic = isLate ? undefined : this.#context.topics.peek(topicName)
-    if (topic !== undefined && this.#hold(topic, record)) return TAKEN
+    if (topic !== undefined && this.#hold(topic, record)) return ACCEPTED
     const own = { ...record }
-    return this.#calls.takeLater(() => this.#take(topicName, own))
+    return this.#calls.acceptLater(() => this.#accept(topicName, own))
   }
 
-  #refuse(thrown: unknown): Promise<never> {
+  #rejectCall(thrown: unknown): Promise<never> {
     return Promise.reject(this.#hasReturned ? errorOf(thrown) : this.#calls.fail(thrown))
   }
 
   #check(method: string): void {
-    throwIfAborted(this.#ending.signal)
+    throwIfAborted(this.#abortController.signal)
     if (this.#calls.failure !== null) throw this.#calls.failure
-    if (this.#hasReturned) throw tooLate(method)
+    if (this.#hasReturned) throw calledTooLateError(method)
   }
 
   /** Buffers a record in the client. Returns false if there is no space. Errors: UNKNOWN_TOPIC_OR_PARTITION. */
@@ -258,19 +265,19 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
     return true
   }
 
-  async #take(topicName: string, record: PreparedRecord): Promise<void> {
+  async #accept(topicName: string, record: PreparedRecord): Promise<void> {
     const { topics, memory, config, writers } = this.#context
-    const { signal } = this.#ending
+    const { signal } = this.#abortController
     throwIfAborted(signal)
     if (this.#calls.failure !== null) throw this.#calls.failure
-    const lookup: TopicLookup = { topics, config, port: writers.port }
+    const lookup: TopicLookup = { topics, config, environment: writers.environment }
     const topic = topics.peek(topicName) ?? (await lookUpTopic(lookup, topicName, signal))
     checkUnchanged(record, topicName)
-    if (this.#flow === null && this.#hold(topic, record)) return
-    const { writer } = this.#flow ?? (await this.#beginFlow())
+    if (this.#streaming === null && this.#hold(topic, record)) return
+    const { writer } = this.#streaming ?? (await this.#startStreaming())
     await memory.reserve(record.recordBytes, signal)
     try {
-      if (writer.failure !== null) throw flowError(writer.failure)
+      if (writer.failure !== null) throw streamingError(writer.failure)
       checkUnchanged(record, topicName)
       const partition = this.#partitionFor(topic, record)
       writer.append({ topic: topicName, partition }, record, this.#batchBytesMax(topic))
@@ -281,37 +288,38 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
   }
 
   /** Sends the buffered records, and streams later ones as they arrive. */
-  async #beginFlow(): Promise<Flow> {
+  async #startStreaming(): Promise<Streaming> {
     const { identities, writers, memory, drainRate } = this.#context
-    const identity = await identities.take(this.#timeoutMs, this.#ending.signal)
+    const identity = await identities.take(this.#timeoutMs, this.#abortController.signal)
     const release = (bytes: number): void => {
-      memory.boundBytes = drainRate.heldBytesMax
+      memory.boundBytes = drainRate.bufferedBytesMax
       memory.release(bytes)
     }
-    const flow = { identity, writer: new BatchWriter(writers, { identity, release }) }
-    this.#flow = flow
+    const streaming = { identity, writer: new BatchWriter(writers, { identity, release }) }
+    this.#streaming = streaming
     const batches = await this.#held.takeEncoded()
     memory.useHeld(this.#heldBytes)
     this.#heldBytes = 0
-    flow.writer.write(batches, writers.port.now())
-    return flow
+    streaming.writer.write(batches, writers.environment.now())
+    return streaming
   }
 
   async #commit(): Promise<readonly WrittenEnd[]> {
-    const commit = { offsets: this.#offsets, timeoutMs: this.#timeoutMs, signal: this.#ending.signal }
-    const flow = this.#flow
-    if (flow === null) {
+    const commit = { offsets: this.#offsets, timeoutMs: this.#timeoutMs, signal: this.#abortController.signal }
+    const streaming = this.#streaming
+    if (streaming === null) {
       return await this.#context.committer.commit(await this.#held.takeEncoded(), commit)
     }
     // From here on the committer ends the transaction in every case.
-    this.#flow = null
-    return await this.#context.committer.commitWritten(flow.writer, flow.identity, commit)
+    this.#streaming = null
+    return await this.#context.committer.commitWritten(streaming.writer, streaming.identity, commit)
   }
 
-  #abortFlow(reason: unknown): void {
-    const flow = this.#flow
-    this.#flow = null
-    if (flow !== null) this.#context.committer.abort(flow.writer, flow.identity, [], asStratalogError(reason))
+  #abortStreaming(reason: unknown): void {
+    const streaming = this.#streaming
+    this.#streaming = null
+    if (streaming !== null)
+      this.#context.committer.abort(streaming.writer, streaming.identity, [], asStratalogError(reason))
   }
 
   #batchBytesMax(topic: TopicMetadata): number {
@@ -331,7 +339,7 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
     const bytesMax = this.#batchBytesMax(topic) - RECORD_BATCH_OVERHEAD_BYTES
     let sticky = this.#sticky.get(name)
     if (sticky === undefined) {
-      const partition = Math.floor(this.#context.writers.port.random() * partitions.length)
+      const partition = Math.floor(this.#context.writers.environment.random() * partitions.length)
       sticky = { partition, bytesLeft: bytesMax }
       this.#sticky.set(name, sticky)
     } else if (sticky.bytesLeft < recordBytes) {
@@ -343,13 +351,13 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
   }
 }
 
-function tooLate(method: string): StratalogError {
+function calledTooLateError(method: string): StratalogError {
   return new StratalogError('INVALID_REQUEST', `${method} was called after the function of the transaction had ended`, {
     hint: 'Await every call inside the callback that is passed to `transaction`.',
   })
 }
 
 /** Returns the error for a streaming transaction that can accept no more records. */
-function flowError(failure: StratalogError): StratalogError {
-  return OUTDATED_ERRORS.has(failure.code) ? abortedByCluster(failure) : notCommitted(failure)
+function streamingError(failure: StratalogError): StratalogError {
+  return STALE_IDENTITY_ERRORS.has(failure.code) ? abortedByCluster(failure) : notCommitted(failure)
 }

@@ -15,7 +15,7 @@ import type { ProducerConfig } from '../config.ts'
 import type { DrainRate } from '../drain-rate.ts'
 import type { RecordPreparer } from '../record-preparer.ts'
 import { Sender } from '../sender.ts'
-import type { SenderPort } from '../sender-port.ts'
+import type { SenderEnvironment } from '../sender-environment.ts'
 import { AtomicBatches } from './atomic-batches.ts'
 import type { WriterContext } from './batch-writer.ts'
 import { Committer } from './committer.ts'
@@ -52,7 +52,7 @@ const TIMEOUT_MS: NumberRange = { default: 10_000, min: 100, max: 86_400_000 }
 export interface TransactionsOptions<K, V> {
   readonly topics: Pick<MetadataCache, 'peek' | 'topic'>
   readonly calls: CoordinatorCalls
-  readonly port: SenderPort
+  readonly environment: SenderEnvironment
   readonly config: ProducerConfig
   readonly preparer: RecordPreparer<K, V>
   readonly memory: BufferMemory
@@ -66,18 +66,18 @@ export interface TransactionsOptions<K, V> {
 export class Transactions<K, V> {
   readonly #context: TransactionContext<K, V>
   readonly #sender: Sender
-  readonly #endings: EndRequests
+  readonly #endRequests: EndRequests
   readonly #atomicBatches: AtomicBatches
   readonly #running = new Map<OpenTransaction<K, V>, Promise<unknown>>()
   #closed: StratalogError | null = null
 
   constructor(options: TransactionsOptions<K, V>) {
-    const { calls, port, config, pool, drainRate, logger } = options
+    const { calls, environment, config, pool, drainRate, logger } = options
     const queues = new TransactionQueues()
     // A separate sender, because transactions always require a majority's acknowledgement, regardless of the producer's
     // `acks`.
     this.#sender = new Sender({
-      port,
+      environment,
       accumulator: queues,
       drainRate,
       idempotence: null,
@@ -87,14 +87,17 @@ export class Transactions<K, V> {
       logger,
       undelivered: () => {},
     })
-    const writers: WriterContext = { port, sender: this.#sender, queues, pool, drainRate, config }
-    const identities = new IdentityPool({ calls, port, logger })
-    this.#endings = new EndRequests({ calls, port })
+    const writers: WriterContext = { environment, sender: this.#sender, queues, pool, drainRate, config }
+    const identities = new IdentityPool({ calls, environment, logger })
+    this.#endRequests = new EndRequests({ calls, environment })
     this.#atomicBatches = new AtomicBatches({ writers, calls, logger })
     const committer = new Committer({
-      ...{ writers, identities, config, logger },
+      writers,
+      identities,
+      config,
+      logger,
       atomicBatches: this.#atomicBatches,
-      endings: this.#endings,
+      endRequests: this.#endRequests,
     })
     const openSeries = <Item>(series: SeriesOptions<Item>) => this.#openSeries(options, series)
     const { visibleEnds = async (partitions) => partitions.map(() => Number.POSITIVE_INFINITY) } = options
@@ -158,8 +161,8 @@ export class Transactions<K, V> {
   }
 
   /** Time since any broker with outstanding requests last sent data, in ms. */
-  unservedMs(): number {
-    return Math.max(this.#sender.unservedMs(), this.#endings.unservedMs())
+  unresponsiveMs(): number {
+    return Math.max(this.#sender.unresponsiveMs(), this.#endRequests.unresponsiveMs())
   }
 
   /** Cancels the running transactions. */
@@ -169,7 +172,7 @@ export class Transactions<K, V> {
     const error = new StratalogError('CLIENT_CLOSED', text, { hint })
     this.#closed = error
     for (const transaction of this.#running.keys()) transaction.cancel(error)
-    this.#endings.close(error)
+    this.#endRequests.close(error)
     this.#atomicBatches.close(error)
     this.#sender.failAll(error)
     this.#sender.close()

@@ -18,9 +18,9 @@ async function wait(
     if (!answer) throw new StratalogError('NETWORK_EXCEPTION')
     return answer
   }
-  const port = { after: (ms: number, callback: () => void) => time.after(ms, callback), random: seededRandom(1) }
+  const environment = { after: (ms: number, callback: () => void) => time.after(ms, callback), random: seededRandom(1) }
   let isOver = false
-  const waiting = untilVisible(ENDS, { visibleEnds, port, signal }).then(() => {
+  const waiting = untilVisible(ENDS, { visibleEnds, environment: environment, signal }).then(() => {
     isOver = true
   })
   for (let step = 0; step < 100 && !isOver; step++) {

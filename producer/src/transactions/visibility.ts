@@ -1,7 +1,7 @@
 /** Waits until a transaction's records are visible to read-committed consumers. */
 import { type BackoffOptions, backoffDelayMs, type Client } from '@stratalog/client'
 import type { TopicPartition } from '@stratalog/proto'
-import type { SenderPort } from '../sender-port.ts'
+import type { SenderEnvironment } from '../sender-environment.ts'
 
 /** The end of a transaction's records in one partition. */
 export interface WrittenEnd extends TopicPartition {
@@ -17,7 +17,7 @@ export type VisibleEnds = (partitions: readonly TopicPartition[]) => Promise<rea
 
 export interface VisibilityOptions {
   readonly visibleEnds: VisibleEnds
-  readonly port: Pick<SenderPort, 'after' | 'random'>
+  readonly environment: Pick<SenderEnvironment, 'after' | 'random'>
   /** Aborts the wait. */
   readonly signal: AbortSignal
 }
@@ -28,21 +28,23 @@ const NOT_KNOWN = -1
 
 /** Resolves when all the records are visible, or when the signal is aborted. Never rejects. */
 export async function untilVisible(ends: readonly WrittenEnd[], options: VisibilityOptions): Promise<void> {
-  const { visibleEnds, port, signal } = options
+  const { visibleEnds, environment, signal } = options
   let due = ends
-  for (let askedCount = 1; due.length > 0 && !signal.aborted; askedCount++) {
+  for (let attemptCount = 1; due.length > 0 && !signal.aborted; attemptCount++) {
     const visible = await visibleEnds(due).catch(() => [])
     due = due.filter(({ endOffset }, index) => endOffset > (visible[index] ?? NOT_KNOWN))
     if (due.length === 0) return
-    await new Promise<void>((resolve) => port.after(backoffDelayMs(askedCount, BACKOFF, port.random), resolve))
+    await new Promise<void>((resolve) =>
+      environment.after(backoffDelayMs(attemptCount, BACKOFF, environment.random), resolve),
+    )
   }
 }
 
 export function visibleEndsOf(client: Client): VisibleEnds {
   return async (partitions) => {
     const queries = partitions.map(({ topic, partition }) => ({ topic, partition, position: 'latest' as const }))
-    const answers = await client.admin.listOffsets(queries)
-    return answers.map(({ error, visibleEnd }) => {
+    const results = await client.admin.listOffsets(queries)
+    return results.map(({ error, visibleEnd }) => {
       if (error === null) return visibleEnd
       return error.code === 'UNKNOWN_TOPIC_OR_PARTITION' ? Number.POSITIVE_INFINITY : NOT_KNOWN
     })

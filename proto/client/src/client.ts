@@ -38,10 +38,10 @@ import { ConnectionPool } from './connection/connection-pool.ts'
 import { connectData, DataConnection, type DataHandlers } from './connection/data-connection.ts'
 import { OutageReporter } from './connection/outage-reporter.ts'
 import { isTraced } from './is-traced.ts'
-import { type DescribeOptions, type MetadataAnswer, MetadataCache } from './metadata-cache.ts'
+import { type DescribeOptions, MetadataCache, type MetadataResponse } from './metadata-cache.ts'
 import { Notices } from './notices.ts'
 import { type ClientOptions, type ResolvedClientOptions, resolveClientOptions } from './options.ts'
-import { warnOfPlainLogin } from './security/plain-login.ts'
+import { warnOfUnencryptedCredentials } from './security/unencrypted-credentials.ts'
 import { type TopicMetadata, toTopicMetadata } from './topic-metadata.ts'
 
 /** Tracing channel for calls, for OpenTelemetry and similar tools. The context gains `result` or `error` at the end. */
@@ -51,7 +51,7 @@ const CALL_TRACING = tracingChannel<'stratalog:client:call', { path: string; req
 const CALL_OPTIONS: OptionNames<ClientCallOptions> = { signal: true, timeoutMs: true, broker: true }
 
 /** Calls that are safe to retry on another broker: they are idempotent, or only consume one of 2^53 producer ids. */
-const REPEATABLE_CALLS: ReadonlySet<string> = new Set([
+const IDEMPOTENT_CALLS: ReadonlySet<string> = new Set([
   AdminService.describeBalance.path,
   AdminService.describeBrokerConfig.path,
   AdminService.describePartitions.path,
@@ -114,7 +114,7 @@ export class Client implements AsyncDisposable, RpcCaller {
   /**
    * Unregisters from the in-process broker, which closes its clients before itself. Called once this client is closed.
    */
-  readonly #leaveTransport: () => void
+  readonly #unregisterFromTransport: () => void
   /** The broker that responded last, which is tried first. */
   #preferred: BrokerAddress | null = null
   /** Brokers (`host:port`) whose last metadata response lacked a leader, least recently queried first. */
@@ -127,12 +127,12 @@ export class Client implements AsyncDisposable, RpcCaller {
     this.#pool = new ConnectionPool(options)
     this.notices = new Notices(options.logger)
     this.#outages = new OutageReporter(this.notices)
-    warnOfPlainLogin(options, this.notices)
+    warnOfUnencryptedCredentials(options, this.notices)
     this.metadata = new MetadataCache((topics, signal, options) => this.#describeTopics(topics, signal, options))
     this.#brokerList = new BrokerList(this.metadata)
     this.groups = new GroupCaller(this)
     this.admin = new AdminClient(this)
-    this.#leaveTransport = options.transport?.closeFirst((closing) => this.close(closing)) ?? (() => undefined)
+    this.#unregisterFromTransport = options.transport?.closeFirst((closing) => this.close(closing)) ?? (() => undefined)
   }
 
   static [Symbol.hasInstance](value: unknown): boolean {
@@ -254,7 +254,7 @@ export class Client implements AsyncDisposable, RpcCaller {
     this.metadata.close()
     for (const stream of [...this.#streams]) stream.fail(new StratalogError('CLIENT_CLOSED'))
     this.#pool.close()
-    this.#leaveTransport()
+    this.#unregisterFromTransport()
   }
 
   /**
@@ -276,33 +276,33 @@ export class Client implements AsyncDisposable, RpcCaller {
     options: ClientCallOptions,
   ): Promise<ResponseOut> {
     const { broker: only, signal, timeoutMs = this.options.requestTimeoutMs } = options
-    const ending = new AbortController()
-    const stopClosing = onAbort(this.#closing.signal, (error) => ending.abort(error))
-    const stopSignal = onAbort(signal, (error) => ending.abort(error))
+    const abortController = new AbortController()
+    const stopClosing = onAbort(this.#closing.signal, (error) => abortController.abort(error))
+    const stopSignal = onAbort(signal, (error) => abortController.abort(error))
     try {
-      if (ending.signal.aborted) throw ending.signal.reason
+      if (abortController.signal.aborted) throw abortController.signal.reason
       const startedMs = performance.now()
       const deadlineMs = startedMs + timeoutMs
-      const isRepeatable = REPEATABLE_CALLS.has(method.path)
-      const ask = () =>
+      const isRepeatable = IDEMPOTENT_CALLS.has(method.path)
+      const callBrokers = () =>
         callAnyBroker(
           only === undefined ? this.#candidates() : [only],
           (broker, attemptSignal, mayBegin) => {
-            const leftMs = deadlineMs - performance.now()
-            return callOnce(this.#pool.get(broker, 'call'), method, request, leftMs, attemptSignal, mayBegin)
+            const remainingMs = deadlineMs - performance.now()
+            return callOnce(this.#pool.get(broker, 'call'), method, request, remainingMs, attemptSignal, mayBegin)
           },
           {
             repeatable: isRepeatable,
             mayTryAnother: (failure) => mayTryAnother(failure, isRepeatable),
-            signal: ending.signal,
+            signal: abortController.signal,
           },
         )
-      let outcome = await ask()
+      let outcome = await callBrokers()
       // A retry gets a new token. A call that was in flight may have taken effect, so it is not retried.
       const hasExpired =
         'error' in outcome && outcome.error.code === 'SESSION_ENDED' && !outcome.error.metadata['inFlight']
-      if (hasExpired) outcome = await ask()
-      if (only === undefined && !ending.signal.aborted) this.#noteOutcome(outcome, startedMs)
+      if (hasExpired) outcome = await callBrokers()
+      if (only === undefined && !abortController.signal.aborted) this.#noteOutcome(outcome, startedMs)
       if ('error' in outcome) throw outcome.error
       if (only === undefined && outcome.broker !== undefined) {
         this.#preferred = outcome.broker
@@ -345,13 +345,15 @@ export class Client implements AsyncDisposable, RpcCaller {
     topics: readonly string[],
     signal: AbortSignal,
     { partitions = [], wait }: DescribeOptions = {},
-  ): Promise<MetadataAnswer> {
+  ): Promise<MetadataResponse> {
     const request = { topics: [...topics], partitions: [...partitions], ...(wait && { wait }) }
     const response = await this.call(MetadataService.describeTopics, request, { signal })
-    const answers = response.topics.map((topic) => [topic.name ?? '', toTopicMetadata(topic)] as const)
-    this.#noteLeaders(answers.flatMap(([, answer]) => (answer instanceof StratalogError ? [] : [answer])))
+    const described = response.topics.map((topic) => [topic.name ?? '', toTopicMetadata(topic)] as const)
+    this.#noteLeaders(
+      described.flatMap(([, topicOrError]) => (topicOrError instanceof StratalogError ? [] : [topicOrError])),
+    )
     return {
-      topics: new Map(answers),
+      topics: new Map(described),
       brokers: response.brokers.map(fromEndpoint).filter((broker) => broker !== null),
     }
   }

@@ -54,7 +54,7 @@ export class ClosingTime {
   readonly #endsInOutage: boolean
   readonly #timer: NodeJS.Timeout
   #endMs: number
-  #isOver = false
+  #isEnded = false
 
   constructor(timeoutMs: number | undefined, parts: ClosingTimeParts) {
     this.#parts = parts
@@ -72,12 +72,12 @@ export class ClosingTime {
   }
 
   end(): void {
-    this.#isOver = true
+    this.#isEnded = true
     clearInterval(this.#timer)
   }
 
   #check(): void {
-    if (this.#isOver || !this.#isDue()) return
+    if (this.#isEnded || !this.#isDue()) return
     this.end()
     this.#parts.onOver()
   }

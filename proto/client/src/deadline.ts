@@ -29,10 +29,10 @@ export function afterReading(callback: () => void): () => void {
  * Calls back once, after `ms` have elapsed and the data that arrived by then has been read. Returns a function that
  * cancels it.
  */
-export function startDeadline(ms: number, onOver: () => void): () => void {
+export function startDeadline(ms: number, onExpired: () => void): () => void {
   let cancelReading = (): void => {}
   const read = (): void => {
-    cancelReading = afterReading(onOver)
+    cancelReading = afterReading(onExpired)
   }
   const dueMs = performance.now() + ms
   let timer = setTimeout(

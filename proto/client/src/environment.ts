@@ -31,7 +31,7 @@ export function accessFromEnvironment(environment: Environment): ClusterAccess {
     ...(key ? { key } : {}),
     ...(serverName ? { serverName } : {}),
   }
-  const auth = loginOf(environment)
+  const auth = credentialsOf(environment)
   return {
     ...(bootstrap ? { bootstrap } : {}),
     ...(ca || cert || key || serverName ? { tls } : {}),
@@ -45,7 +45,7 @@ function pemOf(variable: string, environment: Environment): string | undefined {
   return !value || value === SYSTEM || value.includes('-----BEGIN') ? value : textOf(variable, value)
 }
 
-function loginOf(environment: Environment): Credentials | CredentialsProvider | null {
+function credentialsOf(environment: Environment): Credentials | CredentialsProvider | null {
   const {
     STRATALOG_USER: user,
     STRATALOG_PASSWORD: password,

@@ -65,20 +65,20 @@ function toLag({ lagRecords, lagMs }: stratalog.v1.GroupTopicLag.$Properties): O
   return { lagRecords: nullIfNegative(lagRecords ?? 0), lagMs: nullIfNegative(lagMs ?? 0) }
 }
 
-export function toDescription(answer: stratalog.v1.DescribeGroupResponse): GroupDescription {
+export function toDescription(response: stratalog.v1.DescribeGroupResponse): GroupDescription {
   return {
-    groupId: answer.groupId,
-    state: toGroupState(answer.state),
-    groupEpoch: answer.groupEpoch,
-    assignor: answer.assignor,
-    protocolType: answer.protocolType || 'consumer',
-    isClassic: answer.isClassic,
-    coordinator: fromEndpoint(answer.coordinator?.endpoint),
-    members: answer.members.map(toMember),
-    ...(answer.protocolType === 'queue' && { workerCount: answer.workerCount }),
-    partitions: answer.partitions.map(toGroupPartition),
-    reasons: [...answer.reasons],
-    ...(Object.keys(answer.settings).length > 0 && { settings: { ...answer.settings } }),
+    groupId: response.groupId,
+    state: toGroupState(response.state),
+    groupEpoch: response.groupEpoch,
+    assignor: response.assignor,
+    protocolType: response.protocolType || 'consumer',
+    isClassic: response.isClassic,
+    coordinator: fromEndpoint(response.coordinator?.endpoint),
+    members: response.members.map(toMember),
+    ...(response.protocolType === 'queue' && { workerCount: response.workerCount }),
+    partitions: response.partitions.map(toGroupPartition),
+    reasons: [...response.reasons],
+    ...(Object.keys(response.settings).length > 0 && { settings: { ...response.settings } }),
   }
 }
 
@@ -99,15 +99,15 @@ function toMember(member: stratalog.v1.GroupMember.$Properties): GroupMemberDesc
       sessionTimeoutMs: subscription?.sessionTimeoutMs ?? 0,
       assignor: subscription?.assignor ?? '',
     },
-    assigned: toPlaces(member.assigned),
-    target: toPlaces(member.target),
-    revoking: toPlaces(member.revoking),
+    assigned: toTopicPartitions(member.assigned),
+    target: toTopicPartitions(member.target),
+    revoking: toTopicPartitions(member.revoking),
     silentMs: member.silentMs ?? 0,
     isClassic: member.isClassic ?? false,
   }
 }
 
-function toPlaces(assignment: stratalog.v1.GroupAssignment.$Properties | null | undefined): TopicPartition[] {
+function toTopicPartitions(assignment: stratalog.v1.GroupAssignment.$Properties | null | undefined): TopicPartition[] {
   return (assignment?.partitions ?? []).flatMap(({ topic, partitions }) =>
     (partitions ?? []).map((partition) => ({ topic: topic ?? '', partition })),
   )
@@ -141,16 +141,16 @@ function toInterruption({ count, endOffset, underWay }: stratalog.v1.Interruptio
 }
 
 export function toCommitted(entry: stratalog.v1.CommittedOffset.$Properties): CommittedOffset {
-  const place = { topic: entry.topic ?? '', partition: entry.partition ?? 0 }
+  const topicPartition = { topic: entry.topic ?? '', partition: entry.partition ?? 0 }
   return {
-    ...place,
+    ...topicPartition,
     topicId: Buffer.from(entry.topicId ?? []),
     offset: nullIfNegative(entry.offset ?? 0),
     leaderEpoch: nullIfNegative(entry.leaderEpoch ?? 0),
     metadata: entry.metadata ?? '',
     committedAtMs: nullIfNegative(entry.committedAtMs || -1),
     interruption: entry.interruption ? toInterruption(entry.interruption) : null,
-    error: entry.error ? fromErrorDetail(entry.error, place) : null,
+    error: entry.error ? fromErrorDetail(entry.error, topicPartition) : null,
   }
 }
 
@@ -170,10 +170,10 @@ export function fromResetTarget(to: ResetTarget): stratalog.v1.ResetOffsetsReque
 }
 
 export function toReset(entry: stratalog.v1.OffsetReset.$Properties): OffsetResetResult {
-  const place = { topic: entry.topic ?? '', partition: entry.partition ?? 0 }
-  const error = entry.error ? fromErrorDetail(entry.error, place) : null
+  const topicPartition = { topic: entry.topic ?? '', partition: entry.partition ?? 0 }
+  const error = entry.error ? fromErrorDetail(entry.error, topicPartition) : null
   return {
-    ...place,
+    ...topicPartition,
     fromOffset: nullIfNegative(entry.fromOffset ?? 0),
     toOffset: error === null ? nullIfNegative(entry.toOffset ?? 0) : null,
     error,

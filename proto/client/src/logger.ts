@@ -1,7 +1,7 @@
 /** The logger interface of the client libraries: the part of pino's that they use, so that any logger fits. */
 
 /** Writes one log line. As in pino, the fields come first and then the message. */
-export type LogMethod = (particulars: object, message: string) => void
+export type LogMethod = (fields: object, message: string) => void
 
 export interface Logger {
   readonly debug: LogMethod
@@ -20,11 +20,11 @@ export function guardLogger(logger: Logger): Logger {
   let lostCount = 0
   const method =
     (level: keyof Logger): LogMethod =>
-    (particulars, message) => {
+    (fields, message) => {
       try {
         if (lostCount > 0) logger.warn({ lostCount }, `${lostCount} lines were lost: the logger could not write them`)
         lostCount = 0
-        logger[level](particulars, message)
+        logger[level](fields, message)
       } catch {
         lostCount++
       }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
-import { type MetadataAnswer, MetadataCache } from './metadata-cache.ts'
+import { MetadataCache, type MetadataResponse } from './metadata-cache.ts'
 import type { TopicMetadata } from './topic-metadata.ts'
 
 const broker = (id: number) => ({ brokerId: id, host: '127.0.0.1', port: 9400 + id })
@@ -28,7 +28,7 @@ function topicOf(name: string, leaderId: number | null, leaderEpoch = 1, id = 1)
 
 function setUp(answer: (topics: readonly string[], call: number) => Map<string, TopicMetadata | StratalogError>) {
   const calls: string[][] = []
-  const describe = async (topics: readonly string[]): Promise<MetadataAnswer> => {
+  const describe = async (topics: readonly string[]): Promise<MetadataResponse> => {
     calls.push([...topics])
     const number = calls.length
     await new Promise((resolve) => setImmediate(resolve))
@@ -123,7 +123,7 @@ test('a partition without a leader is LEADER_NOT_AVAILABLE, and listeners are no
 
 test('a failed request fails only its callers; abort and close end the wait', async () => {
   let failures = 1
-  const describe = async (topics: readonly string[]): Promise<MetadataAnswer> => {
+  const describe = async (topics: readonly string[]): Promise<MetadataResponse> => {
     if (failures-- > 0) throw new StratalogError('BROKER_NOT_AVAILABLE')
     return { topics: new Map(topics.map((name) => [name, topicOf(name, 1)])), brokers: [] }
   }

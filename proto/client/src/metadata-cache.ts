@@ -15,7 +15,7 @@ import { type BrokerAddress, fromLeaderHint } from './connection/address.ts'
 import { missingPartition, type PartitionMetadata, type TopicMetadata } from './topic-metadata.ts'
 
 /** Each requested topic, or the error that prevents describing it. */
-export interface MetadataAnswer {
+export interface MetadataResponse {
   readonly topics: ReadonlyMap<string, TopicMetadata | StratalogError>
   readonly brokers: readonly BrokerAddress[]
 }
@@ -38,10 +38,10 @@ type DescribeTopics = (
   topics: readonly string[],
   signal: AbortSignal,
   options?: DescribeOptions,
-) => Promise<MetadataAnswer>
+) => Promise<MetadataResponse>
 
 /** The partitions to request in the next call, by topic; null = all of them. */
-type Wanted = Map<string, Set<number> | null>
+type RequestedPartitions = Map<string, Set<number> | null>
 
 /** The leader of a partition, as named by the error of a broker that does not lead it. */
 export interface LeaderUpdate {
@@ -61,7 +61,7 @@ export class MetadataCache {
   readonly #listeners = new Set<(topic: string) => void>()
   #brokers: readonly BrokerAddress[] = []
   #running: Promise<void> | null = null
-  #next: { readonly wanted: Wanted; readonly done: Promise<void> } | null = null
+  #next: { readonly wanted: RequestedPartitions; readonly done: Promise<void> } | null = null
   #failureCount = 0
 
   constructor(describe: DescribeTopics, random: () => number = Math.random) {
@@ -162,10 +162,10 @@ export class MetadataCache {
     try {
       const wait = { topic, partition, leaderEpoch, maxMs }
       const options = { wait, partitions: [partition, ...partitions] }
-      const answer = (await this.#describe([topic], this.#closing.signal, options)).topics.get(topic)
+      const response = (await this.#describe([topic], this.#closing.signal, options)).topics.get(topic)
       const known = this.#topics.get(topic)
-      if (known === undefined || answer === undefined || answer instanceof StratalogError) return false
-      const updated = withLaterLeaders(known, answer)
+      if (known === undefined || response === undefined || response instanceof StratalogError) return false
+      const updated = withLaterLeaders(known, response)
       this.#topics.set(topic, updated)
       this.#notify(topic)
       const next = updated.partitions[partition]
@@ -213,15 +213,15 @@ export class MetadataCache {
     this.#listeners.clear()
   }
 
-  #enqueue(): { readonly wanted: Wanted; readonly done: Promise<void> } {
-    const wanted: Wanted = new Map()
+  #enqueue(): { readonly wanted: RequestedPartitions; readonly done: Promise<void> } {
+    const wanted: RequestedPartitions = new Map()
     const describe = (): Promise<void> => this.#describeNext(wanted)
     const done = (this.#running ?? Promise.resolve()).then(describe, describe)
     done.catch(() => {})
     return { wanted, done }
   }
 
-  async #describeNext(wanted: Wanted): Promise<void> {
+  async #describeNext(wanted: RequestedPartitions): Promise<void> {
     const signal = this.#closing.signal
     throwIfAborted(signal)
     if (this.#failureCount > 0) await delay(backoffDelayMs(this.#failureCount, RETRY_BACKOFF, this.#random), signal)
@@ -229,9 +229,9 @@ export class MetadataCache {
     this.#next = null
     try {
       const names = [...wanted.keys()]
-      const [some] = wanted.values()
+      const [selected] = wanted.values()
       // A request has one partition list for all its topics, so it can select partitions only for a single topic.
-      const partitions = names.length === 1 && some ? [...some] : []
+      const partitions = names.length === 1 && selected ? [...selected] : []
       this.#apply(names, await this.#describe(names, signal, { partitions }), partitions.length > 0)
       this.#failureCount = 0
     } catch (error) {
@@ -242,10 +242,10 @@ export class MetadataCache {
     }
   }
 
-  #apply(asked: readonly string[], answer: MetadataAnswer, isPartial: boolean): void {
-    if (answer.brokers.length > 0) this.#brokers = answer.brokers
-    for (const name of asked) {
-      const topic = answer.topics.get(name)
+  #apply(requested: readonly string[], response: MetadataResponse, isPartial: boolean): void {
+    if (response.brokers.length > 0) this.#brokers = response.brokers
+    for (const name of requested) {
+      const topic = response.topics.get(name)
       if (topic === undefined || topic instanceof StratalogError) {
         this.#topics.delete(name)
         this.#errors.set(name, topic ?? new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', undefined, { topic: name }))
@@ -267,9 +267,9 @@ export class MetadataCache {
 }
 
 /** Returns the known metadata, updated with any newer leaders from the response. */
-function withLaterLeaders(known: TopicMetadata, answer: TopicMetadata): TopicMetadata {
-  if (!known.topicId.equals(answer.topicId)) return known
-  const found = byNumber(answer)
+function withLaterLeaders(known: TopicMetadata, response: TopicMetadata): TopicMetadata {
+  if (!known.topicId.equals(response.topicId)) return known
+  const found = byNumber(response)
   const partitions = known.partitions.map((entry) => {
     const { leader = null, leaderId = null, leaderEpoch = 0 } = found.get(entry.partition) ?? {}
     const isLater = leaderEpoch > entry.leaderEpoch || (leaderEpoch === entry.leaderEpoch && entry.leader === null)
@@ -289,8 +289,8 @@ function newerLeaders(known: TopicMetadata | undefined, fresh: TopicMetadata): T
 }
 
 /** Returns the known metadata, updated with the partitions of a partial response. */
-function withPartitions(known: TopicMetadata, answer: TopicMetadata): TopicMetadata {
-  const found = byNumber(answer)
+function withPartitions(known: TopicMetadata, response: TopicMetadata): TopicMetadata {
+  const found = byNumber(response)
   const partitions = known.partitions.map((entry) => newerLeader(entry, found.get(entry.partition) ?? entry))
   return { ...known, partitions }
 }

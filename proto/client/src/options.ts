@@ -81,16 +81,16 @@ const ADVICE: Advice = Object.fromEntries(
  * Rejects unknown options, and a client of another release. @param advice hints for options that belong elsewhere.
  * Errors: INVALID_CONFIG.
  */
-export function checkClientOptions(taker: string, options: ClientOptions, advice: Advice = {}): void {
+export function checkClientOptions(functionName: string, options: ClientOptions, advice: Advice = {}): void {
   if (typeof (options as { readonly openStream?: unknown } | null)?.openStream === 'function') {
     const { version = 'an older release' } = options as { readonly version?: string }
     throw new StratalogError(
       'INVALID_CONFIG',
-      `${taker} got a client that another copy of @stratalog/client made: ${version}, while this one is ${VERSION}`,
+      `${functionName} got a client that another copy of @stratalog/client made: ${version}, while this one is ${VERSION}`,
       { hint: 'Install the same release of all Stratalog packages, or pass client options instead of a client.' },
     )
   }
-  checkOptions(taker, options, OPTIONS, { ...ADVICE, ...advice })
+  checkOptions(functionName, options, OPTIONS, { ...ADVICE, ...advice })
 }
 
 export interface ResolvedClientOptions {

@@ -38,7 +38,12 @@ export function sampleBatches(): Buffer[] {
     encodeVoters({ voterIds: [1, 2], outgoingVoterIds: [3], learnerIds: [4], autoLeave: true, timestamp: 5 }),
     encodeRecordsDeleted({ beforeOffset: 40, batchOffset: 38, timestamp: 5 }),
     encodeTransactionMarker({
-      ...{ producerId: 5, producerEpoch: 2, isCommit: false, coordinatorEpoch: 3, firstOffset: 4, timestamp: 5 },
+      producerId: 5,
+      producerEpoch: 2,
+      isCommit: false,
+      coordinatorEpoch: 3,
+      firstOffset: 4,
+      timestamp: 5,
     }),
   ]
 }

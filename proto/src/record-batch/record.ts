@@ -140,10 +140,10 @@ function walkHeaders(section: Buffer, start: number, end: number, headers: Recor
   // A header takes at least two bytes, so a larger count is rejected before anything is allocated for it.
   if (count < 0 || count > (end - reader.position) >>> 1) throw new CorruptMessageError(`${count} headers`, start)
   for (let index = 0; index < count; index++) {
-    const keyBytes = passBytes(reader)
+    const keyBytes = skipField(reader)
     if (keyBytes === -1) throw new CorruptMessageError('header key is null', reader.position)
     const keyEnd = reader.position
-    const valueBytes = passBytes(reader)
+    const valueBytes = skipField(reader)
     if (headers === null) continue
     const value = valueBytes === -1 ? null : section.subarray(reader.position - valueBytes, reader.position)
     headers.push({ key: section.toString('utf8', keyEnd - keyBytes, keyEnd), value })
@@ -152,7 +152,7 @@ function walkHeaders(section: Buffer, start: number, end: number, headers: Recor
 }
 
 /** Skips a field. @returns its length, -1 for null. */
-function passBytes(reader: VarintReader): number {
+function skipField(reader: VarintReader): number {
   const length = reader.readVarint()
   if (length === -1) return length
   if (length < 0 || length > reader.end - reader.position) {

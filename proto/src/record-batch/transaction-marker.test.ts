@@ -32,7 +32,12 @@ test('markers round-trip, and are control batches of their producer', () => {
 
 test('the key and the first bytes of the value are those of Kafka', () => {
   const batch = encodeTransactionMarker({
-    ...{ producerId: 5, producerEpoch: 2, isCommit: true, coordinatorEpoch: 3, firstOffset: null, timestamp: 17 },
+    producerId: 5,
+    producerEpoch: 2,
+    isCommit: true,
+    coordinatorEpoch: 3,
+    firstOffset: null,
+    timestamp: 17,
   })
   const record = decodeBatchSync(batch).next()!
   assert.equal(record.key!.toString('hex'), '00000001')

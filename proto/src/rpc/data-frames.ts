@@ -86,7 +86,7 @@ export class DataFrameReader {
   #response: { readonly data: FetchData[] } | null = null
   #isLength = true
   /** The index in the response's `data`. */
-  #place = 0
+  #dataIndex = 0
 
   /** @param batchBytesMax the limit for the batches of one partition in one response. */
   constructor(batchBytesMax: number, onResponse: (response: FetchResponse) => void) {
@@ -110,18 +110,18 @@ export class DataFrameReader {
   /** @returns the size of the next part. */
   #onPart(part: Buffer): number {
     if (this.#response !== null) {
-      this.#response.data[this.#place++]!.recordBatches = part
+      this.#response.data[this.#dataIndex++]!.recordBatches = part
     } else if (this.#isLength) {
       this.#isLength = false
       return checkedSize(part.readUInt32BE(), MESSAGE_BYTES_MAX)
     } else {
       this.#response = decodeMessage(part)
-      this.#place = 0
+      this.#dataIndex = 0
     }
     const response = this.#response
     const { data } = response
-    while (this.#place < data.length && !data[this.#place]!.recordBytes) this.#place++
-    if (this.#place < data.length) return checkedSize(data[this.#place]!.recordBytes!, this.#batchBytesMax)
+    while (this.#dataIndex < data.length && !data[this.#dataIndex]!.recordBytes) this.#dataIndex++
+    if (this.#dataIndex < data.length) return checkedSize(data[this.#dataIndex]!.recordBytes!, this.#batchBytesMax)
     this.#response = null
     this.#isLength = true
     this.#onResponse(response)

@@ -20,7 +20,7 @@ export function nextBatch(buffer: Buffer, at: number, restBytes: number): BatchH
   try {
     const header = readBatchHeader(buffer, at)
     if (header.sizeBytes <= restBytes) return header
-    return `a batch of ${header.sizeBytes} bytes runs past the end, ${restBytes} are there`
+    return `a batch of ${header.sizeBytes} bytes runs past the end, only ${restBytes} remain`
   } catch (error) {
     return reasonOf(error)
   }

@@ -51,12 +51,12 @@ export interface Reader extends AsyncDisposable {
 /**
  * Reads through a library that calls back for each record.
  *
- * @param start begins to read, and has `give` called for each record
+ * @param start begins to read, and has `deliver` called for each record
  * @returns resolves when `take` has returned false; rejects with the first failure of `take` or `start`
  */
-export function readByCallback(take: TakeValue, start: (give: TakeValue) => Promise<unknown>): Promise<void> {
+export function readByCallback(take: TakeValue, start: (deliver: TakeValue) => Promise<unknown>): Promise<void> {
   return new Promise((resolve, reject) => {
-    const give: TakeValue = (partition, value) => {
+    const deliver: TakeValue = (partition, value) => {
       try {
         if (take(partition, value)) return true
         resolve()
@@ -65,7 +65,7 @@ export function readByCallback(take: TakeValue, start: (give: TakeValue) => Prom
       }
       return false
     }
-    start(give).catch(reject)
+    start(deliver).catch(reject)
   })
 }
 

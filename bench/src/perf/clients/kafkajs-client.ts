@@ -1,7 +1,7 @@
 /** `kafkajs`, a client library for Apache Kafka, from the peers directory. */
 import { randomUUID } from 'node:crypto'
 import { partitionForKey } from '@stratalog/proto'
-import { importPeerPackage } from '../competitors/peers-folder.ts'
+import { importCompetitorPackage } from '../competitors/install-directory.ts'
 import { type Batching, type Client, readByCallback } from './client.ts'
 import { type PlacedRecord, RequestWriter } from './request-writer.ts'
 
@@ -105,7 +105,7 @@ export const kafkajsClient: Client = {
 }
 
 async function connect(address: string) {
-  const library = await importPeerPackage<KafkaJs>('kafkajs')
+  const library = await importCompetitorPackage<KafkaJs>('kafkajs')
   // The library also logs what it retries; lasting failures reject.
   const kafka = new library.Kafka({
     clientId: 'bench',

@@ -5,7 +5,7 @@
  * Fast ingest (NATS 2.14), which acknowledges records by the hundred, is not used: the library offers it only to its
  * companion packages, and under load two runs got no response.
  */
-import { importPeerPackage } from '../competitors/peers-folder.ts'
+import { importCompetitorPackage } from '../competitors/install-directory.ts'
 import { type Client, type ClientTarget, readByCallback, type TakeValue } from './client.ts'
 import { WindowWriter } from './window-writer.ts'
 
@@ -90,10 +90,12 @@ export const natsClient: Client = {
 }
 
 async function connect({ address }: ClientTarget): Promise<{ connection: Connection; jetStream: JetStream }> {
-  const transport = await importPeerPackage<{ connect(options: object): Promise<Connection> }>(
+  const transport = await importCompetitorPackage<{ connect(options: object): Promise<Connection> }>(
     '@nats-io/transport-node',
   )
-  const { jetstream } = await importPeerPackage<{ jetstream(connection: Connection): JetStream }>('@nats-io/jetstream')
+  const { jetstream } = await importCompetitorPackage<{ jetstream(connection: Connection): JetStream }>(
+    '@nats-io/jetstream',
+  )
   const connection = await transport.connect({ servers: address.split(','), ...CONNECTION_OPTIONS })
   return { connection, jetStream: jetstream(connection) }
 }

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { partitionForKey } from '@stratalog/proto'
 import { retried } from '../../retried.ts'
-import { importPeerPackage } from '../competitors/peers-folder.ts'
+import { importCompetitorPackage } from '../competitors/install-directory.ts'
 import { type Client, type Reader, readByCallback } from './client.ts'
 import { type PlacedRecord, RequestWriter } from './request-writer.ts'
 
@@ -81,7 +81,7 @@ async function joinedReader(address: string, topic: string): Promise<Reader> {
 }
 
 function load(): Promise<PlatformaticKafka> {
-  return importPeerPackage<PlatformaticKafka>('@platformatic/kafka')
+  return importCompetitorPackage<PlatformaticKafka>('@platformatic/kafka')
 }
 
 function connectionOf(address: string): object {

@@ -6,7 +6,7 @@
  * Queue `i` has its leader on node `i` modulo the nodes, where it was declared, and is written and read there, so that
  * records are not forwarded. Window and prefetch are those of RabbitMQ's own measurements; its protocol has no batches.
  */
-import { importPeerPackage } from '../competitors/peers-folder.ts'
+import { importCompetitorPackage } from '../competitors/install-directory.ts'
 import { type Client, type ClientTarget, readByCallback, type TakeValue } from './client.ts'
 import { WindowWriter } from './window-writer.ts'
 
@@ -37,8 +37,8 @@ const PREFETCH_COUNT = 3000
 const ACKNOWLEDGED_AT_ONCE = PREFETCH_COUNT / 4
 
 const QUEUE_KINDS = {
-  quorum: { copiesArgument: 'x-quorum-initial-group-size', consumeArguments: {} },
-  stream: { copiesArgument: 'x-initial-cluster-size', consumeArguments: { 'x-stream-offset': 'first' } },
+  quorum: { replicasArgument: 'x-quorum-initial-group-size', consumeArguments: {} },
+  stream: { replicasArgument: 'x-initial-cluster-size', consumeArguments: { 'x-stream-offset': 'first' } },
 } as const
 
 type QueueKind = keyof typeof QUEUE_KINDS
@@ -84,16 +84,16 @@ function clientOf(kind: QueueKind): Client {
   }
 }
 
-/** Declares a queue for each partition, with a replica on each of `copies` nodes. */
+/** Declares a queue for each partition, with a replica on each of `replicaCount` nodes. */
 export async function declareQueues(
   kind: QueueKind,
   target: Omit<ClientTarget, 'batching'>,
-  copies: number,
+  replicaCount: number,
 ): Promise<void> {
   const { channels, close } = await openChannels(target)
   const settings = {
     'x-queue-type': kind,
-    [QUEUE_KINDS[kind].copiesArgument]: copies,
+    [QUEUE_KINDS[kind].replicasArgument]: replicaCount,
     'x-queue-leader-locator': 'client-local',
   }
   for (const [partition, channel] of channels.entries()) {
@@ -111,7 +111,9 @@ async function openChannels({ address, partitionCount }: Omit<ClientTarget, 'bat
   readonly channels: readonly Channel[]
   readonly close: () => Promise<void>
 }> {
-  const { Connection } = await importPeerPackage<{ Connection: new (url: string) => Connection }>('rabbitmq-client')
+  const { Connection } = await importCompetitorPackage<{ Connection: new (url: string) => Connection }>(
+    'rabbitmq-client',
+  )
   const connections = address.split(',').map((node) => new Connection(`amqp://guest:guest@${node}`))
   // Pending calls fail too. A reader has none, and fails by its idle timeout.
   for (const connection of connections) connection.on('error', (error) => console.error(error))

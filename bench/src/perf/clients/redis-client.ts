@@ -5,7 +5,7 @@
  * `XADD`, which the server processes, and with `appendfsync always` syncs, 16 KiB at a time.
  */
 import { partitionForKey } from '@stratalog/proto'
-import { importPeerPackage } from '../competitors/peers-folder.ts'
+import { importCompetitorPackage } from '../competitors/install-directory.ts'
 import type { Client, ClientTarget, TakeValue } from './client.ts'
 import { RequestWriter } from './request-writer.ts'
 
@@ -50,7 +50,7 @@ export const redisClient: Client = {
 }
 
 async function connect({ address }: ClientTarget): Promise<Redis> {
-  const { Redis } = await importPeerPackage<{ Redis: new (options: object) => Redis }>('ioredis')
+  const { Redis } = await importCompetitorPackage<{ Redis: new (options: object) => Redis }>('ioredis')
   const [host, port] = address.split(':')
   return new Redis({ host, port: Number(port) })
 }

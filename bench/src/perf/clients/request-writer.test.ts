@@ -14,7 +14,7 @@ function record(partition: number | null, sequence: number): LoadRecord {
 /** A writer whose requests are completed by the test; `sent` has partition and first byte of each record by request. */
 function makeWriter(requestsMax = 1) {
   const sent: string[][] = []
-  const answers: { resolve: () => void; reject: (error: Error) => void }[] = []
+  const responses: { resolve: () => void; reject: (error: Error) => void }[] = []
   const writer = new RequestWriter({
     batching: BATCHING,
     leaders: LEADERS,
@@ -23,37 +23,37 @@ function makeWriter(requestsMax = 1) {
     close: async () => {},
     sendRequest: (records) => {
       sent.push(records.map(({ partition, value }) => `${partition}:${value[0]}`))
-      return new Promise((resolve, reject) => answers.push({ resolve, reject }))
+      return new Promise((resolve, reject) => responses.push({ resolve, reject }))
     },
   })
-  return { writer, sent, answers }
+  return { writer, sent, answers: responses }
 }
 
 test('a request has a batch of each partition of one broker, and the next waits for its answer', async () => {
-  const { writer, sent, answers } = makeWriter()
+  const { writer, sent, answers: responses } = makeWriter()
   for (let sequence = 0; sequence < 8; sequence++) equal(writer.enqueue(record(sequence % 2, sequence)), undefined)
   equal(writer.enqueue(record(null, 9)), undefined)
   const flushed = writer.flush()
   const first = ['0:0', '0:2', '0:4', '1:1', '1:3', '1:5']
   deepEqual(sent, [first, ['2:9']])
-  answers[0]!.resolve()
+  responses[0]!.resolve()
   await new Promise(setImmediate)
   deepEqual(sent, [first, ['2:9'], ['0:6', '1:7']])
-  answers[1]!.resolve()
-  answers[2]!.resolve()
+  responses[1]!.resolve()
+  responses[2]!.resolve()
   await flushed
 })
 
 test('batches fill up to their size, and no more requests than allowed are unanswered', async () => {
-  const { writer, sent, answers } = makeWriter(2)
+  const { writer, sent, answers: responses } = makeWriter(2)
   for (let sequence = 0; sequence < 10; sequence++) equal(writer.enqueue(record(2, sequence)), undefined)
   const flushed = writer.flush()
   deepEqual(sent, [
     ['2:0', '2:1', '2:2'],
     ['2:3', '2:4', '2:5'],
   ])
-  for (let answered = 0; answered < 4; answered++) {
-    answers[answered]!.resolve()
+  for (let acknowledged = 0; acknowledged < 4; acknowledged++) {
+    responses[acknowledged]!.resolve()
     await new Promise(setImmediate)
   }
   await flushed
@@ -61,27 +61,27 @@ test('batches fill up to their size, and no more requests than allowed are unans
 })
 
 test('records that are sent within a tick go together, and those that come meanwhile go next', async () => {
-  const { writer, sent, answers } = makeWriter()
+  const { writer, sent, answers: responses } = makeWriter()
   const first = [writer.send(record(0, 1)), writer.send(record(1, 2))]
   await Promise.resolve()
   const second = [writer.send(record(0, 3)), writer.send(record(0, 4))]
   await Promise.resolve()
   deepEqual(sent, [['0:1', '1:2']])
-  answers[0]!.resolve()
+  responses[0]!.resolve()
   await Promise.all(first)
   deepEqual(sent[1], ['0:3', '0:4'])
-  answers[1]!.reject(new Error('refused'))
+  responses[1]!.reject(new Error('refused'))
   for (const each of second) await rejects(each, /refused/)
 })
 
 test('values that are enqueued may be used again after the call; a failure ends the flush', async () => {
-  const { writer, sent, answers } = makeWriter()
+  const { writer, sent, answers: responses } = makeWriter()
   const given = record(1, 7)
   equal(writer.enqueue(given), undefined)
   given.value.fill(9)
   const flushed = writer.flush()
   deepEqual(sent, [['1:7']])
-  answers[0]!.reject(new Error('refused'))
+  responses[0]!.reject(new Error('refused'))
   await rejects(flushed, /refused/)
   await writer[Symbol.asyncDispose]()
 })

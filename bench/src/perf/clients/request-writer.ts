@@ -5,7 +5,7 @@
  * join the waiting batches.
  */
 import type { Batching, LoadRecord, Writer } from './client.ts'
-import { Unanswered } from './unanswered.ts'
+import { UnacknowledgedBytes } from './unacknowledged-bytes.ts'
 
 export type PlacedRecord = LoadRecord & { readonly partition: number }
 
@@ -43,7 +43,7 @@ export class RequestWriter implements Writer {
   readonly #options: RequestWriterOptions
   readonly #requestsMax: number
   readonly #lanes = new Map<number, Lane>()
-  readonly #unanswered = new Unanswered()
+  readonly #unacknowledged = new UnacknowledgedBytes()
   #isFlushing = false
 
   constructor(options: RequestWriterOptions) {
@@ -55,18 +55,20 @@ export class RequestWriter implements Writer {
   }
 
   enqueue(record: LoadRecord): Promise<void> | undefined {
-    this.#unanswered.throwIfFailed()
+    this.#unacknowledged.throwIfFailed()
     const { lingerMs } = this.#options.batching
     const { lane } = this.#add({ ...record, value: Buffer.from(record.value) }, lingerMs)
     if (lingerMs === 0) this.#wake(lane)
     else lane.timer ??= setTimeout(() => this.#onTimer(lane), lingerMs)
-    return this.#unanswered.hasRoom ? undefined : this.#unanswered.until(() => this.#unanswered.hasRoom)
+    return this.#unacknowledged.hasCapacity
+      ? undefined
+      : this.#unacknowledged.until(() => this.#unacknowledged.hasCapacity)
   }
 
   async flush(): Promise<void> {
     this.#isFlushing = true
     for (const lane of this.#lanes.values()) this.#sendNext(lane)
-    await this.#unanswered.until(() => this.#unanswered.isEmpty)
+    await this.#unacknowledged.until(() => this.#unacknowledged.isEmpty)
     this.#isFlushing = false
   }
 
@@ -100,7 +102,7 @@ export class RequestWriter implements Writer {
     batch.readyAtMs = Math.min(batch.readyAtMs, readyAtMs)
     batch.records.push({ ...record, partition })
     batch.bytes += length
-    this.#unanswered.add(length)
+    this.#unacknowledged.add(length)
     return { lane, batch }
   }
 
@@ -129,8 +131,8 @@ export class RequestWriter implements Writer {
       lane.requestCount++
       const records = batches.length === 1 ? batches[0]!.records : batches.flatMap((batch) => batch.records)
       this.#options.sendRequest(records).then(
-        () => this.#onAnswered(lane, batches, null),
-        (error: Error) => this.#onAnswered(lane, batches, error),
+        () => this.#onAcknowledged(lane, batches, null),
+        (error: Error) => this.#onAcknowledged(lane, batches, error),
       )
     }
   }
@@ -155,11 +157,11 @@ export class RequestWriter implements Writer {
     lane.timer = setTimeout(() => this.#onTimer(lane), Math.max(0, readyAtMs - performance.now()))
   }
 
-  #onAnswered(lane: Lane, batches: readonly Batch[], error: Error | null): void {
+  #onAcknowledged(lane: Lane, batches: readonly Batch[], error: Error | null): void {
     lane.requestCount--
     for (const { bytes, waiters } of batches) {
-      this.#unanswered.answered(bytes, error)
-      for (const onAnswered of waiters) onAnswered(error)
+      this.#unacknowledged.acknowledged(bytes, error)
+      for (const onAcknowledged of waiters) onAcknowledged(error)
     }
     this.#sendNext(lane)
   }

@@ -22,7 +22,10 @@ class StratalogWriter implements Writer {
     this.#producer = createProducer(
       { bootstrap: address },
       {
-        ...{ batchBytesMax, lingerMs, compression, maxInFlight: inFlightMax },
+        batchBytesMax,
+        lingerMs,
+        compression,
+        maxInFlight: inFlightMax,
         onError: ({ error }) => {
           this.#failure ??= error
         },

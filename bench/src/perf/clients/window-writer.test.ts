@@ -10,37 +10,37 @@ function record(sequence: number): LoadRecord {
 /** A writer with a window of two, whose records the test acknowledges. */
 function makeWriter() {
   const sent: Buffer[] = []
-  const answers: { resolve: () => void; reject: (error: Error) => void }[] = []
+  const responses: { resolve: () => void; reject: (error: Error) => void }[] = []
   const writer = new WindowWriter({
     partitionCount: 1,
     windowMax: 2,
     close: async () => {},
     sendRecord: (_partition, value) => {
       sent.push(value)
-      return new Promise<void>((resolve, reject) => answers.push({ resolve, reject }))
+      return new Promise<void>((resolve, reject) => responses.push({ resolve, reject }))
     },
   })
-  return { writer, sent, answers }
+  return { writer, sent, answers: responses }
 }
 
 test('a full window says so, and has room again after an answer', async () => {
-  const { writer, sent, answers } = makeWriter()
+  const { writer, sent, answers: responses } = makeWriter()
   const given = record(1)
   equal(writer.enqueue(given), undefined)
   given.value.fill(9)
   const full = writer.enqueue(record(2))
   ok(full !== undefined)
-  answers[0]!.resolve()
+  responses[0]!.resolve()
   await full
   deepEqual(sent, [Buffer.of(1), Buffer.of(2)])
-  answers[1]!.resolve()
+  responses[1]!.resolve()
   await writer.flush()
 })
 
 test('a record that is refused fails the flush', async () => {
-  const { writer, answers } = makeWriter()
+  const { writer, answers: responses } = makeWriter()
   equal(writer.enqueue(record(1)), undefined)
-  answers[0]!.reject(new Error('refused'))
+  responses[0]!.reject(new Error('refused'))
   await rejects(writer.flush(), /refused/)
 })
 

@@ -1,7 +1,7 @@
 /** Limits the records in flight for client libraries that send each record individually. */
 import { partitionForKey } from '@stratalog/proto'
 import type { LoadRecord, Writer } from './client.ts'
-import { Unanswered } from './unanswered.ts'
+import { UnacknowledgedBytes } from './unacknowledged-bytes.ts'
 
 export interface WindowWriterOptions {
   readonly partitionCount: number
@@ -16,27 +16,27 @@ export interface WindowWriterOptions {
 export class WindowWriter implements Writer {
   readonly #options: WindowWriterOptions
   /** With large records this limit in bytes is reached before `windowMax`. */
-  readonly #unanswered = new Unanswered()
-  #unansweredCount = 0
+  readonly #unacknowledged = new UnacknowledgedBytes()
+  #inFlightCount = 0
 
   constructor(options: WindowWriterOptions) {
     this.#options = options
   }
 
   enqueue(record: LoadRecord): Promise<void> | undefined {
-    this.#unanswered.throwIfFailed()
+    this.#unacknowledged.throwIfFailed()
     const { length } = record.value
-    this.#unansweredCount++
-    this.#unanswered.add(length)
+    this.#inFlightCount++
+    this.#unacknowledged.add(length)
     this.#options.sendRecord(this.#partitionOf(record), Buffer.from(record.value)).then(
-      () => this.#onAnswered(length, null),
-      (error: Error) => this.#onAnswered(length, error),
+      () => this.#onAcknowledged(length, null),
+      (error: Error) => this.#onAcknowledged(length, error),
     )
-    return this.#hasRoom ? undefined : this.#unanswered.until(() => this.#hasRoom)
+    return this.#hasCapacity ? undefined : this.#unacknowledged.until(() => this.#hasCapacity)
   }
 
   async flush(): Promise<void> {
-    await this.#unanswered.until(() => this.#unansweredCount === 0)
+    await this.#unacknowledged.until(() => this.#inFlightCount === 0)
   }
 
   async send(record: LoadRecord): Promise<void> {
@@ -48,16 +48,16 @@ export class WindowWriter implements Writer {
     await this.#options.close()
   }
 
-  get #hasRoom(): boolean {
-    return this.#unansweredCount < this.#options.windowMax && this.#unanswered.hasRoom
+  get #hasCapacity(): boolean {
+    return this.#inFlightCount < this.#options.windowMax && this.#unacknowledged.hasCapacity
   }
 
   #partitionOf({ partition, key }: LoadRecord): number {
     return partition ?? partitionForKey(key ?? Buffer.alloc(0), this.#options.partitionCount)
   }
 
-  #onAnswered(length: number, error: Error | null): void {
-    this.#unansweredCount--
-    this.#unanswered.answered(length, error)
+  #onAcknowledged(length: number, error: Error | null): void {
+    this.#inFlightCount--
+    this.#unacknowledged.acknowledged(length, error)
   }
 }

@@ -47,7 +47,7 @@ export class KeyWriter {
   }
 
   /** Resolves when all that was sent by now is acknowledged and in {@link last}. Rejects when a record was refused. */
-  answered(): Promise<void> {
+  acknowledged(): Promise<void> {
     return this.#bulkUnderWay
   }
 

@@ -15,11 +15,11 @@ export interface LiveReads {
 export class LiveReader {
   readonly #bootstrap: string
   readonly #topic: string
-  readonly #writer: Pick<KeyWriter, 'last' | 'answered'>
+  readonly #writer: Pick<KeyWriter, 'last' | 'acknowledged'>
   #stopped = false
 
   /** @param topic of one partition */
-  constructor(bootstrap: string, topic: string, writer: Pick<KeyWriter, 'last' | 'answered'>) {
+  constructor(bootstrap: string, topic: string, writer: Pick<KeyWriter, 'last' | 'acknowledged'>) {
     this.#bootstrap = bootstrap
     this.#topic = topic
     this.#writer = writer
@@ -52,7 +52,7 @@ export class LiveReader {
     const unseen = check.unseen(acknowledged)
     if (unseen.size > 0) {
       // The updates that replaced them may be in the log and not acknowledged yet.
-      await this.#writer.answered()
+      await this.#writer.acknowledged()
       assertSuperseded(unseen, this.#writer.last, endOffset)
     }
     return check.recordCount

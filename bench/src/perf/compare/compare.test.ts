@@ -5,7 +5,10 @@ import { type Change, compareSamples } from './compare.ts'
 
 const run = (contender: string, ...values: readonly number[]): Sample[] =>
   values.map((value, index) => ({
-    ...{ contender, round: index + 1, durabilityClass: 'D4', cell: '1 KiB' },
+    contender,
+    round: index + 1,
+    durabilityClass: 'D4',
+    cell: '1 KiB',
     figures: { writeMegabytesPerSecond: value, produceP50Microseconds: value },
   }))
 

@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { PEERS_FOLDER } from './peers-folder.ts'
+import { COMPETITORS_DIRECTORY } from './install-directory.ts'
 
 export interface Recipe {
   /** Files that the commands need, by path in the peers directory. */
@@ -16,14 +16,14 @@ export interface Recipe {
 }
 
 export async function install({ files = {}, commands }: Recipe, onProgress: (line: string) => void): Promise<void> {
-  await mkdir(PEERS_FOLDER, { recursive: true })
+  await mkdir(COMPETITORS_DIRECTORY, { recursive: true })
   for (const [path, content] of Object.entries(files)) {
-    await mkdir(join(PEERS_FOLDER, path, '..'), { recursive: true })
-    await writeFile(join(PEERS_FOLDER, path), content)
+    await mkdir(join(COMPETITORS_DIRECTORY, path, '..'), { recursive: true })
+    await writeFile(join(COMPETITORS_DIRECTORY, path), content)
   }
   for (const command of commands) {
     onProgress(command)
-    const child = spawn(command, { cwd: PEERS_FOLDER, shell: true, stdio: ['ignore', 'ignore', 'inherit'] })
+    const child = spawn(command, { cwd: COMPETITORS_DIRECTORY, shell: true, stdio: ['ignore', 'ignore', 'inherit'] })
     const [status] = await once(child, 'exit')
     if (status !== 0) throw new Error(`${command} ended with ${status}`)
   }

@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import type { Installation } from '../systems/system.ts'
-import { installedPackageVersion } from './peers-folder.ts'
+import { installedPackageVersion } from './install-directory.ts'
 
 export type NpmPackages = Readonly<Record<string, string>>
 

@@ -3,20 +3,20 @@ import Table from 'cli-table3'
 import { Command } from 'commander'
 import { KNOWN_SYSTEMS } from '../systems/known-systems.ts'
 import { install, type Recipe } from './install.ts'
-import { PEERS_FOLDER } from './peers-folder.ts'
+import { COMPETITORS_DIRECTORY } from './install-directory.ts'
 
 export function peersCommand(): Command {
   const command = new Command('peers').description('show which other systems are installed for comparison, and where')
-  command.command('list', { isDefault: true }).description('name them').action(listPeers)
+  command.command('list', { isDefault: true }).description('name them').action(listCompetitors)
   command
     .command('install')
-    .description(`install them into ${PEERS_FOLDER}, or the directory in STRATALOG_PEERS`)
+    .description(`install them into ${COMPETITORS_DIRECTORY}, or the directory in STRATALOG_PEERS`)
     .argument('[names...]', 'default: all that are missing')
-    .action(installPeers)
+    .action(installCompetitors)
   return command
 }
 
-async function listPeers(): Promise<void> {
+async function listCompetitors(): Promise<void> {
   const table = new Table({ head: ['system', 'clients', 'classes', 'version'], style: { head: [], border: [] } })
   for (const { name, clients, classes, installation } of KNOWN_SYSTEMS.values()) {
     const found = await installation()
@@ -26,12 +26,12 @@ async function listPeers(): Promise<void> {
   console.log(table.toString())
 }
 
-async function installPeers(names: readonly string[]): Promise<void> {
+async function installCompetitors(names: readonly string[]): Promise<void> {
   for (const [name, recipe] of names.length > 0 ? namedRecipes(names) : await missingRecipes()) {
     console.error(`${name}:`)
     await install(recipe, (command) => console.error(`  ${command}`))
   }
-  await listPeers()
+  await listCompetitors()
 }
 
 function namedRecipes(names: readonly string[]): [string, Recipe][] {

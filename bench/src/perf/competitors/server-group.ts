@@ -48,7 +48,7 @@ export class ServerGroup implements AsyncDisposable {
     const starting = Object.entries(servers).map(async ([name, options]) => {
       this.#options.set(name, options)
       this.restart(name)
-      await untilAnswers(this.#running.get(name)!, options)
+      await waitUntilReachable(this.#running.get(name)!, options)
     })
     // Waits for all, so that none still starts when the group is disposed.
     const failed = (await Promise.allSettled(starting)).find((each) => each.status === 'rejected')
@@ -87,16 +87,16 @@ export class ServerGroup implements AsyncDisposable {
   }
 }
 
-async function untilAnswers({ child }: Server, { command, logPath, port }: ServerOptions): Promise<void> {
+async function waitUntilReachable({ child }: Server, { command, logPath, port }: ServerOptions): Promise<void> {
   const deadlineMs = performance.now() + START_TIMEOUT_MS
-  while (!(await answers(port))) {
+  while (!(await responses(port))) {
     if (child.exitCode !== null || child.pid === undefined) throw new Error(`${command} ended; see ${logPath}`)
     if (performance.now() > deadlineMs) throw new Error(`${command} does not answer; see ${logPath}`)
     await sleep(RETRY_MS)
   }
 }
 
-async function answers(port: number): Promise<boolean> {
+async function responses(port: number): Promise<boolean> {
   const socket = createConnection({ host: '127.0.0.1', port })
   try {
     await once(socket, 'connect')

@@ -23,8 +23,8 @@ export async function commitLoad(job: LoadJob, meter: Meter): Promise<Partial<Lo
   })
   const commitNext = async (group: CommittingGroup): Promise<void> => {
     const offset = group.acknowledged + 1
-    const [answer] = await group.client.admin.commitOffsets(group.groupId, [{ topic, partition: PARTITION, offset }])
-    if (answer?.error !== null) throw answer?.error ?? new Error(`${group.groupId} got no answer`)
+    const [response] = await group.client.admin.commitOffsets(group.groupId, [{ topic, partition: PARTITION, offset }])
+    if (response?.error !== null) throw response?.error ?? new Error(`${group.groupId} got no answer`)
     group.acknowledged = offset
   }
   // The first commits find the coordinators.

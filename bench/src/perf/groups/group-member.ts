@@ -45,13 +45,13 @@ export class GroupMember {
     const { client, groupId, memberId, topic } = this.#options
     const offset = ++this.#offset
     const partitions = this.#partitions()
-    const answer = await client.call(GroupsService.commitOffsets, {
+    const response = await client.call(GroupsService.commitOffsets, {
       groupId,
       memberId,
       memberEpoch: this.#epoch,
       offsets: partitions.map((partition) => ({ topic, partition, offset })),
     })
-    for (const { partition, error } of answer.offsets) {
+    for (const { partition, error } of response.offsets) {
       if (error) throw new Error(`${groupId}: ${error.message}`)
       this.acknowledged.set(partition!, offset)
     }
@@ -65,7 +65,7 @@ export class GroupMember {
 
   async #sendHeartbeat(): Promise<void> {
     const { client, groupId, memberId, topic } = this.#options
-    const answer = await client.heartbeat({
+    const response = await client.heartbeat({
       groupId,
       memberId,
       memberEpoch: this.#epoch,
@@ -73,11 +73,11 @@ export class GroupMember {
       ...(this.#epoch === 0 ? { subscription: { topics: [topic] } } : {}),
     })
     this.heartbeatCount++
-    this.#epoch = answer.memberEpoch
-    const isChanged = answer.assignment !== null && answer.assignment !== undefined
-    if (isChanged) this.#owned = answer.assignment!
+    this.#epoch = response.memberEpoch
+    const isChanged = response.assignment !== null && response.assignment !== undefined
+    if (isChanged) this.#owned = response.assignment!
     // A new assignment is acknowledged immediately, as by a client that is processing nothing.
-    this.#plan(isChanged ? 0 : answer.heartbeatIntervalMs)
+    this.#plan(isChanged ? 0 : response.heartbeatIntervalMs)
   }
 
   #plan(delayMs: number): void {

@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import type { LoadJob } from './job.ts'
 import { runLoad } from './load-process.ts'
 
-async function inFolder(run: (job: LoadJob) => Promise<void>): Promise<void> {
+async function inDirectory(run: (job: LoadJob) => Promise<void>): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'bench-load-'))
   try {
     await run({
@@ -24,7 +24,7 @@ async function inFolder(run: (job: LoadJob) => Promise<void>): Promise<void> {
 }
 
 test('the bare writer writes every copy whole', async () => {
-  await inFolder(async (job) => {
+  await inDirectory(async (job) => {
     const { records, valueBytes, seconds } = await runLoad({ ...job, copyCount: 3 })
     equal(records, 3000)
     ok(seconds > 0)
@@ -33,7 +33,7 @@ test('the bare writer writes every copy whole', async () => {
 })
 
 test('the floor is one time for trips and sync', async () => {
-  await inFolder(async (job) => {
+  await inDirectory(async (job) => {
     const { latencies } = await runLoad({ ...job, kind: 'floor', recordCount: 20, copyCount: 3 })
     equal(latencies['produce']?.count, 20)
     ok(latencies['produce'].p50 > 0)
@@ -41,7 +41,7 @@ test('the floor is one time for trips and sync', async () => {
 })
 
 test('a load that fails fails the run, and one that is given up ends', async () => {
-  await inFolder(async (job) => {
+  await inDirectory(async (job) => {
     await rejects(runLoad({ ...job, directory: join(job.directory, 'missing') }), /bare-write failed/)
     const endless: LoadJob = { ...job, kind: 'timed-consume', address: '127.0.0.1:1' }
     await rejects(runLoad(endless, [], AbortSignal.timeout(100)))

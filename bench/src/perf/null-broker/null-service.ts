@@ -55,8 +55,8 @@ export async function serveNullBroker(partitionCount: number): Promise<string> {
     ProduceService.produceStream,
     (call) => {
       call.onMessage(({ acks, batches }) => {
-        const answers = batches.map((batch) => acknowledge(batch, nextOffsets))
-        if (acks !== stratalog.v1.Acks.ACKS_NONE) call.write({ acks: answers }, answers.length)
+        const responses = batches.map((batch) => acknowledge(batch, nextOffsets))
+        if (acks !== stratalog.v1.Acks.ACKS_NONE) call.write({ acks: responses }, responses.length)
       })
       call.onHalfClose(() => call.end())
     },

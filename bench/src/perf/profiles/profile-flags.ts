@@ -14,8 +14,8 @@ export function profileFlags(directory: string): string[] {
 
 /** The same flags with one more subdirectory; flags without profiles stay as they are. */
 export function profiledAs(nodeFlags: readonly string[], name: string): string[] {
-  const folder = name.replaceAll(/[^\w.@-]+/g, '-')
-  return nodeFlags.map((flag) => (flag.startsWith(DIRECTORY_FLAG) ? join(flag, folder) : flag))
+  const directory = name.replaceAll(/[^\w.@-]+/g, '-')
+  return nodeFlags.map((flag) => (flag.startsWith(DIRECTORY_FLAG) ? join(flag, directory) : flag))
 }
 
 export function profileDirectory(nodeFlags: readonly string[]): string | null {

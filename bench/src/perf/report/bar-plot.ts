@@ -46,7 +46,7 @@ export function barPlot({ figure, title, points }: PlotData, palette: Palette): 
 ${grid}${parts}</svg>`
 }
 
-interface BarPlace {
+interface BarPosition {
   readonly x: Scale
   readonly label: string
   readonly y: number
@@ -54,7 +54,7 @@ interface BarPlace {
   readonly digits: number
 }
 
-function bar({ min, median, max }: PlotPoint, { x, label, y, color, digits }: BarPlace): Markup {
+function bar({ min, median, max }: PlotPoint, { x, label, y, color, digits }: BarPosition): Markup {
   const origin = x(0)
   const middle = y + ROW_HEIGHT / 2
   const width = round(Math.max(x(median) - origin, 1))

@@ -1,6 +1,6 @@
 /** The part of bench/README.md that `npm run bench -- report` writes: targets and figures of the published runs. */
 import { type FigureTable, figureTables, KEY_COLUMN_COUNT } from '../results/figure-tables.ts'
-import { machineText, quickLookText } from '../results/run-notes.ts'
+import { machineText, reducedRunText } from '../results/run-notes.ts'
 import type { StoredRun } from '../results/stored-runs.ts'
 import { noiseNotes } from '../results/turn-record.ts'
 import { judge } from '../targets/judge.ts'
@@ -29,7 +29,7 @@ export function readmePart(runs: readonly StoredRun[], targets: readonly Target[
 
 function runPart(run: StoredRun): string {
   const { workload, samples, turns } = run
-  const warnings = [quickLookText(run), noiseNotes(turns).warning].filter((each) => each !== null)
+  const warnings = [reducedRunText(run), noiseNotes(turns).warning].filter((each) => each !== null)
   return [
     `### ${workload.title}`,
     `${workload.description} Workload: \`${workload.name}\` ([all figures](results/latest/${tablesFileOf(run)})).`,

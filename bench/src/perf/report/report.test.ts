@@ -26,13 +26,17 @@ test('bench/README.md and the published tables and plots match the published run
 
 const samples = ['stratalog', 'a<b'].flatMap((contender): Sample[] =>
   ['1 KiB', 'other'].map((cell, index) => ({
-    ...{ contender, cell, durabilityClass: 'D4', round: 1 },
+    contender,
+    cell,
+    durabilityClass: 'D4',
+    round: 1,
     figures: { writeRecordsPerSecond: 1000 * (index + 1) },
   })),
 )
 
 const run: StoredRun = {
-  ...{ schema: 3, at: '2026-01-02T03:04:05.000Z' },
+  schema: 3,
+  at: '2026-01-02T03:04:05.000Z',
   machine: { platform: 'linux-x64', kernel: '6', cpu: 'some', cpuCount: 2, memoryBytes: 2 ** 30 },
   versions: { stratalog: '1', commit: null, node: 'v24', v8: '13' },
   workload: {
@@ -46,7 +50,10 @@ const run: StoredRun = {
     contenders: [],
     parameters: {},
   },
-  ...{ scale: 0.5, contenders: [], turns: [], samples },
+  scale: 0.5,
+  contenders: [],
+  turns: [],
+  samples,
 }
 
 test('a page has each figure, escapes names, and marks a reduced run', () => {

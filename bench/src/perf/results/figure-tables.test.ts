@@ -4,7 +4,10 @@ import { figureTables } from './figure-tables.ts'
 import type { Sample } from './samples.ts'
 
 const sample = (contender: string, rate: number): Sample => ({
-  ...{ contender, round: 1, durabilityClass: 'D4', cell: '1 KiB' },
+  contender,
+  round: 1,
+  durabilityClass: 'D4',
+  cell: '1 KiB',
   figures: { writeRecordsPerSecond: rate },
 })
 

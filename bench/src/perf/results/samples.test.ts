@@ -3,7 +3,10 @@ import { test } from 'node:test'
 import { ratiosOf, type Sample, valuesOf } from './samples.ts'
 
 const sample = (contender: string, round: number, value: number): Sample => ({
-  ...{ contender, round, durabilityClass: 'D4', cell: '1 KiB' },
+  contender,
+  round,
+  durabilityClass: 'D4',
+  cell: '1 KiB',
   figures: { writeMegabytesPerSecond: value },
 })
 const keyOf = (contender: string) => ({ contender, durabilityClass: 'D4', cell: '1 KiB' }) as const

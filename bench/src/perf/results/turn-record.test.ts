@@ -3,7 +3,10 @@ import { test } from 'node:test'
 import { noiseNotes, type TurnRecord } from './turn-record.ts'
 
 const turn = (round: number, stealShare: number): TurnRecord => ({
-  ...{ contender: 'stratalog', durabilityClass: 'D4', round, seconds: 1 },
+  contender: 'stratalog',
+  durabilityClass: 'D4',
+  round,
+  seconds: 1,
   noise: { stealShare, ioWaitShare: 0.1 },
 })
 

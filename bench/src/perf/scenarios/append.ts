@@ -53,7 +53,10 @@ async function writeStep({ system }: Turn, load: Load, recordCount: number): Pro
   if (written === null) return {}
   const bare = await runLoad({
     ...load,
-    ...{ kind: 'bare-write', address: '', isSynced: false, recordCount: Math.ceil(recordCount * BARE_SHARE) },
+    kind: 'bare-write',
+    address: '',
+    isSynced: false,
+    recordCount: Math.ceil(recordCount * BARE_SHARE),
   })
   const secondsPerByte = written.seconds / written.valueBytes
   return { ...loadFigures('write', written), writeTimeToBare: secondsPerByte / (bare.seconds / bare.valueBytes) }

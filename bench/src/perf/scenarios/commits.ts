@@ -29,7 +29,12 @@ export const commitsScenario = defineScenario(parametersSchema, (parameters, con
       const topic = `committed-${index}`
       await system.createTopic({ name: topic, partitionCount: 1 })
       const load = await system.load({
-        ...{ kind: 'commit-offsets', topic, partitionCount: 1, directory, valueBytes: 0, recordCount: 0 },
+        kind: 'commit-offsets',
+        topic,
+        partitionCount: 1,
+        directory,
+        valueBytes: 0,
+        recordCount: 0,
         secondsMax: measuredSeconds * context.scale,
         commits: { groupCount: groups, clientCount: clients, warmUpSeconds: warmUpSeconds * context.scale },
       })

@@ -10,15 +10,13 @@ test('a topic is compacted while it is written and read, through kill -9 and a c
   t.after(() => rm(outDirectory, { recursive: true, force: true }))
   const { samples } = await runWorkload(
     {
-      ...{
-        name: 'compaction',
-        title: 'Compaction',
-        description: 'Small.',
-        scenario: 'compaction',
-        sets: [],
-        isLong: false,
-        rounds: 1,
-      },
+      name: 'compaction',
+      title: 'Compaction',
+      description: 'Small.',
+      scenario: 'compaction',
+      sets: [],
+      isLong: false,
+      rounds: 1,
       contenders: ['stratalog@D4'],
       parameters: { updateCount: 40_000, keyCount: 400, valueBytes: 200, killCount: 2, segmentMebibytes: 1 },
     },

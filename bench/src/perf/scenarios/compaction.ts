@@ -13,7 +13,7 @@ import { z } from 'zod'
 import { retried } from '../../retried.ts'
 import { waitForPartitions } from '../cluster/partition-health.ts'
 import { createTopic } from '../cluster/topics.ts'
-import { type CompactedFolder, readCompactedFolder } from '../compaction/compacted-folder.ts'
+import { type CompactedReplica, readCompactedReplica } from '../compaction/compacted-replica.ts'
 import { type KeyUpdate, KeyWriter } from '../compaction/key-writer.ts'
 import { LiveReader } from '../compaction/live-reader.ts'
 import { ownCluster } from '../systems/stratalog-system.ts'
@@ -152,38 +152,38 @@ class Run {
 
   async #sizeOf(brokerId: number): Promise<number> {
     try {
-      return (await readCompactedFolder(this.#folderOf(brokerId))).sizeBytes
+      return (await readCompactedReplica(this.#directoryOf(brokerId))).sizeBytes
     } catch {
       // A file was replaced during the read.
       return -1
     }
   }
 
-  #folderOf(brokerId: number): string {
+  #directoryOf(brokerId: number): string {
     return join(this.#directory, `broker-${brokerId}`, 'topics', `${TOPIC}-0`)
   }
 
-  async #replicas(last: ReadonlyMap<string, KeyUpdate>): Promise<CompactedFolder[]> {
-    const replicas: CompactedFolder[] = []
+  async #replicas(last: ReadonlyMap<string, KeyUpdate>): Promise<CompactedReplica[]> {
+    const replicas: CompactedReplica[] = []
     for (const brokerId of this.#brokerIds) {
-      const folder = await readCompactedFolder(this.#folderOf(brokerId))
-      const problems = [...folder.problems, ...differences(folder, last)]
-      const other = replicas[0]?.batches ?? folder.batches
+      const directory = await readCompactedReplica(this.#directoryOf(brokerId))
+      const problems = [...directory.problems, ...differences(directory, last)]
+      const other = replicas[0]?.batches ?? directory.batches
       // After the common part come only control batches of leaders that were elected while the brokers stopped.
-      const common = Math.min(folder.batches.length, other.length)
-      const differing = folder.batches.findIndex((batch, index) => index < common && batch !== other[index])
+      const common = Math.min(directory.batches.length, other.length)
+      const differing = directory.batches.findIndex((batch, index) => index < common && batch !== other[index])
       if (differing !== -1) {
-        problems.push(`batch ${differing} is ${folder.batches[differing]}, elsewhere ${other[differing]}`)
+        problems.push(`batch ${differing} is ${directory.batches[differing]}, elsewhere ${other[differing]}`)
       }
       if (problems.length > 0) throw new Error(`broker ${brokerId}: ${problems.slice(0, 5).join('; ')}`)
-      replicas.push(folder)
+      replicas.push(directory)
     }
     return replicas
   }
 }
 
 /** Describes the keys whose last record is not their last update. */
-function differences({ lastRecords }: CompactedFolder, last: ReadonlyMap<string, KeyUpdate>): string[] {
+function differences({ lastRecords }: CompactedReplica, last: ReadonlyMap<string, KeyUpdate>): string[] {
   const sentences: string[] = []
   for (const [key, { value, offset }] of last) {
     const found = lastRecords.get(key)

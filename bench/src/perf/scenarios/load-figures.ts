@@ -19,7 +19,9 @@ export function requestFigures(load: LoadResult, latency: string): RequestFigure
   const { records, seconds, cpuSeconds, latencies } = load
   const { p50, p99 } = latencies[latency]!
   return {
-    ...{ perSecond: records / seconds, p50, p99 },
+    perSecond: records / seconds,
+    p50,
+    p99,
     serverCpuMicroseconds: (serverSecondsOf(load) * MILLION) / records,
     clientCpuMicroseconds: (cpuSeconds * MILLION) / records,
   }

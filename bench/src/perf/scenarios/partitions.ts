@@ -84,7 +84,9 @@ export const partitionsScenario = defineScenario(parametersSchema, (parameters, 
       {
         cell: `${parameters.partitionCount.toLocaleString('en')} partitions`,
         figures: {
-          ...{ ...full, takeOverMilliseconds, restartMilliseconds },
+          ...full,
+          takeOverMilliseconds,
+          restartMilliseconds,
           createSeconds: createMs / MS_PER_SECOND,
           deleteSeconds: deleteMs / MS_PER_SECOND,
         },

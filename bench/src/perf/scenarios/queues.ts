@@ -38,19 +38,29 @@ export const queuesScenario = defineScenario(parametersSchema, (parameters, cont
       const common = { topic, partitionCount: 1, directory, valueBytes }
       const measured = { secondsMax: secondsMax * context.scale, workQueue: { name: client, lanes, warmUpSeconds } }
       const gathered = await system.load({
-        ...{ ...common, kind: 'queue-put', recordCount: Math.ceil(backlog.jobs * context.scale) },
-        ...{ secondsMax: backlog.secondsMax, workQueue: { name: client, lanes: backlog.lanes, warmUpSeconds: 0 } },
+        ...common,
+        kind: 'queue-put',
+        recordCount: Math.ceil(backlog.jobs * context.scale),
+        secondsMax: backlog.secondsMax,
+        workQueue: { name: client, lanes: backlog.lanes, warmUpSeconds: 0 },
       })
       const gatheredCount = gathered?.writtenCount ?? 0
       const put = await system.load({
-        ...{ ...common, ...measured, kind: 'queue-put', recordCount: JOBS_MAX, firstRecord: gatheredCount },
+        ...common,
+        ...measured,
+        kind: 'queue-put',
+        recordCount: JOBS_MAX,
+        firstRecord: gatheredCount,
       })
       const putCount = gatheredCount + (put?.writtenCount ?? 0)
       const takenMax = Math.floor(putCount * TAKEN_SHARE)
       const taken = await system.load({ ...common, ...measured, kind: 'queue-take', recordCount: takenMax })
       const leftCount = putCount - (taken?.writtenCount ?? 0)
       const worked = await system.load({
-        ...{ ...common, ...measured, kind: 'queue-work', recordCount: Math.floor(leftCount / 2) },
+        ...common,
+        ...measured,
+        kind: 'queue-work',
+        recordCount: Math.floor(leftCount / 2),
       })
       const figures = {
         jobsPutPerSecond: perSecond(put),

@@ -58,8 +58,16 @@ function loadOf(cell: Cell, scale: number): Omit<CellLoad, 'topic'> {
   const warmUpCount = recordsOf(cell.warmUpMebibytes)
   const recordCount = warmUpCount + recordsOf(cell.mebibytes)
   return {
-    ...{ valueBytes, valueKind, partitionCount, writerCount, keyCount, placement, secondsMax, uncountedReadings },
-    ...{ warmUpCount, recordCount },
+    valueBytes,
+    valueKind,
+    partitionCount,
+    writerCount,
+    keyCount,
+    placement,
+    secondsMax,
+    uncountedReadings,
+    warmUpCount,
+    recordCount,
   }
 }
 

@@ -24,7 +24,12 @@ export const transactionsScenario = defineScenario(parametersSchema, (parameters
       const topic = `transactions-${index}`
       await system.createTopic({ name: topic, partitionCount })
       const load = await system.load({
-        ...{ kind: 'transactions', topic, partitionCount, directory, valueBytes, recordCount: 0 },
+        kind: 'transactions',
+        topic,
+        partitionCount,
+        directory,
+        valueBytes,
+        recordCount: 0,
         secondsMax: measuredSeconds * context.scale,
         transactions: { producerCount: producers, recordsEach, warmUpSeconds: warmUpSeconds * context.scale },
       })

@@ -4,7 +4,7 @@
  */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import { inScratchFolder } from '../cluster/scratch-folder.ts'
+import { inScratchDirectory } from '../cluster/scratch-directory.ts'
 import { noiseBetween, readCpuTimes } from '../host-usage/cpu-times.ts'
 import { profiledAs } from '../profiles/profile-flags.ts'
 import type { Sample } from '../results/samples.ts'
@@ -56,11 +56,11 @@ function runTurn(
   round: number,
   measure: (turn: Turn) => Promise<readonly TurnSample[]>,
 ): Promise<readonly TurnSample[]> {
-  return inScratchFolder(context.outDirectory, async (directory) => {
+  return inScratchDirectory(context.outDirectory, async (directory) => {
     const { durabilityClass, client } = contender
     const brokerCount = isReplicated(durabilityClass) ? BROKER_COUNT : 1
     const { brokerSettings } = context
-    const nodeFlags = profiledAs(context.nodeFlags, turnFolder(contender))
+    const nodeFlags = profiledAs(context.nodeFlags, turnDirectory(contender))
     const options = { durabilityClass, client, brokerCount, directory, brokerSettings, nodeFlags }
     await using system = await contender.kind.start(options)
     context.onSettings(contender, system.settings)
@@ -69,7 +69,7 @@ function runTurn(
 }
 
 /** Directory for the profiles of all turns of a contender. */
-export function turnFolder({ name, durabilityClass }: Pick<Contender, 'name' | 'durabilityClass'>): string {
+export function turnDirectory({ name, durabilityClass }: Pick<Contender, 'name' | 'durabilityClass'>): string {
   return `${name}@${durabilityClass}`
 }
 

@@ -29,8 +29,14 @@ export async function measureWriterEffect<Result>(
   const recordCount = Math.ceil(ratePerSecond * seconds)
   const warmUpCount = Math.floor(recordCount * WARM_UP_SHARE)
   const load: SystemLoad = {
-    ...{ kind: 'paced-produce', topic: TOPIC, partitionCount: 1, directory },
-    ...{ valueBytes, ratePerSecond, recordCount, warmUpCount },
+    kind: 'paced-produce',
+    topic: TOPIC,
+    partitionCount: 1,
+    directory,
+    valueBytes,
+    ratePerSecond,
+    recordCount,
+    warmUpCount,
   }
   await system.createTopic({ name: TOPIC, partitionCount: 1 })
   const write = async (firstRecord: number): Promise<TurnSample['figures']> =>

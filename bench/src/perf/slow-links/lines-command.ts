@@ -6,8 +6,8 @@
  */
 import { join } from 'node:path'
 import { Command, InvalidArgumentError } from 'commander'
-import { measureBrokers } from './broker-lines.ts'
-import { type ClientOnLine, measureClient } from './client-lines.ts'
+import { measureBrokers } from './broker-links.ts'
+import { type ClientLinkResult, measureClient } from './client-links.ts'
 
 interface Flags {
   readonly rates: number[]
@@ -41,13 +41,13 @@ export function linesCommand(): Command {
 }
 
 async function run({ rates, delays, brokerDelays, seconds, out }: Flags): Promise<void> {
-  const all: ClientOnLine[] = []
+  const all: ClientLinkResult[] = []
   if (rates.length > 0) {
     print(['client, round trip', ...delays.map((ms) => `${ms} ms`)])
     print(['---', ...delays.map(() => '---')])
   }
   for (const megabitsPerSecond of rates) {
-    const row: ClientOnLine[] = []
+    const row: ClientLinkResult[] = []
     for (const roundTripMs of delays) row.push(await measureClient({ megabitsPerSecond, roundTripMs }, seconds))
     print([`${megabitsPerSecond} Mbit/s`, ...row.map(clientCell)])
     all.push(...row)
@@ -69,7 +69,7 @@ function print(cells: readonly string[]): void {
   console.log(`| ${cells.join(' | ')} |`)
 }
 
-function clientCell({ writeShare, readShare, ackMs }: ClientOnLine): string {
+function clientCell({ writeShare, readShare, ackMs }: ClientLinkResult): string {
   return `${percent(writeShare)} / ${percent(readShare)}, ${(ackMs / 1000).toFixed(1)} s`
 }
 

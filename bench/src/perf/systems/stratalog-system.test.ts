@@ -3,14 +3,14 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { inScratchFolder } from '../cluster/scratch-folder.ts'
+import { inScratchDirectory } from '../cluster/scratch-directory.ts'
 import { ownCluster, stratalogSystem } from './stratalog-system.ts'
 
 test('a run that is ended by hand kills its brokers before it removes their folder', async (t) => {
   const parent = await mkdtemp(join(tmpdir(), 'stratalog-bench-'))
   t.after(() => rm(parent, { recursive: true, force: true }))
   const listenerCount = process.listenerCount('exit')
-  await inScratchFolder(parent, async (directory) => {
+  await inScratchDirectory(parent, async (directory) => {
     const options = { durabilityClass: 'D2', brokerCount: 1, client: 'stratalog', brokerSettings: {} } as const
     await using system = await stratalogSystem.start({ ...options, directory, nodeFlags: [] })
     const { exited } = ownCluster(system).broker(1)

@@ -36,7 +36,9 @@ export const stratalogSystem: SystemKind = {
     const commandFlags = await installedCommandFlags()
     const tlsSettings = usesTls(client) ? await securedBy(directory) : {}
     const cluster = await DevCluster.start({
-      ...{ brokerCount, dataDir: directory, basePort: 0 },
+      brokerCount,
+      dataDir: directory,
+      basePort: 0,
       settings: { 'log.level': 'warn', ...tlsSettings, ...brokerSettings },
       nodeFlags: (brokerId) => [...commandFlags, ...profiledAs(nodeFlags, nameOf(brokerId))],
     })
@@ -125,8 +127,11 @@ async function securedBy(directory: string): Promise<Record<string, string>> {
   const { ca, certificate, key } = await writeTlsFiles(directory)
   return {
     ...TLS_MODES,
-    ...{ 'tls.ca.file': ca, 'tls.cert.file': certificate, 'tls.key.file': key },
-    ...{ 'cluster.id': TLS_CLUSTER_ID, 'peer.tls.shared': 'true' },
+    'tls.ca.file': ca,
+    'tls.cert.file': certificate,
+    'tls.key.file': key,
+    'cluster.id': TLS_CLUSTER_ID,
+    'peer.tls.shared': 'true',
   }
 }
 

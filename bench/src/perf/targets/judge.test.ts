@@ -5,13 +5,24 @@ import { judge } from './judge.ts'
 import type { Target } from './target.ts'
 
 const sample = (contender: string, round: number, value: number, cell = '1 KiB'): Sample => ({
-  ...{ contender, round, durabilityClass: 'D4', cell },
+  contender,
+  round,
+  durabilityClass: 'D4',
+  cell,
   figures: { writeRecordsPerSecond: value, produceP50Microseconds: value },
 })
 
 const target: Target = {
-  ...{ says: 'as fast as Kafka', workload: 'w', case: '1 KiB', class: 'D4', figure: 'writeRecordsPerSecond' },
-  ...{ of: 'stratalog', over: { contenders: ['kafka', 'kafka/kafkajs'] }, direction: 'at least', bar: 1, aim: 3 },
+  says: 'as fast as Kafka',
+  workload: 'w',
+  case: '1 KiB',
+  class: 'D4',
+  figure: 'writeRecordsPerSecond',
+  of: 'stratalog',
+  over: { contenders: ['kafka', 'kafka/kafkajs'] },
+  direction: 'at least',
+  bar: 1,
+  aim: 3,
 }
 
 test('each round is set against the best rival of that round', () => {

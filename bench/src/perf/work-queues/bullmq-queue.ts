@@ -1,7 +1,7 @@
 /** BullMQ on Redis. Its jobs are JSON, so a value goes as a string. Jobs are removed when they are done, as everywhere here. */
 
 import { withResolvers } from '@stratalog/proto'
-import { importPeerPackage } from '../competitors/peers-folder.ts'
+import { importCompetitorPackage } from '../competitors/install-directory.ts'
 import type { OpenWorkQueue } from './work-queue.ts'
 
 interface BullJob {
@@ -30,7 +30,7 @@ const ENCODING = 'latin1'
 const TOKEN = 'worker'
 
 export const openBullmqQueue: OpenWorkQueue = async ({ address, queue: name }) => {
-  const { Queue, Worker } = await importPeerPackage<BullModule>('bullmq')
+  const { Queue, Worker } = await importCompetitorPackage<BullModule>('bullmq')
   const [host, port] = address.split(':')
   const connection = { host, port: Number(port), maxRetriesPerRequest: null }
   const queue = new Queue(name, { connection })

@@ -4,7 +4,7 @@
  */
 
 import { withResolvers } from '@stratalog/proto'
-import { importPeerPackage } from '../competitors/peers-folder.ts'
+import { importCompetitorPackage } from '../competitors/install-directory.ts'
 import type { OpenWorkQueue } from './work-queue.ts'
 
 interface Connection {
@@ -28,7 +28,9 @@ interface Channel {
 }
 
 export const openRabbitmqQueue: OpenWorkQueue = async ({ address, queue: topic, lanes }) => {
-  const { Connection } = await importPeerPackage<{ Connection: new (url: string) => Connection }>('rabbitmq-client')
+  const { Connection } = await importCompetitorPackage<{ Connection: new (url: string) => Connection }>(
+    'rabbitmq-client',
+  )
   const connection = new Connection(`amqp://guest:guest@${address.split(',')[0]}`)
   connection.on('error', (error) => console.error(error))
   // The queue of the topic's first partition.

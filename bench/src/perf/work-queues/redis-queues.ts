@@ -2,7 +2,7 @@
  * Redis as a work queue, in the two ways that keep a job when its worker dies: a list of jobs in flight in addition to
  * the queue (`LMOVE`, `LREM`), and a stream with a group (`XREADGROUP`, `XACK`).
  */
-import { importPeerPackage } from '../competitors/peers-folder.ts'
+import { importCompetitorPackage } from '../competitors/install-directory.ts'
 import { type OpenWorkQueue, workInLanes } from './work-queue.ts'
 
 type Argument = string | number | Buffer
@@ -17,7 +17,7 @@ type StreamReply = readonly (readonly [name: Buffer, entries: readonly (readonly
 const GROUP = 'workers'
 
 async function connect(address: string): Promise<Redis> {
-  const { Redis } = await importPeerPackage<{ Redis: new (options: object) => Redis }>('ioredis')
+  const { Redis } = await importCompetitorPackage<{ Redis: new (options: object) => Redis }>('ioredis')
   const [host, port] = address.split(':')
   return new Redis({ host, port: Number(port) })
 }

@@ -14,7 +14,7 @@ export interface FailoverOptions {
   /** Number of kills, and of transfers. */
   readonly rounds: number
   readonly brokerCount: number
-  readonly folder: string
+  readonly directory: string
   readonly log: (line: string) => void
 }
 
@@ -22,42 +22,43 @@ const TOPIC = 'probe'
 const PARTITION = { topic: TOPIC, partition: 0 }
 const HEALTH_TIMEOUT_MS = 60_000
 /** How long each event is watched, ms. */
-const DEATH_WINDOW_MS = 4000
+const KILL_WINDOW_MS = 4000
 const TRANSFER_WINDOW_MS = 1000
 /** Highest allowed p99 of the write gap after a leader failure and after a planned transfer, ms. */
-const DEATH_BAR_MS = 300
-const TRANSFER_BAR_MS = 50
+const KILL_TARGET_MS = 300
+const TRANSFER_TARGET_MS = 50
 
 /** @returns the exit status: 0 if both limits are met */
 export async function runFailover(options: FailoverOptions): Promise<number> {
-  const { folder, brokerCount, rounds, log } = options
-  await rm(folder, { recursive: true, force: true })
-  await mkdir(folder, { recursive: true })
-  await using cluster = await ChaosCluster.start({ brokerCount, folder, hasProxy: false })
+  const { directory, brokerCount, rounds, log } = options
+  await rm(directory, { recursive: true, force: true })
+  await mkdir(directory, { recursive: true })
+  await using cluster = await ChaosCluster.start({ brokerCount, directory, hasProxy: false })
   const { admin } = cluster.client
   await admin.createTopic({ name: TOPIC, partitionCount: 1, replicationFactor: Math.min(3, brokerCount) })
   await waitForHealth(cluster, [PARTITION], HEALTH_TIMEOUT_MS)
   const probe = new Probe(cluster.bootstrap, PARTITION)
   try {
     await sleep(TRANSFER_WINDOW_MS)
-    const calm: Window[] = []
-    for (let round = 0; round < rounds; round++) calm.push(await windowOf(probe, TRANSFER_WINDOW_MS, async () => {}))
-    log(renderGaps('baseline without faults', gapsOf(calm)))
+    const baseline: Window[] = []
+    for (let round = 0; round < rounds; round++)
+      baseline.push(await windowOf(probe, TRANSFER_WINDOW_MS, async () => {}))
+    log(renderGaps('baseline without faults', gapsOf(baseline)))
     const transfers: Window[] = []
     if (brokerCount > 1) {
       for (let round = 0; round < rounds; round++) {
         transfers.push(await windowOf(probe, TRANSFER_WINDOW_MS, () => transfer(cluster)))
       }
     }
-    const deaths: Window[] = []
+    const kills: Window[] = []
     for (let round = 0; round < rounds; round++) {
       const leader = cluster.broker((await cluster.leaderOf(TOPIC, 0)) ?? 1)
-      deaths.push(await windowOf(probe, DEATH_WINDOW_MS, () => leader.kill()))
+      kills.push(await windowOf(probe, KILL_WINDOW_MS, () => leader.kill()))
       await leader.start()
       await waitForHealth(cluster, [PARTITION], HEALTH_TIMEOUT_MS)
-      log(`kill ${round + 1} of broker ${leader.brokerId}: ${deaths.at(-1)!.gapMs.toFixed(0)} ms`)
+      log(`kill ${round + 1} of broker ${leader.brokerId}: ${kills.at(-1)!.gapMs.toFixed(0)} ms`)
     }
-    return summary(transfers, deaths, probe.counts, log)
+    return summary(transfers, kills, probe.counts, log)
   } finally {
     await probe.stop()
   }
@@ -86,25 +87,25 @@ async function transfer(cluster: ChaosCluster): Promise<void> {
 
 function summary(
   transfers: readonly Window[],
-  deaths: readonly Window[],
+  kills: readonly Window[],
   counts: Readonly<Record<string, number>>,
   log: (line: string) => void,
 ): number {
   if (transfers.length > 0) log(renderGaps('planned transfers', gapsOf(transfers)))
-  log(renderGaps('leader failures', gapsOf(deaths)))
+  log(renderGaps('leader failures', gapsOf(kills)))
   const transferErrors = transfers.flatMap(({ errorCodes }) => errorCodes)
-  const deathErrors = deaths.flatMap(({ errorCodes }) => errorCodes)
+  const killErrors = kills.flatMap(({ errorCodes }) => errorCodes)
   log(
-    `values: ${JSON.stringify(counts)}; failed in transfers ${transferErrors.length}, in leader failures ${deathErrors.length}`,
+    `values: ${JSON.stringify(counts)}; failed in transfers ${transferErrors.length}, in leader failures ${killErrors.length}`,
   )
   const isMet =
-    percentile(gapsOf(deaths), 0.99) <= DEATH_BAR_MS &&
-    (transfers.length === 0 || percentile(gapsOf(transfers), 0.99) <= TRANSFER_BAR_MS) &&
+    percentile(gapsOf(kills), 0.99) <= KILL_TARGET_MS &&
+    (transfers.length === 0 || percentile(gapsOf(transfers), 0.99) <= TRANSFER_TARGET_MS) &&
     transferErrors.length === 0
   log(
     isMet
       ? 'the targets are met'
-      : `MISSED a target: leader failures ${DEATH_BAR_MS} ms, transfers ${TRANSFER_BAR_MS} ms and no error`,
+      : `MISSED a target: leader failures ${KILL_TARGET_MS} ms, transfers ${TRANSFER_TARGET_MS} ms and no error`,
   )
   return isMet ? 0 : 1
 }

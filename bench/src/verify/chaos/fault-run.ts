@@ -34,7 +34,7 @@ export interface FaultRunOptions {
   /** Maximum time after a fault until every broker is running and every replica has caught up, ms. */
   readonly healthTimeoutMs: number
   /** Directory for data, logs and histories; emptied first. */
-  readonly folder: string
+  readonly directory: string
   readonly log: (line: string) => void
 }
 
@@ -45,7 +45,7 @@ export interface FaultRunReport {
   /** Problems outside the history: failed recovery, diverging replicas, unexpected process exits. */
   readonly problems: readonly string[]
   readonly tookMs: number
-  readonly folder: string
+  readonly directory: string
 }
 
 export interface FaultPlan<Context> {
@@ -82,23 +82,23 @@ export class FaultRun implements AsyncDisposable {
   static async start(
     options: FaultRunOptions,
     partitions: readonly WatchedPartition[],
-    cluster: Omit<ChaosClusterOptions, 'brokerCount' | 'folder'>,
+    cluster: Omit<ChaosClusterOptions, 'brokerCount' | 'directory'>,
   ): Promise<FaultRun> {
-    const { folder, brokerCount } = options
-    await rm(folder, { recursive: true, force: true })
-    await mkdir(folder, { recursive: true })
-    return new FaultRun(options, partitions, await ChaosCluster.start({ ...cluster, brokerCount, folder }))
+    const { directory, brokerCount } = options
+    await rm(directory, { recursive: true, force: true })
+    await mkdir(directory, { recursive: true })
+    return new FaultRun(options, partitions, await ChaosCluster.start({ ...cluster, brokerCount, directory }))
   }
 
   /** Path of the history that this process, or a client, writes. */
   historyPath(name: string): string {
-    return join(this.#options.folder, 'history', `${name}.ndjson`)
+    return join(this.#options.directory, 'history', `${name}.ndjson`)
   }
 
   /** Starts a client process. If it fails, the failure is added to `problems`. */
   async startClient(name: string, job: NewJob): Promise<ClientProcess> {
-    const whole = { ...job, bootstrap: this.cluster.bootstrap, historyPath: this.historyPath(name) } as ClientJob
-    const client = await ClientProcess.start(name, whole, join(this.#options.folder, 'logs', `${name}.log`))
+    const fullJob = { ...job, bootstrap: this.cluster.bootstrap, historyPath: this.historyPath(name) } as ClientJob
+    const client = await ClientProcess.start(name, fullJob, join(this.#options.directory, 'logs', `${name}.log`))
     this.#clients.push(client)
     client.done.catch((error: unknown) => this.problems.push(String(error)))
     return client
@@ -108,18 +108,18 @@ export class FaultRun implements AsyncDisposable {
    * Injects faults until the count or time limit is reached or a problem occurs. The cluster may still be recovering
    * afterwards.
    */
-  async inflictFaults<Context>(plan: FaultPlan<Context>): Promise<void> {
+  async injectFaults<Context>(plan: FaultPlan<Context>): Promise<void> {
     const { seed, faultCount, durationMs, isFixedOrder } = this.#options
     const endMs = performance.now() + durationMs
     let hasRecovered = true
     let id = 0
     for (const fault of planFaults(seed, plan.names, isFixedOrder, plan.kinds)) {
-      const isDamage = plan.kinds[fault.name]!.damages === true
-      if (isDamage && !hasRecovered) await plan.recovered(`faults before ${fault.name}`)
+      const destroysData = plan.kinds[fault.name]!.destroysData === true
+      if (destroysData && !hasRecovered) await plan.recovered(`faults before ${fault.name}`)
       const isLast = id + 1 >= faultCount || performance.now() > endMs
-      await this.#inflict(plan, id++, isLast ? Math.max(fault.holdMs, plan.lastHoldMsMin ?? 0) : fault.holdMs, fault)
+      await this.#inject(plan, id++, isLast ? Math.max(fault.holdMs, plan.lastHoldMsMin ?? 0) : fault.holdMs, fault)
       if (isLast || this.problems.length > 0) return
-      hasRecovered = isDamage || fault.waitsForHealth
+      hasRecovered = destroysData || fault.waitsForHealth
       if (hasRecovered) await plan.recovered(fault.name)
       await sleep(fault.restMs)
     }
@@ -130,9 +130,9 @@ export class FaultRun implements AsyncDisposable {
     const { healthTimeoutMs } = this.#options
     const recovery = await untilHealthy(this.cluster, this.#partitions, healthTimeoutMs)
     const { isHealthy, tookMs, problems } = recovery
-    const wrong = problems.slice(0, PROBLEMS_SHOWN_MAX).join('; ')
-    if (!isHealthy) this.problems.push(`the cluster has not recovered ${healthTimeoutMs} ms after ${after}: ${wrong}`)
-    else if (tookMs > 1000) this.log(`  recovered after ${Math.round(tookMs)} ms; last: ${wrong}`)
+    const summary = problems.slice(0, PROBLEMS_SHOWN_MAX).join('; ')
+    if (!isHealthy) this.problems.push(`the cluster has not recovered ${healthTimeoutMs} ms after ${after}: ${summary}`)
+    else if (tookMs > 1000) this.log(`  recovered after ${Math.round(tookMs)} ms; last: ${summary}`)
     return recovery
   }
 
@@ -149,13 +149,13 @@ export class FaultRun implements AsyncDisposable {
   /** Stops the brokers gracefully. Earlier unexpected exits are reported as problems. */
   async stopCluster(): Promise<void> {
     await this.attempt('stopping', () => this.cluster.stop())
-    this.problems.push(...this.cluster.unexpectedEnds)
+    this.problems.push(...this.cluster.unexpectedExits)
   }
 
   report(isHistoryValid: boolean): FaultRunReport {
-    const { seed, folder } = this.#options
+    const { seed, directory } = this.#options
     const valid = isHistoryValid && this.problems.length === 0
-    return { seed, valid, problems: this.problems, tookMs: performance.now() - this.#startedMs, folder }
+    return { seed, valid, problems: this.problems, tookMs: performance.now() - this.#startedMs, directory }
   }
 
   log(line: string): void {
@@ -168,10 +168,10 @@ export class FaultRun implements AsyncDisposable {
     await this.cluster[Symbol.asyncDispose]()
   }
 
-  async #inflict<Context>(plan: FaultPlan<Context>, id: number, holdMs: number, fault: PlannedFault): Promise<void> {
+  async #inject<Context>(plan: FaultPlan<Context>, id: number, holdMs: number, fault: PlannedFault): Promise<void> {
     const { name, seed } = fault
     const { cluster } = this
-    const scratch = join(this.#options.folder, 'scratch')
+    const scratch = join(this.#options.directory, 'scratch')
     await mkdir(scratch, { recursive: true })
     const context = { cluster, partitions: this.#partitions, random: seededRandom(seed), scratch }
     const beganMs = plan.history.append({ kind: 'fault', phase: 'begin', id, fault: name, detail: '' })

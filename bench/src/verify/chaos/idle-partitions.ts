@@ -95,8 +95,8 @@ export class IdlePartitions implements AsyncDisposable {
     return written.length
   }
 
-  async #writeEach(isMeant: (partition: number) => boolean): Promise<void> {
-    await Promise.all([...this.#sent.keys()].filter(isMeant).map((partition) => this.#write(partition)))
+  async #writeEach(isSelected: (partition: number) => boolean): Promise<void> {
+    await Promise.all([...this.#sent.keys()].filter(isSelected).map((partition) => this.#write(partition)))
   }
 
   async #write(partition: number): Promise<void> {

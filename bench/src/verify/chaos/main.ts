@@ -67,7 +67,7 @@ const FAILOVER_ROUNDS = 30
 const HEALTH_TIMEOUT_MS = 180_000
 const GROUPS_HEALTH_TIMEOUT_MS = 60_000
 const SESSION_TIMEOUT_MS = 6000
-const SETTLE_BAR_MS = 5000
+const SETTLE_TARGET_MS = 5000
 const QUEUE = { workerCount: 4, partitionCount: 2, lockMs: 3000, waitMsMax: 1000, rate: 40 }
 const TRANSACTIONS = {
   writerCount: 2,
@@ -85,12 +85,12 @@ const DISK_BYTES_MIN = 128 * 1024 * 1024
 /** Set in the environment of a process that may mount disks. */
 const OWN_MOUNTS = 'CHAOS_OWN_MOUNTS'
 /** Time for which the feed continues after the last fault. */
-const CALM_MS = 20_000
+const FEED_TAIL_MS = 20_000
 
 const program = new Command('chaos')
   .description('Runs a cluster of broker processes through faults under load, and checks its guarantees.')
   .option('--minutes <n>', 'duration of the fault phase', positive, 2)
-  .option('--seed <n>', 'seed of the fault plan; random by default', whole)
+  .option('--seed <n>', 'seed of the fault plan; random by default', nonNegativeInteger)
   .option(
     '--faults <list>',
     `comma-separated, out of: ${list(FAULTS)}; groups: ${list(groupFaults(SESSION_TIMEOUT_MS))}; queues: ${list(queueFaults(QUEUE.lockMs))}; transactions: ${list(transactionFaults(SESSION_TIMEOUT_MS))}`,
@@ -116,7 +116,7 @@ const program = new Command('chaos')
   .option(
     '--idle-partitions <n>',
     `additional partitions that are written only occasionally; default: ${IDLE_PARTITION_COUNT} with --scenario partitions, else none`,
-    whole,
+    nonNegativeInteger,
   )
   .option('--members <n>', 'groups: number of member processes', positive, 8)
   .option('--partitions <n>', 'groups: partitions of the topic', positive, 64)
@@ -134,17 +134,17 @@ process.exitCode = await main()
 async function main(): Promise<number> {
   const flags = program.parse().opts<Flags>()
   const { scenario, brokers: brokerCount, rounds } = flags
-  const folder = resolve(flags.out)
+  const directory = resolve(flags.out)
   const log = (line: string): void => console.log(line)
-  if (scenario === 'failover') return runFailover({ rounds: rounds ?? FAILOVER_ROUNDS, brokerCount, folder, log })
+  if (scenario === 'failover') return runFailover({ rounds: rounds ?? FAILOVER_ROUNDS, brokerCount, directory, log })
   if (scenario === 'full-disk' && !hasOwnMounts()) {
     const reason = whyNoSmallDisks()
-    if (reason === null) return await againWithOwnMounts()
+    if (reason === null) return await rerunWithOwnMounts()
     log(`NO REAL DISKS: none can be mounted here (${reason}). The brokers' disks only simulate being full.`)
   }
   const seed = flags.seed ?? randomInt(2 ** 31)
-  const again = `to run it again: ${replay(flags, seed)}`
-  log(`seed ${seed}; ${again}`)
+  const replayHint = `to run it again: ${replay(flags, seed)}`
+  log(`seed ${seed}; ${replayHint}`)
   const common: FaultRunOptions = {
     seed,
     brokerCount,
@@ -153,14 +153,14 @@ async function main(): Promise<number> {
     faults: flags.faults?.split(',') ?? null,
     isFixedOrder: false,
     healthTimeoutMs: HEALTH_TIMEOUT_MS,
-    folder,
+    directory,
     log,
   }
   const own = { groups, queues, transactions, services }
   const run = scenario in own ? own[scenario as keyof typeof own] : chaos
   const report = await run(flags, common)
-  if (!report.valid) log(again)
-  else if (!flags.keep) await rm(folder, { recursive: true, force: true })
+  if (!report.valid) log(replayHint)
+  else if (!flags.keep) await rm(directory, { recursive: true, force: true })
   return report.valid ? 0 : 1
 }
 
@@ -169,7 +169,7 @@ function hasOwnMounts(): boolean {
 }
 
 /** Reruns the same command with permission to mount disks that no other process sees. */
-async function againWithOwnMounts(): Promise<number> {
+async function rerunWithOwnMounts(): Promise<number> {
   const env = { ...process.env, [OWN_MOUNTS]: '1' }
   const child = spawnWithSmallDisks([...process.execArgv, ...process.argv.slice(1)], { stdio: 'inherit', env })
   const [status] = await once(child, 'exit')
@@ -185,9 +185,9 @@ async function groups(flags: Flags, options: FaultRunOptions): Promise<FaultRunR
     libraries: clients,
     partitionCount: partitions,
     recordCount: records,
-    rate: (records * 1000) / (options.durationMs + CALM_MS),
+    rate: (records * 1000) / (options.durationMs + FEED_TAIL_MS),
     sessionTimeoutMs: sessionTimeout,
-    settleBarMs: SETTLE_BAR_MS,
+    settleTargetMs: SETTLE_TARGET_MS,
     input: input === undefined ? null : resolve(input),
   })
   console.log(renderGroupReport(report))
@@ -269,7 +269,7 @@ function libraryNames(text: string): readonly LibraryName[] {
   })
 }
 
-function whole(text: string): number {
+function nonNegativeInteger(text: string): number {
   const value = Number(text)
   if (!Number.isInteger(value) || value < 0) throw new InvalidArgumentError('must be a non-negative integer')
   return value

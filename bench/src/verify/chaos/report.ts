@@ -56,8 +56,8 @@ export function faultsLine({ tookMs, seed }: FaultRunReport, faultCount: number,
   return `${faultCount} faults of ${kindCount} kinds in ${Math.round(tookMs / 1000)} s, seed ${seed}`
 }
 
-export function findingLines({ problems, valid, folder }: FaultRunReport): string[] {
-  const verdict = valid ? 'no violation' : `VIOLATED; everything is kept in ${folder}`
+export function findingLines({ problems, valid, directory }: FaultRunReport): string[] {
+  const verdict = valid ? 'no violation' : `VIOLATED; everything is kept in ${directory}`
   return [...problems.map((problem) => `VIOLATION ${problem}`), verdict]
 }
 

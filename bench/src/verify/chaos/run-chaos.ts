@@ -54,8 +54,10 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
   const { brokerCount, lossyChance, seed, diskBytes = null } = options
   const random = seededRandom(seed ^ 0x5eed)
   const isNextLossy = (): boolean => random() < lossyChance
-  const isDamaged = chooseFaults(options.faults, brokerCount).some((name) => FAULTS_BY_NAME[name]!.damages === true)
-  const settings = isDamaged ? SCRUB_SETTINGS : {}
+  const hasDataFaults = chooseFaults(options.faults, brokerCount).some(
+    (name) => FAULTS_BY_NAME[name]!.destroysData === true,
+  )
+  const settings = hasDataFaults ? SCRUB_SETTINGS : {}
   const cluster = { hasProxy: brokerCount > 1, isNextLossy, settings, diskBytes }
   await using run = await FaultRun.start(options, PARTITIONS, cluster)
   return await new ChaosRun(options, run).run()
@@ -82,7 +84,7 @@ class ChaosRun {
     await this.#recovered('start')
     const [writers, readers] = await this.#startClients()
     idle?.wake()
-    await run.inflictFaults({
+    await run.injectFaults({
       names: chooseFaults(faults, brokerCount),
       kinds: FAULTS_BY_NAME,
       contextOf: (context) => context,
@@ -92,7 +94,7 @@ class ChaosRun {
     run.log('healing')
     await run.cluster.heal()
     await this.#recovered('the last fault')
-    await this.#ended(writers)
+    await this.#stopClients(writers)
     const idleReport = idle === null ? null : await this.#finishIdle(idle)
     run.log('final reads')
     await run.attempt('final reads', async () => {
@@ -100,8 +102,8 @@ class ChaosRun {
       await (await run.startClient('final', job)).done
     })
     const replicas = new Map<number, readonly number[]>()
-    await run.attempt('describing the partitions', () => this.#noteReplicas(replicas))
-    await this.#ended(readers)
+    await run.attempt('describing the partitions', () => this.#collectReplicas(replicas))
+    await this.#stopClients(readers)
     await run.stopCluster()
     this.#history.close()
     run.log('checking')
@@ -178,7 +180,7 @@ class ChaosRun {
   }
 
   /** Fills `replicas` with the ids of the brokers that hold a replica, by partition number. */
-  async #noteReplicas(replicas: Map<number, readonly number[]>): Promise<void> {
+  async #collectReplicas(replicas: Map<number, readonly number[]>): Promise<void> {
     const { admin } = this.#run.cluster.client
     const described = await admin.describePartitions({ topics: TOPICS.map(({ name }) => name) })
     for (const { number, topic, partition } of PARTITIONS) {
@@ -187,7 +189,7 @@ class ChaosRun {
     }
   }
 
-  async #ended(clients: readonly ClientProcess[]): Promise<void> {
+  async #stopClients(clients: readonly ClientProcess[]): Promise<void> {
     for (const client of clients) {
       await this.#run.attempt(`stopping ${client.name}`, async () => {
         for (const [name, count] of Object.entries(await client.stop())) {
@@ -198,14 +200,14 @@ class ChaosRun {
   }
 
   async #check(replicaIds: ReadonlyMap<number, readonly number[]>): Promise<Omit<ChaosReport, 'idle'>> {
-    const { folder } = this.#options
+    const { directory } = this.#options
     const { problems, cluster } = this.#run
-    const { verdict, faults, finalHighWatermarks } = await checkHistories(join(folder, 'history'), 'fsynced')
+    const { verdict, faults, finalHighWatermarks } = await checkHistories(join(directory, 'history'), 'fsynced')
     let comparedBatches = 0
     let comparedBytes = 0
     for (const { number, topic, partition } of PARTITIONS) {
       const replicas = (replicaIds.get(number) ?? []).map((brokerId) => {
-        return { brokerId, folder: join(folder, `broker-${brokerId}`, 'topics', `${topic}-${partition}`) }
+        return { brokerId, directory: join(directory, `broker-${brokerId}`, 'topics', `${topic}-${partition}`) }
       })
       if (replicas.length === 0) problems.push(`${topic}-${partition}: its replicas are not known`)
       const compared = await compareReplicas(replicas, finalHighWatermarks.get(number) ?? 0)

@@ -4,12 +4,12 @@
  * The thread writes the number of each input to shared memory before it parses it, so that the input at fault is known.
  */
 import { parentPort, Worker, workerData } from 'node:worker_threads'
-import { type FuzzFinding, type FuzzStretch, type FuzzTally, runInputs } from './run-inputs.ts'
+import { type FuzzFinding, type FuzzRange, type FuzzTally, runInputs } from './run-inputs.ts'
 import { FUZZ_TARGETS } from './targets.ts'
 
 /** An input that takes longer counts as a hang. Parsers need microseconds, but a loaded machine can stall them. */
 const INPUT_MS_MAX = 5_000
-const LOOK_EVERY_MS = 500
+const POLL_INTERVAL_MS = 500
 const HEAP_MB_MAX = 256
 
 export class FuzzThread {
@@ -17,16 +17,16 @@ export class FuzzThread {
   #worker: Worker | null = null
 
   /** Runs a range of inputs. If an input terminates the thread, a new thread continues with the next one. */
-  async run(stretch: FuzzStretch): Promise<FuzzTally> {
-    const end = stretch.fromIndex + stretch.count
+  async run(range: FuzzRange): Promise<FuzzTally> {
+    const end = range.fromIndex + range.count
     const tallies: FuzzTally[] = []
-    for (let fromIndex = stretch.fromIndex; fromIndex < end; ) {
-      const part = await this.#run({ ...stretch, fromIndex, count: end - fromIndex })
+    for (let fromIndex = range.fromIndex; fromIndex < end; ) {
+      const part = await this.#run({ ...range, fromIndex, count: end - fromIndex })
       tallies.push(part)
       fromIndex += part.inputCount
     }
     return {
-      inputCount: stretch.count,
+      inputCount: range.count,
       parsedCount: tallies.reduce((sum, { parsedCount }) => sum + parsedCount, 0),
       findings: tallies.flatMap(({ findings }) => findings),
     }
@@ -41,7 +41,7 @@ export class FuzzThread {
     await ended
   }
 
-  #run(stretch: FuzzStretch): Promise<FuzzTally> {
+  #run(range: FuzzRange): Promise<FuzzTally> {
     this.#current[0] = -1
     this.#worker ??= new Worker(new URL(import.meta.url), {
       workerData: this.#current,
@@ -59,7 +59,7 @@ export class FuzzThread {
         } else if (inputIndex >= 0 && performance.now() - seenMs > INPUT_MS_MAX) {
           end({ kind: 'hang', text: `not finished after ${INPUT_MS_MAX} ms` })
         }
-      }, LOOK_EVERY_MS)
+      }, POLL_INTERVAL_MS)
       const settle = (tally: FuzzTally): void => {
         clearInterval(timer)
         worker.off('message', settle).off('error', fail)
@@ -70,11 +70,11 @@ export class FuzzThread {
        * inputs.
        */
       const end = ({ kind, text }: Pick<FuzzFinding, 'kind' | 'text'>): void => {
-        const inputIndex = Math.max(stretch.fromIndex, this.#current[0]!)
+        const inputIndex = Math.max(range.fromIndex, this.#current[0]!)
         this.#worker = null
         void worker.terminate()
-        const findings = [{ target: stretch.target, inputIndex, kind, text }]
-        settle({ inputCount: inputIndex + 1 - stretch.fromIndex, parsedCount: 0, findings })
+        const findings = [{ target: range.target, inputIndex, kind, text }]
+        settle({ inputCount: inputIndex + 1 - range.fromIndex, parsedCount: 0, findings })
       }
       const fail = (error: Error & { code?: string }): void => {
         if (this.#current[0] === -1) {
@@ -90,7 +90,7 @@ export class FuzzThread {
         })
       }
       worker.on('message', settle).on('error', fail)
-      worker.postMessage(stretch)
+      worker.postMessage(range)
     })
   }
 }
@@ -98,13 +98,13 @@ export class FuzzThread {
 if (parentPort !== null && workerData instanceof Float64Array) {
   const port = parentPort
   const current = workerData
-  port.on('message', async (stretch: FuzzStretch | null) => {
-    if (stretch === null) {
+  port.on('message', async (range: FuzzRange | null) => {
+    if (range === null) {
       for (const { close } of FUZZ_TARGETS) await close?.()
       process.exit()
     }
-    const target = FUZZ_TARGETS.find(({ name }) => name === stretch.target)!
-    const tally = await runInputs(target, stretch, (inputIndex) => {
+    const target = FUZZ_TARGETS.find(({ name }) => name === range.target)!
+    const tally = await runInputs(target, range, (inputIndex) => {
       current[0] = inputIndex
     })
     current[0] = -1

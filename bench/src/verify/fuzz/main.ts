@@ -15,7 +15,7 @@ interface Totals {
   readonly findings: Map<string, { readonly first: FuzzFinding; count: number }>
 }
 
-function chosen(names: readonly string[]): readonly FuzzTarget[] {
+function selectTargets(names: readonly string[]): readonly FuzzTarget[] {
   const targets = FUZZ_TARGETS.filter(({ name }) => names.length === 0 || names.some((each) => name.startsWith(each)))
   if (targets.length > 0) return targets
   throw new Error(
@@ -41,7 +41,7 @@ async function runMany(args: FuzzArguments, targets: readonly FuzzTarget[]): Pro
       left -= count
       total.inputCount += count
       total.parsedCount += tally.parsedCount
-      for (const finding of tally.findings) note(total, finding, args.seed)
+      for (const finding of tally.findings) recordFinding(total, finding, args.seed)
     }
     if (performance.now() - printedMs > PROGRESS_EVERY_MS) {
       printedMs = performance.now()
@@ -53,15 +53,15 @@ async function runMany(args: FuzzArguments, targets: readonly FuzzTarget[]): Pro
 }
 
 /** Counts a finding, and prints only the first of each kind, because one bug may be hit thousands of times. */
-function note(total: Totals, finding: FuzzFinding, seed: number): void {
+function recordFinding(total: Totals, finding: FuzzFinding, seed: number): void {
   const [message = '', ...stack] = finding.text.split('\n')
-  const place = stack.find((line) => line.includes('/src/') || line.includes('/dist/')) ?? message
-  const known = total.findings.get(`${finding.kind} ${place}`)
+  const location = stack.find((line) => line.includes('/src/') || line.includes('/dist/')) ?? message
+  const known = total.findings.get(`${finding.kind} ${location}`)
   if (known !== undefined) {
     known.count++
     return
   }
-  total.findings.set(`${finding.kind} ${place}`, { first: finding, count: 1 })
+  total.findings.set(`${finding.kind} ${location}`, { first: finding, count: 1 })
   console.log(`\n${finding.target}: ${finding.kind}: ${[message, ...stack.slice(0, 4)].join('\n')}`)
   console.log(`to replay: npm run fuzz -- --seed ${seed} --input ${finding.inputIndex} ${finding.target}`)
 }
@@ -94,7 +94,7 @@ async function runOne({ seed }: FuzzArguments, target: FuzzTarget, inputIndex: n
 
 async function main(): Promise<number> {
   const args = parseArguments(process.argv.slice(2), () => randomInt(2 ** 40))
-  const targets = chosen(args.targets)
+  const targets = selectTargets(args.targets)
   return args.inputIndex === null ? runMany(args, targets) : runOne(args, targets[0]!, args.inputIndex)
 }
 

@@ -26,7 +26,7 @@ export interface FuzzTally {
   readonly findings: readonly FuzzFinding[]
 }
 
-export interface FuzzStretch {
+export interface FuzzRange {
   readonly seed: number
   readonly target: string
   readonly fromIndex: number
@@ -42,7 +42,7 @@ export function inputOf(target: FuzzTarget, samples: readonly Buffer[], seed: nu
 /** @param onInput called before each input is parsed */
 export async function runInputs(
   target: FuzzTarget,
-  { seed, fromIndex, count }: FuzzStretch,
+  { seed, fromIndex, count }: FuzzRange,
   onInput: (inputIndex: number) => void,
 ): Promise<FuzzTally> {
   const samples = await target.samples()

@@ -5,7 +5,7 @@
  * Memory grows with values, about 25 bytes each.
  */
 import { type AnomalyCount, AnomalyLedger } from './anomaly.ts'
-import { ConsumerTrack } from './consumer-track.ts'
+import { ConsumerTracker } from './consumer-tracker.ts'
 import type { BoundsEvent, HistoryEvent, OkEvent, PollEvent, UnacknowledgedEvent } from './history-event.ts'
 import { HistoryFormatError } from './history-event.ts'
 import { PartitionLedger } from './partition-ledger.ts'
@@ -33,13 +33,13 @@ export class HistoryChecker {
   readonly #anomalies = new AnomalyLedger()
   readonly #partitions = new Map<number, PartitionLedger>()
   readonly #writers = new Map<string, WriterLedger>()
-  readonly #consumers = new Map<string, ConsumerTrack>()
+  readonly #consumers = new Map<string, ConsumerTracker>()
   readonly #transactions = new TransactionLedger()
   readonly #groupOffsets: GroupOffset[] = []
   /**
    * By client and partition: the highest known offset when the client requested the end offset, and its leader epoch.
    */
-  readonly #questions = new Map<string, { readonly offset: number; readonly leader: number }>()
+  readonly #endOffsetRequests = new Map<string, { readonly offset: number; readonly leader: number }>()
   #lastAt = Number.NEGATIVE_INFINITY
   #eventCount = 0
   #readCount = 0
@@ -89,11 +89,11 @@ export class HistoryChecker {
         )
         break
       case 'place':
-        this.#track(event.consumer, event.partition).place(event.offset)
+        this.#track(event.consumer, event.partition).seek(event.offset)
         break
       case 'ask': {
         const { highest, highestLeader } = this.#partition(event.partition)
-        this.#questions.set(`${event.asker}/${event.partition}`, { offset: highest, leader: highestLeader })
+        this.#endOffsetRequests.set(`${event.asker}/${event.partition}`, { offset: highest, leader: highestLeader })
         break
       }
       case 'bounds':
@@ -175,7 +175,7 @@ export class HistoryChecker {
         track.read(offset + index, isInternal)
         isInternal = true
         writer.read(first + index, offset + index, event.leader ?? Number.POSITIVE_INFINITY, by)
-        partition.noteRead(offset + index, event.epoch)
+        partition.recordRead(offset + index, event.epoch)
       }
       this.#readCount += count
     }
@@ -183,18 +183,18 @@ export class HistoryChecker {
 
   #bounds(event: BoundsEvent): void {
     const { partition, asker, epoch = Number.POSITIVE_INFINITY, visibleEnd, highWatermark, logStart } = event
-    const known = this.#questions.get(`${asker}/${partition}`)
+    const known = this.#endOffsetRequests.get(`${asker}/${partition}`)
     if (known === undefined)
       throw new HistoryFormatError(`client ${asker} got bounds of ${partition} without a request`)
-    const answer = `client ${asker} received the response that partition ${partition} is ${logStart}..${visibleEnd}, high watermark ${highWatermark}, by the leader of epoch ${epoch}`
+    const description = `client ${asker} received the response that partition ${partition} is ${logStart}..${visibleEnd}, high watermark ${highWatermark}, by the leader of epoch ${epoch}`
     if (visibleEnd <= known.offset) {
       this.#anomalies.add(
         epoch < known.leader ? 'stale-end' : 'read-above-end',
         () =>
-          `${answer}, and offset ${known.offset} was known from the leader of epoch ${known.leader} before the request`,
+          `${description}, and offset ${known.offset} was known from the leader of epoch ${known.leader} before the request`,
       )
     }
-    if (visibleEnd > highWatermark || logStart !== 0) this.#anomalies.add('end-order', () => answer)
+    if (visibleEnd > highWatermark || logStart !== 0) this.#anomalies.add('end-order', () => description)
   }
 
   #partition(number: number): PartitionLedger {
@@ -216,11 +216,11 @@ export class HistoryChecker {
     return writer
   }
 
-  #track(consumer: number, partition: number): ConsumerTrack {
+  #track(consumer: number, partition: number): ConsumerTracker {
     const key = `${consumer}/${partition}`
     let track = this.#consumers.get(key)
     if (track === undefined) {
-      track = new ConsumerTrack(consumer, this.#partition(partition), this.#anomalies)
+      track = new ConsumerTracker(consumer, this.#partition(partition), this.#anomalies)
       this.#consumers.set(key, track)
     }
     return track

@@ -13,12 +13,12 @@ interface Timed {
   readonly at: number
 }
 
-interface OfPartition extends Timed {
+interface PartitionEvent extends Timed {
   readonly partition: number
 }
 
 /** Values `first`, `first + 1`, ... (`count` of them) of a producer on a partition. */
-interface Values extends OfPartition {
+interface Values extends PartitionEvent {
   readonly producer: number
   readonly first: number
   readonly count: number
@@ -52,11 +52,11 @@ export interface UnacknowledgedEvent extends Values {
 /** `[offset, producer, first sequence, count]`: values at consecutive offsets. */
 export type ValueRun = readonly [offset: number, producer: number, first: number, count: number]
 
-interface OfConsumer extends OfPartition {
+interface ConsumerEvent extends PartitionEvent {
   readonly consumer: number
 }
 
-export interface PollEvent extends OfConsumer {
+export interface PollEvent extends ConsumerEvent {
   readonly kind: 'poll'
   readonly epoch: number
   /** Epoch of the leader that served it, if known. */
@@ -68,26 +68,26 @@ export interface PollEvent extends OfConsumer {
  * `strange`: a record that holds no value of any producer for this partition. `refused`: a consumer was refused an
  * offset that it had reached by reading, or by seeking to where it had been.
  */
-export interface FaultyReadEvent extends OfConsumer {
+export interface FaultyReadEvent extends ConsumerEvent {
   readonly kind: 'strange' | 'refused'
   readonly offset: number
   readonly reason: string
 }
 
 /** A consumer was assigned or sought: its next poll begins at `offset` (-1: any offset). */
-export interface PlaceEvent extends OfConsumer {
+export interface SeekEvent extends ConsumerEvent {
   readonly kind: 'place'
   readonly offset: number
 }
 
 /** A client is about to request the partition's end offset from the leader. */
-export interface AskEvent extends OfPartition {
+export interface BoundsRequestEvent extends PartitionEvent {
   readonly kind: 'ask'
   readonly asker: number
 }
 
 /** The response to the client's last end offset request for this partition. */
-export interface BoundsEvent extends OfPartition {
+export interface BoundsEvent extends PartitionEvent {
   readonly kind: 'bounds'
   readonly asker: number
   /** Epoch of the leader that responded, if known: a leader that was replaced may report an earlier end. */
@@ -98,14 +98,14 @@ export interface BoundsEvent extends OfPartition {
 }
 
 /** The end of the partition after all faults and writes have stopped. */
-export interface FinalEvent extends OfPartition {
+export interface FinalEvent extends PartitionEvent {
   readonly kind: 'final'
   readonly visibleEnd: number
   readonly highWatermark: number
 }
 
 /** A producer numbers its transactions from 0 and runs one after another. */
-interface OfTransaction extends Timed {
+interface TransactionEvent extends Timed {
   readonly producer: number
   readonly transaction: number
 }
@@ -117,7 +117,7 @@ export type OffsetRange = readonly [partition: number, first: number, end: numbe
  * The transaction has sent everything and is about to be committed: if the producer's process exits before this event,
  * no reader may ever see anything of the transaction.
  */
-export interface CommitEvent extends OfTransaction {
+export interface CommitEvent extends TransactionEvent {
   readonly kind: 'commit'
   /** The offset ranges that it has read, each up to the next offset to read. */
   readonly reads: readonly OffsetRange[]
@@ -126,7 +126,7 @@ export interface CommitEvent extends OfTransaction {
 }
 
 /** `failed` means definitely not committed. A later event of the same transaction replaces an earlier one. */
-export interface EndedEvent extends OfTransaction {
+export interface EndedEvent extends TransactionEvent {
   readonly kind: 'ended'
   readonly outcome: TransactionOutcome
   readonly error?: string
@@ -135,7 +135,7 @@ export interface EndedEvent extends OfTransaction {
 export type TransactionOutcome = 'ok' | 'failed' | 'unknown'
 
 /** The committed offset of a group after all faults and commits have stopped. */
-export interface GroupOffsetEvent extends OfPartition {
+export interface GroupOffsetEvent extends PartitionEvent {
   readonly kind: 'group-offset'
   readonly group: string
   readonly offset: number
@@ -156,8 +156,8 @@ export type HistoryEvent =
   | UnacknowledgedEvent
   | PollEvent
   | FaultyReadEvent
-  | PlaceEvent
-  | AskEvent
+  | SeekEvent
+  | BoundsRequestEvent
   | BoundsEvent
   | FinalEvent
   | CommitEvent

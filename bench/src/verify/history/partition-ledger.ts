@@ -6,12 +6,12 @@
 import type { AnomalyLedger } from './anomaly.ts'
 import { ChunkedNumbers } from './chunked-array.ts'
 
-const NOBODY = 0xffff_ffff
+const NO_PRODUCER = 0xffff_ffff
 
 export class PartitionLedger {
   readonly partition: number
   readonly #anomalies: AnomalyLedger
-  readonly #producers = new ChunkedNumbers(NOBODY)
+  readonly #producers = new ChunkedNumbers(NO_PRODUCER)
   readonly #sequences = new ChunkedNumbers(0)
   /** Leader epoch plus one; 0 = not read yet. */
   readonly #epochs = new ChunkedNumbers(0)
@@ -49,7 +49,7 @@ export class PartitionLedger {
   }
 
   holds(offset: number): boolean {
-    return this.#producers.get(offset) !== NOBODY
+    return this.#producers.get(offset) !== NO_PRODUCER
   }
 
   /** Returns null if no client has seen a value there. */
@@ -59,13 +59,13 @@ export class PartitionLedger {
   }
 
   /** The leader of epoch `leader` has reported that the offset holds this value. */
-  note(offset: number, producer: number, sequence: number, leader: number, source: string): void {
+  record(offset: number, producer: number, sequence: number, leader: number, source: string): void {
     if (offset > this.#highest) {
       this.#highest = offset
       this.#highestLeader = leader
     } else if (offset === this.#highest) this.#highestLeader = Math.min(this.#highestLeader, leader)
     const known = this.#producers.get(offset)
-    if (known === NOBODY) {
+    if (known === NO_PRODUCER) {
       this.#producers.set(offset, producer)
       this.#sequences.set(offset, sequence)
     } else if (known !== producer || this.#sequences.get(offset) !== sequence) {
@@ -79,7 +79,7 @@ export class PartitionLedger {
   }
 
   /** The offset was read in a batch of this epoch. */
-  noteRead(offset: number, epoch: number): void {
+  recordRead(offset: number, epoch: number): void {
     if (offset > this.#highestRead) this.#highestRead = offset
     const known = this.#epochs.get(offset)
     if (known === 0) this.#epochs.set(offset, epoch + 1)

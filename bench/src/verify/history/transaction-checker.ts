@@ -129,12 +129,12 @@ export class TransactionChecker {
     const steps = cycle.map((reader, index) => {
       const source = cycle[(index + 1) % cycle.length]!
       const from = this.#transactions.nameOf(source)
-      return `${this.#transactions.nameOf(reader)} read ${this.#placeOf(reader, source)} from ${from}`
+      return `${this.#transactions.nameOf(reader)} read ${this.#describeRead(reader, source)} from ${from}`
     })
     return steps.join('; ')
   }
 
-  #placeOf(reader: number, wanted: number): string {
+  #describeRead(reader: number, wanted: number): string {
     for (const read of this.#transactions.reads()) {
       if (read.transaction !== reader) continue
       for (const { offset, source } of this.#sources(read)) {

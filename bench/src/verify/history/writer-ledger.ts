@@ -235,7 +235,7 @@ export class WriterLedger {
         () => `${this.nameOf(sequence)} is at offset ${known - 1}, and by ${source} at offset ${offset}`,
       )
     }
-    this.#partition.note(offset, this.producer, sequence, leader, source)
+    this.#partition.record(offset, this.producer, sequence, leader, source)
   }
 
   /** The pending invocation that the value belongs to; null when there is none. */

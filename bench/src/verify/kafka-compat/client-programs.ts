@@ -8,8 +8,8 @@ import { createHash } from 'node:crypto'
 import { cp, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { PEERS_FOLDER } from '../../perf/competitors/peers-folder.ts'
-import { installedOnce } from './installed-once.ts'
+import { COMPETITORS_DIRECTORY } from '../../perf/competitors/install-directory.ts'
+import { installOnce } from './install-once.ts'
 import { installJars } from './kafka-jars.ts'
 import { installPython } from './python-packages.ts'
 import { outputOf } from './run-process.ts'
@@ -29,7 +29,7 @@ interface KnownClient {
 }
 
 const PROGRAMS = fileURLToPath(new URL('../../../programs/kafka', import.meta.url))
-const FOLDER = join(PEERS_FOLDER, 'kafka-clients')
+const INSTALL_DIRECTORY = join(COMPETITORS_DIRECTORY, 'kafka-clients')
 const INSTALL_MS = 900_000
 export const GO_MODULES: Readonly<Record<string, string>> = {
   'franz-go': 'github.com/twmb/franz-go@v1.22.4',
@@ -98,8 +98,8 @@ async function inPython(program: string, requirement: string) {
 async function goProgram(): Promise<string> {
   const sources = join(PROGRAMS, 'go')
   const files = (await readdir(sources)).sort().map((name) => join(sources, name))
-  const folder = join(FOLDER, `go-${await hashOf(files, JSON.stringify(GO_MODULES))}`)
-  await installedOnce(folder, async (fresh) => {
+  const directory = join(INSTALL_DIRECTORY, `go-${await hashOf(files, JSON.stringify(GO_MODULES))}`)
+  await installOnce(directory, async (fresh) => {
     await cp(sources, fresh, { recursive: true })
     const options = { cwd: fresh, timeoutMs: INSTALL_MS }
     await outputOf(['go', 'mod', 'init', 'kafka'], options)
@@ -107,14 +107,14 @@ async function goProgram(): Promise<string> {
     await outputOf(['go', 'get', '.'], options)
     await outputOf(['go', 'build', '-o', 'program', '.'], options)
   })
-  return join(folder, 'program')
+  return join(directory, 'program')
 }
 
 async function inJava(version: string) {
   const jars = await installJars(`clients-${version}`, [`org.apache.kafka:kafka-clients:${version}`])
   const source = join(PROGRAMS, 'KafkaClient.java')
-  const classes = join(FOLDER, `java-${version}-${await hashOf([source])}`)
-  await installedOnce(classes, async (fresh) => {
+  const classes = join(INSTALL_DIRECTORY, `java-${version}-${await hashOf([source])}`)
+  await installOnce(classes, async (fresh) => {
     await outputOf(['javac', '-d', fresh, '-cp', jars, source])
   })
   return {

@@ -29,20 +29,26 @@ export async function checkClients(report: Report, isChosen: (name: string) => b
   console.log(`the log has ${log.lines.length} records: ${log.lines.join(', ')}; its end is ${log.end}`)
   for (const program of programs) {
     await report.check(`${program.name} reads the log, commits its end and has no lag`, () =>
-      readsLog(program, server.brokers, log),
+      checkReadsLog(program, server.brokers, log),
     )
-    await report.check(`${program.name} reads what it wrote`, () => readsItself(program, { bootstrap: server.brokers }))
+    await report.check(`${program.name} reads what it wrote`, () =>
+      checkRoundTrip(program, { bootstrap: server.brokers }),
+    )
   }
 }
 
-async function readsLog(program: ClientProgram, brokers: string, { topic, lines, end }: ExpectedLog): Promise<void> {
+async function checkReadsLog(
+  program: ClientProgram,
+  brokers: string,
+  { topic, lines, end }: ExpectedLog,
+): Promise<void> {
   const group = groupOf(program)
   const found = await read(program, brokers, topic, group, lines.length)
   equal(found.join('\n'), lines.join('\n'), 'its records')
-  await hasNoLag({ bootstrap: brokers }, group, topic, end)
+  await assertNoLag({ bootstrap: brokers }, group, topic, end)
 }
 
-export async function readsItself(program: ClientProgram, access: ClientAccess): Promise<void> {
+export async function checkRoundTrip(program: ClientProgram, access: ClientAccess): Promise<void> {
   const { bootstrap: brokers } = access
   const topic = `${WRITTEN_PREFIX}${groupOf(program)}`
   await using client = createClient(access)
@@ -53,7 +59,7 @@ export async function readsItself(program: ClientProgram, access: ClientAccess):
   for (const [offset, line] of found.entries()) {
     if (!line.startsWith(`${offset} `) || !line.endsWith(`-${offset}`)) throw new Error(`record ${offset} is "${line}"`)
   }
-  await hasNoLag(access, `${topic}-readers`, topic, WRITTEN_COUNT)
+  await assertNoLag(access, `${topic}-readers`, topic, WRITTEN_COUNT)
 }
 
 /** Reads `count` records with the client, and returns them as `OFFSET VALUE` lines. */
@@ -69,7 +75,7 @@ async function read(
   return output.split('\n').filter((line) => line !== '')
 }
 
-async function hasNoLag(access: ClientAccess, group: string, topic: string, end: number): Promise<void> {
+async function assertNoLag(access: ClientAccess, group: string, topic: string, end: number): Promise<void> {
   await using client = createClient(access)
   const found = await retried(async () => {
     const { partitions } = await client.admin.describeGroup(group)

@@ -3,9 +3,9 @@ import { createHash } from 'node:crypto'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { PEERS_FOLDER } from '../../perf/competitors/peers-folder.ts'
+import { COMPETITORS_DIRECTORY } from '../../perf/competitors/install-directory.ts'
 import type { ClientProgram } from './client-programs.ts'
-import { installedOnce } from './installed-once.ts'
+import { installOnce } from './install-once.ts'
 import { installPython } from './python-packages.ts'
 import { outputOf } from './run-process.ts'
 
@@ -24,18 +24,18 @@ export async function pythonGrpcProgram(): Promise<ClientProgram> {
   const [program = '', connect = ''] = await sourcesOf('python', 'worker.py')
   const text = program.replace(/^def connect\(.*\n(?: .*\n)+/m, () => connect)
   const packages = await installPython(`grpcio-tools==${GRPC_VERSION}`)
-  const folder = await generated('python', text, async (fresh) => {
+  const directory = await generated('python', text, async (fresh) => {
     await writeFile(join(fresh, 'worker.py'), text)
     await compileSchema([`--python_out=${fresh}`, `--grpc_python_out=${fresh}`], { PYTHONPATH: packages })
   })
   const env = { PYTHONPATH: packages, PYTHONDONTWRITEBYTECODE: '1' }
-  return { name: `grpcio ${GRPC_VERSION}`, command: ['python3', join(folder, 'worker.py')], env }
+  return { name: `grpcio ${GRPC_VERSION}`, command: ['python3', join(directory, 'worker.py')], env }
 }
 
 export async function goGrpcProgram(): Promise<ClientProgram> {
   const blocks = await sourcesOf('go', 'main.go')
   const packages = await installPython(`grpcio-tools==${GRPC_VERSION}`)
-  const folder = await generated('go', blocks.join(), async (fresh) => {
+  const directory = await generated('go', blocks.join(), async (fresh) => {
     const options = { cwd: fresh, timeoutMs: INSTALL_MS }
     const plugins = join(fresh, 'plugins')
     await mkdir(plugins)
@@ -48,7 +48,7 @@ export async function goGrpcProgram(): Promise<ClientProgram> {
     await outputOf(['go', 'mod', 'tidy'], options)
     await outputOf(['go', 'build', '-o', 'program', '.'], options)
   })
-  return { name: `grpc-go ${GRPC_VERSION}`, command: [join(folder, 'program')] }
+  return { name: `grpc-go ${GRPC_VERSION}`, command: [join(directory, 'program')] }
 }
 
 /** The programs of one language in the page, in order. */
@@ -63,9 +63,9 @@ async function sourcesOf(language: string, fileName: string): Promise<string[]> 
 async function generated(language: string, text: string, fill: (fresh: string) => Promise<void>): Promise<string> {
   const hash = createHash('sha256').update(text)
   for (const file of SCHEMA_FILES) hash.update(await readFile(file))
-  const folder = join(PEERS_FOLDER, 'grpc-clients', `${language}-${hash.digest('hex').slice(0, 16)}`)
-  await installedOnce(folder, fill)
-  return folder
+  const directory = join(COMPETITORS_DIRECTORY, 'grpc-clients', `${language}-${hash.digest('hex').slice(0, 16)}`)
+  await installOnce(directory, fill)
+  return directory
 }
 
 async function compileSchema(outputs: readonly string[], env: Readonly<Record<string, string>>): Promise<void> {

@@ -1,8 +1,8 @@
 /** Installs Apache Kafka's jars and their dependencies from Maven. */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { PEERS_FOLDER } from '../../perf/competitors/peers-folder.ts'
-import { installedOnce } from './installed-once.ts'
+import { COMPETITORS_DIRECTORY } from '../../perf/competitors/install-directory.ts'
+import { installOnce } from './install-once.ts'
 import { outputOf } from './run-process.ts'
 
 export const KAFKA_VERSION = '4.4.0'
@@ -14,8 +14,8 @@ const LOGGING = ['org.apache.logging.log4j:log4j-slf4j-impl:2.25.1', 'org.apache
 
 /** Installs the artifacts (`GROUP:NAME:VERSION`) and returns the class path. */
 export async function installJars(name: string, artifacts: readonly string[]): Promise<string> {
-  const folder = join(PEERS_FOLDER, 'kafka-jars', name)
-  await installedOnce(folder, async (fresh) => {
+  const directory = join(COMPETITORS_DIRECTORY, 'kafka-jars', name)
+  await installOnce(directory, async (fresh) => {
     const dependencies = [...artifacts, ...LOGGING].map((artifact) => {
       const [group, id, version] = artifact.split(':')
       return `<dependency><groupId>${group}</groupId><artifactId>${id}</artifactId><version>${version}</version></dependency>`
@@ -30,7 +30,7 @@ export async function installJars(name: string, artifacts: readonly string[]): P
     const copy = ['dependency:copy-dependencies', '-DincludeScope=runtime', '-DoutputDirectory=libs']
     await outputOf(['mvn', '-q', '-B', '-f', join(fresh, 'pom.xml'), ...copy], { timeoutMs: INSTALL_MS })
   })
-  return join(folder, 'libs', '*')
+  return join(directory, 'libs', '*')
 }
 
 /** The broker and the tools of the reference version. */

@@ -12,10 +12,10 @@ import { checkEngines } from './engines/index.ts'
 import { recordMessages } from './record-messages.ts'
 import { Report } from './report.ts'
 import { compareRequests } from './requests/compare.ts'
-import { compareLogins } from './rights/compare-logins.ts'
-import { compareRights } from './rights/compare-rights.ts'
-import { compareRules } from './rights/compare-rules.ts'
-import { USERS } from './rights/rights-broker.ts'
+import { USERS } from './rights/acl-broker.ts'
+import { compareAcls } from './rights/compare-acls.ts'
+import { compareAuthentication } from './rights/compare-authentication.ts'
+import { comparePermissions } from './rights/compare-permissions.ts'
 import { checkSecured } from './secured/index.ts'
 import { checkSessions } from './secured/sessions.ts'
 import { startReference, startSecuredStratalog, startStratalog } from './servers.ts'
@@ -44,9 +44,9 @@ const PARTS: Readonly<Record<string, Part>> = {
     await using reference = await startReference({ users: USERS })
     await using stratalog = await startSecuredStratalog(USERS)
     const addresses = [reference.brokers, stratalog.bootstrap] as const
-    await compareLogins(addresses, report, isChosen)
-    await compareRights(addresses, report, isChosen)
-    await compareRules(addresses, report, isChosen)
+    await compareAuthentication(addresses, report, isChosen)
+    await comparePermissions(addresses, report, isChosen)
+    await compareAcls(addresses, report, isChosen)
   },
   engines: checkEngines,
 }

@@ -1,7 +1,7 @@
 /** Installs Python packages, each in its own directory. */
 import { join } from 'node:path'
-import { PEERS_FOLDER } from '../../perf/competitors/peers-folder.ts'
-import { installedOnce } from './installed-once.ts'
+import { COMPETITORS_DIRECTORY } from '../../perf/competitors/install-directory.ts'
+import { installOnce } from './install-once.ts'
 import { outputOf } from './run-process.ts'
 
 const INSTALL_MS = 900_000
@@ -11,10 +11,10 @@ const INSTALL_MS = 900_000
  */
 export async function installPython(requirement: string): Promise<string> {
   const version = (await outputOf(['python3', '-c', 'import sys; print(sys.implementation.cache_tag)'])).trim()
-  const folder = join(PEERS_FOLDER, 'kafka-clients', `${requirement}-${version}`)
-  await installedOnce(folder, async (fresh) => {
+  const directory = join(COMPETITORS_DIRECTORY, 'kafka-clients', `${requirement}-${version}`)
+  await installOnce(directory, async (fresh) => {
     const options = ['--quiet', '--disable-pip-version-check', '--target', fresh]
     await outputOf(['python3', '-m', 'pip', 'install', ...options, requirement], { timeoutMs: INSTALL_MS })
   })
-  return folder
+  return directory
 }

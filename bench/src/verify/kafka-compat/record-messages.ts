@@ -17,7 +17,7 @@ import { ToolProcess } from './tool-process.ts'
 import { TOOL_FILES, TOOL_STEPS } from './tool-steps.ts'
 
 const OUTPUT = fileURLToPath(new URL('../../../../proto/kafka/testdata/messages.txt', import.meta.url))
-const HEAD = `# What Kafka clients send and what Apache Kafka ${KAFKA_VERSION} answers, as npm run kafka -- record has seen it.
+const FILE_HEADER = `# What Kafka clients send and what Apache Kafka ${KAFKA_VERSION} answers, as npm run kafka -- record has seen it.
 # KIND SENDER API VERSION FRAME: without its size, as base64. One for each sender and version; of responses one for each version.
 `
 /** Longer frames add no coverage. */
@@ -36,10 +36,10 @@ export async function recordMessages(report: Report): Promise<void> {
   await using proxy = await RecordingProxy.start(port, reference.port)
   const lines = new Map<string, string>()
   const keep = async (sender: string) => {
-    for (const message of proxy.messages) note(lines, sender, message)
+    for (const message of proxy.messages) keepLongest(lines, sender, message)
     proxy.messages = []
     const sorted = [...lines.entries()].sort(([a], [b]) => (a < b ? -1 : 1))
-    await writeFile(OUTPUT, HEAD + sorted.map(([head, frame]) => `${head} ${frame}\n`).join(''))
+    await writeFile(OUTPUT, FILE_HEADER + sorted.map(([head, frame]) => `${head} ${frame}\n`).join(''))
   }
   for (const name of clientNames()) {
     const topic = `recorded-${name.replace(/\W+/g, '-')}`
@@ -62,7 +62,11 @@ async function makeTopic(address: string, topic: string): Promise<void> {
 }
 
 /** Keeps the longest frame up to FRAME_BYTES_MAX for each sender, API and version. */
-function note(lines: Map<string, string>, sender: string, { kind, apiKey, version, frame }: RecordedMessage): void {
+function keepLongest(
+  lines: Map<string, string>,
+  sender: string,
+  { kind, apiKey, version, frame }: RecordedMessage,
+): void {
   const api = apiNames.get(apiKey)
   if (api === undefined) throw new Error(`unknown API key ${apiKey}`)
   const head = `${kind} ${kind === 'request' ? sender : `kafka-${KAFKA_VERSION}`} ${api} ${version}`
@@ -73,12 +77,13 @@ function note(lines: Map<string, string>, sender: string, { kind, apiKey, versio
 
 /** Runs all tool steps, and calls `onEnd` after each. */
 async function runTools(brokers: string, onEnd: () => Promise<void>): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-tools-'))
-  for (const [name, content] of Object.entries(TOOL_FILES)) await writeFile(join(folder, name), JSON.stringify(content))
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-tools-'))
+  for (const [name, content] of Object.entries(TOOL_FILES))
+    await writeFile(join(directory, name), JSON.stringify(content))
   await using tools = await ToolProcess.start()
   for (const { mainClass, args, input = '' } of TOOL_STEPS) {
-    await tools.run(mainClass, args(brokers, folder), input)
+    await tools.run(mainClass, args(brokers, directory), input)
     await onEnd()
   }
-  await rm(folder, { recursive: true, force: true })
+  await rm(directory, { recursive: true, force: true })
 }

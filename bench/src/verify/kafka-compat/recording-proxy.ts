@@ -38,14 +38,14 @@ export class RecordingProxy implements AsyncDisposable {
 
   #join(client: Socket, broker: Socket): void {
     /** Requests in flight. Produce with acks 0 gets no response, but no client here sends it. */
-    const asked: { readonly apiKey: number; readonly version: number }[] = []
+    const inFlight: { readonly apiKey: number; readonly version: number }[] = []
     const onRequest = (frame: Buffer) => {
       const { apiKey, apiVersion: version } = readRequestHeader(new KafkaReader(frame))
-      asked.push({ apiKey, version })
+      inFlight.push({ apiKey, version })
       this.messages.push({ kind: 'request', apiKey, version, frame })
     }
     const onResponse = (frame: Buffer) => {
-      const request = asked.shift()
+      const request = inFlight.shift()
       if (request !== undefined) this.messages.push({ kind: 'response', ...request, frame })
     }
     for (const [from, to, onFrame] of [

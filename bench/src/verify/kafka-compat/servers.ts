@@ -40,11 +40,14 @@ export interface ReferenceOptions {
 /** Starts one Apache Kafka node with its defaults, except those that need more nodes or delay the first consumer. */
 export async function startReference({ advertisedPort, users }: ReferenceOptions = {}): Promise<ReferenceServer> {
   const jars = await installKafka()
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-kafka-'))
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-kafka-'))
   const [port = 0, controllerPort = 0] = await freePorts(2)
-  const properties = join(folder, 'server.properties')
+  const properties = join(directory, 'server.properties')
   const ports = { port, controllerPort, advertisedPort: advertisedPort ?? port }
-  const settings = { ...propertiesOf(join(folder, 'data'), ports), ...(users === undefined ? {} : loginsOf(users)) }
+  const settings = {
+    ...propertiesOf(join(directory, 'data'), ports),
+    ...(users === undefined ? {} : saslSettingsOf(users)),
+  }
   await writeFile(properties, renderProperties(settings))
   const java = ['java', ...JVM_FLAGS, '-cp', jars]
   await outputOf([
@@ -57,11 +60,11 @@ export async function startReference({ advertisedPort, users }: ReferenceOptions
     '-c',
     properties,
   ])
-  const log = await open(join(folder, 'log'), 'w')
+  const log = await open(join(directory, 'log'), 'w')
   const broker = spawn('java', [...java.slice(1), 'kafka.Kafka', properties], { stdio: ['ignore', log.fd, log.fd] })
   const end = () => broker.kill('SIGKILL')
   process.once('exit', end)
-  await untilAnswers(broker, `127.0.0.1:${port}`)
+  await waitUntilReady(broker, `127.0.0.1:${port}`)
   return {
     port,
     brokers: `127.0.0.1:${ports.advertisedPort}`,
@@ -69,18 +72,18 @@ export async function startReference({ advertisedPort, users }: ReferenceOptions
       process.off('exit', end)
       if (broker.exitCode === null && end()) await once(broker, 'exit')
       await log.close()
-      await rm(folder, { recursive: true, force: true })
+      await rm(directory, { recursive: true, force: true })
     },
   }
 }
 
 /** Waits until the broker responds. Throws if it exits or {@link START_MS} pass. */
-async function untilAnswers(broker: ChildProcess, address: string): Promise<void> {
+async function waitUntilReady(broker: ChildProcess, address: string): Promise<void> {
   const deadlineMs = performance.now() + START_MS
   for (;;) {
     try {
       using connection = await RawConnection.open(address)
-      await connection.ask(ApiVersions, 0, {})
+      await connection.call(ApiVersions, 0, {})
       return
     } catch (error) {
       if (broker.exitCode !== null || performance.now() > deadlineMs) {
@@ -98,7 +101,7 @@ interface Ports {
 }
 
 function propertiesOf(
-  dataFolder: string,
+  dataDirectory: string,
   { port, controllerPort, advertisedPort }: Ports,
 ): Record<string, string | number> {
   return {
@@ -109,7 +112,7 @@ function propertiesOf(
     'advertised.listeners': `PLAINTEXT://127.0.0.1:${advertisedPort}`,
     'controller.listener.names': 'CONTROLLER',
     'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT',
-    'log.dirs': dataFolder,
+    'log.dirs': dataDirectory,
     'offsets.topic.replication.factor': 1,
     'offsets.topic.num.partitions': 1,
     'transaction.state.log.replication.factor': 1,
@@ -127,7 +130,7 @@ function propertiesOf(
 /**
  * PLAIN without TLS. The broker authenticates as the first user, and connects to the controller without authentication.
  */
-function loginsOf(users: Readonly<Record<string, string>>): Record<string, string> {
+function saslSettingsOf(users: Readonly<Record<string, string>>): Record<string, string> {
   const [[admin, password] = ['', '']] = Object.entries(users)
   const known = Object.entries(users).map(([name, secret]) => `user_${name}="${secret}"`)
   const module = 'org.apache.kafka.common.security.plain.PlainLoginModule'
@@ -146,10 +149,10 @@ export interface StratalogServer extends KafkaServer {
 
 /** Broker processes of this checkout. */
 export async function startStratalog(brokerCount: number): Promise<StratalogServer> {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-kafka-'))
-  await mkdir(folder, { recursive: true })
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-kafka-'))
+  await mkdir(directory, { recursive: true })
   const settings = { 'log.level': 'info', 'shutdown.grace.ms': '2000', 'log.cleaner.backoff.ms': '200' }
-  const cluster = await DevCluster.start({ brokerCount, dataDir: folder, basePort: 0, settings })
+  const cluster = await DevCluster.start({ brokerCount, dataDir: directory, basePort: 0, settings })
   const end = () => {
     for (const broker of cluster.brokers) void broker.kill()
   }
@@ -160,7 +163,7 @@ export async function startStratalog(brokerCount: number): Promise<StratalogServ
     [Symbol.asyncDispose]: async () => {
       process.off('exit', end)
       await cluster.stop()
-      await rm(folder, { recursive: true, force: true })
+      await rm(directory, { recursive: true, force: true })
     },
   }
 }
@@ -168,16 +171,16 @@ export async function startStratalog(brokerCount: number): Promise<StratalogServ
 /** Starts one in-process broker that enforces ACLs. `users` is as in {@link ReferenceOptions}. */
 export async function startSecuredStratalog(users: Readonly<Record<string, string>>): Promise<TestBroker> {
   const [[admin, password] = ['', ''], ...others] = Object.entries(users)
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-password-'))
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-password-'))
   try {
-    const file = join(folder, 'password')
+    const file = join(directory, 'password')
     await writeFile(file, password, { mode: 0o600 })
-    const logins = { auth: 'required', 'super.users': `User:${admin}`, 'super.password.file': file }
-    const broker = await startTestBroker({ settings: { ...logins, rights: 'on' } })
+    const authSettings = { auth: 'required', 'super.users': `User:${admin}`, 'super.password.file': file }
+    const broker = await startTestBroker({ settings: { ...authSettings, rights: 'on' } })
     await using client = createClient({ bootstrap: broker.bootstrap, auth: { user: admin, password } })
     for (const [user, secret] of others) await client.admin.security.setPassword(user, secret)
     return broker
   } finally {
-    await rm(folder, { recursive: true })
+    await rm(directory, { recursive: true })
   }
 }

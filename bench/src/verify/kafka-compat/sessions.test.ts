@@ -21,15 +21,15 @@ const WAIT_MS = 60_000
 const NO_LEADER_YET = /no leader for this topic-partition/
 
 const issuer = new TokenIssuer()
-const folder = await mkdtemp(join(tmpdir(), 'stratalog-keys-'))
-const keyFile = join(folder, 'keys.json')
+const directory = await mkdtemp(join(tmpdir(), 'stratalog-keys-'))
+const keyFile = join(directory, 'keys.json')
 await writeFile(keyFile, issuer.keys)
 const broker = await startTestBroker({ settings: { auth: 'required', ...issuer.settings(keyFile) } })
 const admin = createClient({ bootstrap: broker.bootstrap, auth: { token: issuer.tokenFor('admin', 600_000) } })
 after(async () => {
   await admin.close()
   await broker.close()
-  await rm(folder, { recursive: true })
+  await rm(directory, { recursive: true })
 })
 
 /** Counts the tokens of one client. */

@@ -52,8 +52,8 @@ async function runCompatibilityTest(brokers: string): Promise<void> {
 }
 
 async function runFranzTest(brokers: string, name: string): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-franz-'))
-  const options = { cwd: folder, timeoutMs: TIMEOUT_MS }
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-franz-'))
+  const options = { cwd: directory, timeoutMs: TIMEOUT_MS }
   try {
     await outputOf(['go', 'mod', 'init', 'suite'], options)
     await outputOf(
@@ -64,6 +64,6 @@ async function runFranzTest(brokers: string, name: string): Promise<void> {
     const test = ['go', 'test', '-count=1', '-run', name, 'github.com/twmb/franz-go/pkg/kgo']
     await outputOf(test, { ...options, env })
   } finally {
-    await rm(folder, { recursive: true, force: true })
+    await rm(directory, { recursive: true, force: true })
   }
 }

@@ -21,20 +21,20 @@ export interface ToolOutcome {
 export class ToolProcess implements AsyncDisposable {
   readonly #java: ChildProcess
   readonly #lines: Interface
-  readonly #folder: string
+  readonly #directory: string
 
-  private constructor(java: ChildProcess, folder: string) {
+  private constructor(java: ChildProcess, directory: string) {
     this.#java = java
-    this.#folder = folder
+    this.#directory = directory
     this.#lines = createInterface({ input: java.stdout! })
   }
 
   static async start(): Promise<ToolProcess> {
     const jars = await installKafka()
-    const folder = await mkdtemp(join(tmpdir(), 'stratalog-tool-process-'))
-    await outputOf(['javac', '-d', folder, '-cp', jars, PROGRAM])
-    const args = [...JVM_FLAGS, '-cp', `${folder}:${jars}`, 'KafkaTools']
-    return new ToolProcess(spawn('java', args, { stdio: ['pipe', 'pipe', 'inherit'] }), folder)
+    const directory = await mkdtemp(join(tmpdir(), 'stratalog-tool-process-'))
+    await outputOf(['javac', '-d', directory, '-cp', jars, PROGRAM])
+    const args = [...JVM_FLAGS, '-cp', `${directory}:${jars}`, 'KafkaTools']
+    return new ToolProcess(spawn('java', args, { stdio: ['pipe', 'pipe', 'inherit'] }), directory)
   }
 
   /** Runs a tool. Calls must not overlap. */
@@ -49,7 +49,7 @@ export class ToolProcess implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     const isRunning = this.#java.exitCode === null && this.#java.signalCode === null
     if (isRunning && this.#java.kill('SIGKILL')) await once(this.#java, 'exit')
-    await rm(this.#folder, { recursive: true, force: true })
+    await rm(this.#directory, { recursive: true, force: true })
   }
 
   /** Returns the next result line, which begins with `@`. Other lines are library logs. */
@@ -62,7 +62,7 @@ export class ToolProcess implements AsyncDisposable {
 }
 
 /** Runs a tool in a process of its own. */
-export async function runAlone(mainClass: string, args: readonly string[], input: string): Promise<ToolOutcome> {
+export async function runInOwnProcess(mainClass: string, args: readonly string[], input: string): Promise<ToolOutcome> {
   const command = ['java', ...JVM_FLAGS, '-cp', await installKafka(), mainClass, ...args]
   const { status, stdout, stderr } = await runProcess(command, { input })
   return { status: String(status ?? 'late'), stdout, stderr }

@@ -4,15 +4,15 @@ export interface ToolStep {
   /** The script's name and what it does. */
   readonly name: string
   readonly mainClass: string
-  /** @param folder the directory that contains {@link TOOL_FILES} */
-  readonly args: (brokers: string, folder: string) => readonly string[]
+  /** @param directory the directory that contains {@link TOOL_FILES} */
+  readonly args: (brokers: string, directory: string) => readonly string[]
   readonly input?: string
   /** Numbers and ids that differ between runs, in addition to {@link MASKS}. */
   readonly masks?: readonly (readonly [RegExp, string])[]
   /** Sorts the output lines before comparing, for lists in arbitrary order. */
   readonly isSorted?: boolean
   /** The tool prints its last lines at process exit, so it needs its own process. */
-  readonly isAlone?: boolean
+  readonly needsOwnProcess?: boolean
   /** Why Stratalog prints something else. */
   readonly difference?: string
 }
@@ -181,7 +181,7 @@ export const TOOL_STEPS: readonly ToolStep[] = [
     'kafka-verifiable-producer',
     'VerifiableProducer',
     (brokers) => [...['--bootstrap-server', brokers, '--topic', 'verified', '--max-messages', '5', '--acks', '-1']],
-    { masks: MEASURED, isSorted: true, isAlone: true },
+    { masks: MEASURED, isSorted: true, needsOwnProcess: true },
   ),
   tool('kafka-verifiable-consumer', 'VerifiableConsumer', (brokers) => [
     ...[
@@ -216,8 +216,8 @@ export const TOOL_STEPS: readonly ToolStep[] = [
     difference: 'the setting is also listed under its own name',
   }),
   brokerConfigs('remove', ['--alter', '--delete-config', 'log.retention.ms']),
-  tool('kafka-delete-records', 'DeleteRecordsCommand', (brokers, folder) => [
-    ...['--bootstrap-server', brokers, '--offset-json-file', `${folder}/records.json`],
+  tool('kafka-delete-records', 'DeleteRecordsCommand', (brokers, directory) => [
+    ...['--bootstrap-server', brokers, '--offset-json-file', `${directory}/records.json`],
   ]),
   tool(
     'kafka-log-dirs',
@@ -227,14 +227,14 @@ export const TOOL_STEPS: readonly ToolStep[] = [
       masks: LOG_DIRS,
     },
   ),
-  tool('kafka-leader-election', 'LeaderElectionCommand', (brokers, folder) => [
+  tool('kafka-leader-election', 'LeaderElectionCommand', (brokers, directory) => [
     ...[
       '--bootstrap-server',
       brokers,
       '--election-type',
       'preferred',
       '--path-to-json-file',
-      `${folder}/elections.json`,
+      `${directory}/elections.json`,
     ],
   ]),
   acls('allow a producer', ['--add', '--allow-principal', 'User:alice', '--producer', '--topic', TOPIC]),

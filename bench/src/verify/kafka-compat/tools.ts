@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Report } from './report.ts'
 import { startReference, startStratalog } from './servers.ts'
-import { runAlone, ToolProcess } from './tool-process.ts'
+import { runInOwnProcess, ToolProcess } from './tool-process.ts'
 import { MASKS, TOOL_FILES, TOOL_STEPS, type ToolStep } from './tool-steps.ts'
 
 /** Limit on the compared part of a tool's stdout, and of its stderr, which has its warnings and logs. */
@@ -13,8 +13,9 @@ const OUTPUT_CHARACTERS_MAX = 2000
 const NO_TOOL = /ClassNotFoundException/
 
 export async function compareTools(report: Report, isChosen: (name: string) => boolean): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-tools-'))
-  for (const [name, content] of Object.entries(TOOL_FILES)) await writeFile(join(folder, name), JSON.stringify(content))
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-tools-'))
+  for (const [name, content] of Object.entries(TOOL_FILES))
+    await writeFile(join(directory, name), JSON.stringify(content))
   try {
     await using reference = await startReference()
     await using stratalog = await startStratalog(3)
@@ -23,8 +24,8 @@ export async function compareTools(report: Report, isChosen: (name: string) => b
     for (const step of TOOL_STEPS) {
       if (!isChosen(step.name)) continue
       const [expected, found] = await Promise.all([
-        printedBy(step, first, reference.brokers, folder),
-        printedBy(step, second, stratalog.brokers, folder),
+        printedBy(step, first, reference.brokers, directory),
+        printedBy(step, second, stratalog.brokers, directory),
       ])
       if (NO_TOOL.test(expected)) report.failed(step.name, `Kafka has no such tool:\n${expected}`)
       else if (expected === found) report.passed(step.name)
@@ -32,14 +33,14 @@ export async function compareTools(report: Report, isChosen: (name: string) => b
       else report.failed(step.name, `Kafka:\n${expected}\nStratalog:\n${found}`)
     }
   } finally {
-    await rm(folder, { recursive: true, force: true })
+    await rm(directory, { recursive: true, force: true })
   }
 }
 
-async function printedBy(step: ToolStep, tools: ToolProcess, brokers: string, folder: string): Promise<string> {
+async function printedBy(step: ToolStep, tools: ToolProcess, brokers: string, directory: string): Promise<string> {
   const { mainClass, args, input = '', masks = [], isSorted = false } = step
-  const run = step.isAlone === true ? runAlone : tools.run.bind(tools)
-  const { status, stdout, stderr } = await run(mainClass, args(brokers, folder), input)
+  const run = step.needsOwnProcess === true ? runInOwnProcess : tools.run.bind(tools)
+  const { status, stdout, stderr } = await run(mainClass, args(brokers, directory), input)
   const text = [...masks, ...MASKS].reduce((all, [pattern, mask]) => all.replace(pattern, mask), stdout).trim()
   const lines = text.split('\n').map((line) => line.trim())
   const failure = status === '0' ? '' : `\nstatus ${status}: ${stderr.trim().slice(-OUTPUT_CHARACTERS_MAX)}`

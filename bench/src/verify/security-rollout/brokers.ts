@@ -25,7 +25,7 @@ export async function startProcesses(dataDir: string): Promise<Brokers> {
   }
 }
 
-export async function startHere(dataDir: string): Promise<Brokers> {
+export async function startInProcess(dataDir: string): Promise<Brokers> {
   const plan = await planDevCluster({ brokerCount: 3, basePort: 0, host: '127.0.0.1' })
   const started = plan.map(async ({ brokerId, settings }) => {
     const own = { 'broker.id': brokerId, ...settings }

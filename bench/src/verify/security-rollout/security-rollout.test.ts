@@ -14,7 +14,7 @@ import type { Client } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { IS_DEEP } from '@stratalog/test-support'
 import { outputOf } from '../kafka-compat/run-process.ts'
-import { type Brokers, startHere, startProcesses } from './brokers.ts'
+import { type Brokers, startInProcess, startProcesses } from './brokers.ts'
 import {
   type Access,
   openClient,
@@ -31,13 +31,13 @@ const COMMAND = [process.execPath, join(ROOT, 'deploy/bin/stratalog.mjs')]
 const [TOPIC, GROUP] = ['orders', 'billing']
 const DEADLINE_MS = 180_000
 
-const folder = await mkdtemp(join(tmpdir(), 'stratalog-change-over-'))
-const files = join(folder, 'security')
+const directory = await mkdtemp(join(tmpdir(), 'stratalog-change-over-'))
+const files = join(directory, 'security')
 const profile = join(files, 'admin/client.env')
 let hasPassed = false
 test.after(async () => {
-  if (hasPassed || !IS_DEEP) await rm(folder, { recursive: true })
-  else console.error(`the brokers' logs are in ${folder}/data`)
+  if (hasPassed || !IS_DEEP) await rm(directory, { recursive: true })
+  else console.error(`the brokers' logs are in ${directory}/data`)
 })
 
 function stratalog(args: readonly string[], input = ''): Promise<string> {
@@ -133,7 +133,7 @@ async function addUser({ admin }: Client, { bootstrap, secured }: Access): Promi
 }
 
 test('an open cluster is secured by rolling restarts, and no client fails or misses a record', async () => {
-  await using brokers = await (IS_DEEP ? startProcesses : startHere)(join(folder, 'data'))
+  await using brokers = await (IS_DEEP ? startProcesses : startInProcess)(join(directory, 'data'))
   const open: Access = { bootstrap: [...brokers.addresses.values()].join(',') }
   await using stranger = openClient(open)
   await healthy(stranger)

@@ -39,7 +39,7 @@ function parse(args: string[]) {
   return { values, rest: args.filter((_, index) => !own.includes(index)) }
 }
 
-function whole(name: keyof typeof OPTIONS, value: unknown, min: number): number {
+function integerOption(name: keyof typeof OPTIONS, value: unknown, min: number): number {
   const number = /^\d+$/.test(String(value)) ? Number(value) : Number.NaN
   if (Number.isSafeInteger(number) && number >= min) return number
   console.error(`--${name} must be an integer of at least ${min}`)
@@ -53,12 +53,12 @@ const loaded = (base: BrokerSimulator): BrokerSimulator => {
   const sized =
     partitions === undefined
       ? simulator
-      : withPartitions(simulator, whole('partitions', partitions, OWN_PARTITIONS_MAX))
+      : withPartitions(simulator, integerOption('partitions', partitions, OWN_PARTITIONS_MAX))
   return transactions ? withTransactions(sized) : sized
 }
 if (powerLosses === undefined) await runSimCommand(loaded(everyFault ? everyFaultSimulator : brokerSimulator), rest)
 else {
-  const count = whole('power-losses', powerLosses, 1)
+  const count = integerOption('power-losses', powerLosses, 1)
   const isEnough = ({ faults }: { readonly faults: ReadonlyMap<string, number> }): boolean =>
     (faults.get('power-loss-all') ?? 0) >= count
   await runSimCommand({ ...loaded(powerLossSimulator), isEnough }, ['--minutes', 'Infinity', ...rest])

@@ -32,8 +32,8 @@ export async function runSeeds({ seeds, faults }: SimTask): Promise<SimOutcome> 
   const reports: Omit<BrokerSimReport, 'violation'>[] = []
   for (const seed of seeds) {
     const report = await simulator.run(seed, null)
-    const { violation, ...figures } = report
-    reports.push(figures)
+    const { violation, ...statistics } = report
+    reports.push(statistics)
     if (violation !== null) return { reports, violation: await explainViolation(simulator, report) }
   }
   return { reports, violation: null }

@@ -118,7 +118,8 @@ export async function runChecked(
   const trace: SimTrace | null =
     log === null
       ? null
-      : (timeMs, who, text) => log(`${(timeMs / 1000).toFixed(3).padStart(8)}s ${who === null ? '' : `${who} `}${text}`)
+      : (timeMs, source, text) =>
+          log(`${(timeMs / 1000).toFixed(3).padStart(8)}s ${source === null ? '' : `${source} `}${text}`)
   const report = await simulateBroker(options, { trace, history: (event) => checker.add(event) })
   if (report.violation !== null) return report
   const { valid, anomalies } = checker.finish()

@@ -7,7 +7,7 @@
 import { NO_NODE, type NodeId, type Term } from './ids.ts'
 import { isVoter } from './membership.ts'
 import type { VoteRequestMessage, VoteResponseMessage } from './messages.ts'
-import { hush } from './quiescence.ts'
+import { requestQuiesce } from './quiescence.ts'
 import type { Raft } from './raft.ts'
 import { broadcastAppend, broadcastHeartbeat } from './replication.ts'
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate } from './roles.ts'
@@ -116,7 +116,7 @@ export function handleVoteRequest<D>(raft: Raft<D>, message: VoteRequestMessage)
   const mayVote = raft.vote === message.from || free || (preVote && message.term > raft.term)
   // Learners vote too: one may have been promoted without knowing it yet, and be needed for a majority.
   const granted = mayVote && raft.log.isUpToDate(message.lastEnd, message.lastTerm)
-  if (mayVote && !granted && isLeaderLost(raft)) standNext(raft)
+  if (mayVote && !granted && isLeaderLost(raft)) campaignNext(raft)
   if (raft.tracing) traceVote(raft, message, granted ? 'vote-cast' : 'vote-rejected')
   const type = preVote ? 'pre-vote-response' : 'vote-response'
   // A grant carries the requested term, which in a pre-vote is not this node's. A rejection carries this node's term.
@@ -133,7 +133,7 @@ export function isLeaderLost<D>(raft: Raft<D>): boolean {
 }
 
 /** Campaigns without waiting for voters earlier in the order of succession, because one of them has an outdated log. */
-function standNext<D>(raft: Raft<D>): void {
+function campaignNext<D>(raft: Raft<D>): void {
   raft.electionTimeout = Math.min(raft.electionTimeout, raft.electionElapsed + 1 + raft.priorityTicks())
 }
 
@@ -186,11 +186,11 @@ export function handleVoteResponse<D>(raft: Raft<D>, message: VoteResponseMessag
     } else {
       becomeLeader(raft)
       // A leader that has no entry of its own to send announces its leadership with `quiesce` or a heartbeat.
-      if (!raft.readyAtOnce) broadcastAppend(raft)
-      else if (!hush(raft, raft.tracker.members)) broadcastHeartbeat(raft)
+      if (!raft.readyWithoutEntry) broadcastAppend(raft)
+      else if (!requestQuiesce(raft, raft.tracker.members)) broadcastHeartbeat(raft)
     }
   } else if (raft.role === 'candidate' && !message.granted) {
-    standInOrderIfSplit(raft)
+    campaignInOrderIfSplit(raft)
   }
 }
 
@@ -198,7 +198,7 @@ export function handleVoteResponse<D>(raft: Raft<D>, message: VoteResponseMessag
  * Handles a split vote. If only lost voters have not responded, the next election follows the order of succession
  * instead of a random timeout.
  */
-function standInOrderIfSplit<D>(raft: Raft<D>): void {
+function campaignInOrderIfSplit<D>(raft: Raft<D>): void {
   const { tracker, confState, id } = raft
   const silent = tracker.ids.filter((other) => other !== id && isVoter(confState, other) && !tracker.votes.has(other))
   if (silent.length === 0 || !silent.every((other) => tracker.isLost(other)) || !raft.promotable()) return

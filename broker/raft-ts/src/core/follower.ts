@@ -7,7 +7,7 @@ import { startElection } from './election.ts'
 import { NO_NODE, type Position } from './ids.ts'
 import type { AppendMessage, HeartbeatMessage, Message, QuiesceMessage, SnapshotMessage } from './messages.ts'
 import type { Raft } from './raft.ts'
-import { askForTarget, hasTarget, noteTarget } from './recovery.ts'
+import { hasTarget, noteTarget, requestTarget } from './recovery.ts'
 import { acceptAppend } from './replication.ts'
 import { ACCEPTED, type StepResult } from './results.ts'
 import type { Snapshot } from './storage.ts'
@@ -77,19 +77,19 @@ export function handleAppend<D>(raft: Raft<D>, message: AppendMessage<D>): StepR
   const conflict = log.findConflict(entries)
   if (conflict.index < entries.length) {
     const first = entries[conflict.index]!
-    const damage = appendDefect(raft, first.base, conflict.ownTerm >= 0)
-    if (damage !== null) return { kind: 'refused', reason: 'impossible', detail: damage }
+    const defect = appendDefect(raft, first.base, conflict.ownTerm >= 0)
+    if (defect !== null) return { kind: 'refused', reason: 'impossible', detail: defect }
     if (raft.tracing && conflict.ownTerm >= 0) traceConflict(raft, first.end, conflict.ownTerm, first.term)
     log.append(conflict.index === 0 ? entries : entries.slice(conflict.index))
   }
   const end = entries.length === 0 ? prev : entries[entries.length - 1]!.end
-  commitAsTold(raft, Math.min(message.commit, end))
+  commitToBoundary(raft, Math.min(message.commit, end))
   acceptAppend(raft, message.from, end)
   return ACCEPTED
 }
 
 /** Commits up to `position`, rounded down to an entry boundary because entries are applied whole. */
-function commitAsTold<D>({ log }: Raft<D>, position: Position): void {
+function commitToBoundary<D>({ log }: Raft<D>, position: Position): void {
   if (position <= log.committed) return
   const inside = position < log.lastEnd() && log.insideEntry(position)
   log.commitTo(inside ? log.boundaryAtOrBelow(position) : position)
@@ -132,20 +132,20 @@ function rejectAppend<D>(raft: Raft<D>, message: AppendMessage<D>, ownTerm: numb
 export function handleHeartbeat<D>(raft: Raft<D>, message: HeartbeatMessage): StepResult {
   if (raft.recovery !== null && (!hasTarget(raft) || message.commit > raft.log.lastEnd())) {
     // The leader still assumes that this node has entries that it may have lost.
-    answerHeartbeat(raft, message.from, message.readRound)
-    askForTarget(raft, message.from)
+    sendHeartbeatResponse(raft, message.from, message.readRound)
+    requestTarget(raft, message.from)
     return ACCEPTED
   }
   if (message.commit > raft.log.lastEnd()) {
     const detail = `asked to commit ${message.commit}, but this log ends at ${raft.log.lastEnd()}: was it lost?`
     return { kind: 'refused', reason: 'impossible', detail }
   }
-  commitAsTold(raft, message.commit)
-  answerHeartbeat(raft, message.from, message.readRound)
+  commitToBoundary(raft, message.commit)
+  sendHeartbeatResponse(raft, message.from, message.readRound)
   return ACCEPTED
 }
 
-function answerHeartbeat<D>(raft: Raft<D>, to: number, readRound: number): void {
+function sendHeartbeatResponse<D>(raft: Raft<D>, to: number, readRound: number): void {
   raft.send({ type: 'heartbeat-response', group: raft.group, from: raft.id, to, term: raft.term, readRound })
 }
 
@@ -163,7 +163,7 @@ export function handleQuiesce<D>(raft: Raft<D>, message: QuiesceMessage): void {
   // Nothing would wake this node again if its leader is lost.
   const isLost = raft.tracker.isLost(message.from)
   if (!same || !log.unstable.empty || isLost || raft.recovery !== null || raft.options.quiesceAfterTicks === 0) {
-    answerHeartbeat(raft, message.from, 0)
+    sendHeartbeatResponse(raft, message.from, 0)
     return
   }
   if (message.answer === true) acceptAppend(raft, message.from, message.end)

@@ -6,17 +6,17 @@ import { NO_NODE, type NodeId, type Position } from './ids.ts'
 import type { AppendAcceptedMessage, AppendRejectedMessage, HeartbeatResponseMessage, Message } from './messages.ts'
 import type { Progress } from './progress.ts'
 import { takeForwarded } from './proposals.ts'
-import { hushAnswered } from './quiescence.ts'
+import { handleQuiesceAck } from './quiescence.ts'
 import type { Raft } from './raft.ts'
 import { addRead, releaseReads, startWaitingReads } from './read-index.ts'
 import {
-  askAgain,
   broadcastAppend,
+  fillWindow,
   handOver,
   maybeCommit,
+  repeatProbe,
   sendAppend,
   sendTimeoutNow,
-  sendWhatFits,
 } from './replication.ts'
 import { ACCEPTED, type StepResult, type TransferResult } from './results.ts'
 import { appendLeaderEntry, becomeFollower } from './roles.ts'
@@ -33,7 +33,7 @@ export function stepLeader<D>(raft: Raft<D>, message: Message<D>): StepResult {
       if (peer !== undefined) handleHeartbeatResponse(raft, peer, message)
       return ACCEPTED
     case 'stale-term':
-      if (peer !== undefined) heard(raft, peer)
+      if (peer !== undefined) markActive(raft, peer)
       return ACCEPTED
     case 'forward-proposal':
       takeForwarded(raft, message)
@@ -58,7 +58,7 @@ export function stepLeader<D>(raft: Raft<D>, message: Message<D>): StepResult {
   }
 }
 
-function heard<D>(raft: Raft<D>, peer: Progress): void {
+function markActive<D>(raft: Raft<D>, peer: Progress): void {
   peer.recentActive = true
   peer.heardAt = raft.ticks
   raft.tracker.setLost(peer.id, false)
@@ -75,8 +75,8 @@ function handleAccepted<D>(raft: Raft<D>, peer: Progress, message: AppendAccepte
     const detail = `${message.from} accepted up to ${message.end}, within an entry`
     return { kind: 'refused', reason: 'impossible', detail }
   }
-  heard(raft, peer)
-  hushAnswered(raft, peer)
+  markActive(raft, peer)
+  handleQuiesceAck(raft, peer)
   // A duplicate acknowledgement also ends probing; otherwise a briefly unreachable peer would stay in the probe state.
   const repeated =
     peer.match === end && (peer.state === 'probe' || (peer.state === 'snapshot' && end >= peer.pendingSnapshot))
@@ -100,7 +100,7 @@ function handleAccepted<D>(raft: Raft<D>, peer: Progress, message: AppendAccepte
     if (raft.committedInOwnTerm()) startWaitingReads(raft)
     broadcastAppend(raft)
   } else if (peer.id !== raft.id && peer.canBumpCommit(log.committed)) {
-    tellCommit(raft, peer)
+    sendCommit(raft, peer)
   }
   if (peer.id !== raft.id) sendMore(raft, peer)
   if (peer.id === raft.transferTarget && peer.match === log.lastEnd()) sendTimeoutNow(raft, peer.id)
@@ -118,19 +118,19 @@ function acceptedEnd<D>(raft: Raft<D>, peer: Progress, end: Position): Position 
   return Math.max(sent, log.boundaryAtOrBelow(end))
 }
 
-function tellCommit<D>(raft: Raft<D>, peer: Progress): void {
+function sendCommit<D>(raft: Raft<D>, peer: Progress): void {
   if (raft.options.batchAppends) raft.sendsPending = true
   else sendAppend(raft, peer, true)
 }
 
 function sendMore<D>(raft: Raft<D>, peer: Progress): void {
   if (raft.options.batchAppends) raft.sendsPending = true
-  else sendWhatFits(raft, peer)
+  else fillWindow(raft, peer)
 }
 
 function handleRejected<D>(raft: Raft<D>, peer: Progress, message: AppendRejectedMessage): void {
   const log = raft.log
-  heard(raft, peer)
+  markActive(raft, peer)
   const { prev, hint, hintTerm } = message
   if (raft.tracing) raft.trace({ kind: 'rejection-received', from: message.from, prev, hint, hintTerm })
   if (message.unconfigured) {
@@ -176,18 +176,18 @@ function floorBoundary<D>(raft: Raft<D>, position: Position): Position {
 }
 
 function handleHeartbeatResponse<D>(raft: Raft<D>, peer: Progress, message: HeartbeatResponseMessage): void {
-  heard(raft, peer)
-  let isProbeOnItsWay = peer.state === 'probe' && peer.flowPaused && !peer.mayRepeatProbe()
+  markActive(raft, peer)
+  let isProbeInFlight = peer.state === 'probe' && peer.flowPaused && !peer.mayRepeatProbe()
   peer.flowPaused = false
   if (raft.ticks - peer.handOverAt >= raft.options.electionTicks) {
     // A snapshot without data is one small message whose loss is not reported, so it times out here.
     peer.pendingSnapshot = 0
     peer.becomeProbe()
     // The probe was lost or is still in transit on a slow link. Repeat it without entries.
-    isProbeOnItsWay = true
+    isProbeInFlight = true
   }
   // The append also resumes replication to a peer that was unreachable or whose in-flight messages were lost.
-  if (isProbeOnItsWay) askAgain(raft, peer)
+  if (isProbeInFlight) repeatProbe(raft, peer)
   else if (peer.match < raft.log.lastEnd() || peer.state === 'probe') sendAppend(raft, peer, true)
   if (message.readRound > peer.readRound && message.readRound <= raft.readRound) {
     peer.readRound = message.readRound

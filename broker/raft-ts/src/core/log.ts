@@ -39,7 +39,7 @@ export class RaftLog<D> {
   /** Committed entries are being loaded from storage: `ready()` returns none until `loaded`. */
   #loading = false
   /** End of the stored log once all writes in flight are done. A new write below it must truncate first. */
-  #handedEnd: Position
+  #submittedEnd: Position
   readonly #applyingBytesMax: number
   #applyingBytes = 0
   #applyingSizes: { end: Position; bytes: number }[] = []
@@ -54,7 +54,7 @@ export class RaftLog<D> {
     this.applying = start
     this.applied = start
     this.confPosition = initial.confPosition ?? start
-    this.#handedEnd = end
+    this.#submittedEnd = end
     this.#applyingBytesMax = applyingBytesMax
     if (initial.configEntries !== undefined) this.#noteConfigEntries(initial.configEntries)
     else this.#findConfigEntries(Math.max(start, this.confPosition), end)
@@ -273,14 +273,14 @@ export class RaftLog<D> {
     const entries = this.unstable.takeEntries()
     if (entries.length === 0) return { entries, truncateTo: null }
     const base = entries[0]!.base
-    const truncateTo = base < this.#handedEnd ? base : null
-    this.#handedEnd = entries[entries.length - 1]!.end
+    const truncateTo = base < this.#submittedEnd ? base : null
+    this.#submittedEnd = entries[entries.length - 1]!.end
     return { entries, truncateTo }
   }
 
   takeSnapshot(): Snapshot | null {
     const snapshot = this.unstable.takeSnapshot()
-    if (snapshot !== null) this.#handedEnd = snapshot.position
+    if (snapshot !== null) this.#submittedEnd = snapshot.position
     return snapshot
   }
 

@@ -86,12 +86,12 @@ export interface QuiesceMessage extends Envelope {
  * The sender's commit position. Votes carry it for nodes that cannot be elected because they do not know that a
  * membership change in their log is committed.
  */
-interface CommitNews {
+interface CommitInfo {
   readonly commit: Position
   readonly commitTerm: Term
 }
 
-export interface VoteRequestMessage extends Envelope, CommitNews {
+export interface VoteRequestMessage extends Envelope, CommitInfo {
   readonly type: 'vote-request' | 'pre-vote-request'
   readonly lastEnd: Position
   readonly lastTerm: Term
@@ -100,7 +100,7 @@ export interface VoteRequestMessage extends Envelope, CommitNews {
 }
 
 /** Voter to candidate; also from a candidate to itself once its own vote is durable. */
-export interface VoteResponseMessage extends Envelope, CommitNews {
+export interface VoteResponseMessage extends Envelope, CommitInfo {
   readonly type: 'vote-response' | 'pre-vote-response'
   readonly granted: boolean
   /** With `granted` false: granted by a recovering node. Counts only if every voter has granted; see recovery.ts. */

@@ -205,44 +205,59 @@ function shared(settings: Settings): Settings {
 }
 
 function checkNode(o: ResolvedOptions<unknown>): void {
-  demand(isNodeId(o.id), 'id', 'an integer >= 0', o.id)
-  demand(typeof o.group === 'string' || typeof o.group === 'number', 'group', 'a string or number', o.group)
-  demand(typeof o.storage === 'object' && o.storage !== null, 'storage', 'a RaftStorage', o.storage)
-  demand(isCount(o.priority, 0, PRIORITY_MAX), 'priority', `0..${PRIORITY_MAX}`, o.priority)
-  demand(o.applied === null || isPosition(o.applied), 'applied', 'a position', o.applied)
+  checkOption(isNodeId(o.id), 'id', 'an integer >= 0', o.id)
+  checkOption(typeof o.group === 'string' || typeof o.group === 'number', 'group', 'a string or number', o.group)
+  checkOption(typeof o.storage === 'object' && o.storage !== null, 'storage', 'a RaftStorage', o.storage)
+  checkOption(isCount(o.priority, 0, PRIORITY_MAX), 'priority', `0..${PRIORITY_MAX}`, o.priority)
+  checkOption(o.applied === null || isPosition(o.applied), 'applied', 'a position', o.applied)
 }
 
 function checkTimes(o: Settings): void {
-  demand(typeof o.random === 'function', 'random', 'a function', o.random)
-  demand(isCount(o.electionTicks, 2, 1e6), 'electionTicks', '2..1000000', o.electionTicks)
-  demand(isCount(o.heartbeatTicks, 1, o.electionTicks - 1), 'heartbeatTicks', '1..electionTicks-1', o.heartbeatTicks)
-  demand(isCount(o.contactTicks, 0, o.electionTicks - 1), 'contactTicks', '0..electionTicks-1', o.contactTicks)
-  demand(isCount(o.quiesceAfterTicks, 0, 1e9), 'quiesceAfterTicks', '0..1e9', o.quiesceAfterTicks)
-  demand(isCount(o.recoveryTicks, 1, 1e9), 'recoveryTicks', '1..1e9', o.recoveryTicks)
-  demand(
+  checkOption(typeof o.random === 'function', 'random', 'a function', o.random)
+  checkOption(isCount(o.electionTicks, 2, 1e6), 'electionTicks', '2..1000000', o.electionTicks)
+  checkOption(
+    isCount(o.heartbeatTicks, 1, o.electionTicks - 1),
+    'heartbeatTicks',
+    '1..electionTicks-1',
+    o.heartbeatTicks,
+  )
+  checkOption(isCount(o.contactTicks, 0, o.electionTicks - 1), 'contactTicks', '0..electionTicks-1', o.contactTicks)
+  checkOption(isCount(o.quiesceAfterTicks, 0, 1e9), 'quiesceAfterTicks', '0..1e9', o.quiesceAfterTicks)
+  checkOption(isCount(o.recoveryTicks, 1, 1e9), 'recoveryTicks', '1..1e9', o.recoveryTicks)
+  checkOption(
     o.readOnly === 'quorum' || o.quiesceAfterTicks === 0,
     'quiesceAfterTicks',
     '0 with lease reads',
     o.quiesceAfterTicks,
   )
-  demand(o.commitNews === 'at-once' || o.batchAppends, 'commitNews', "'at-once' when batchAppends is off", o.commitNews)
-  demand(o.readOnly === 'quorum' || o.checkQuorum, 'readOnly', "'quorum' when checkQuorum is off", o.readOnly)
+  checkOption(
+    o.commitNews === 'at-once' || o.batchAppends,
+    'commitNews',
+    "'at-once' when batchAppends is off",
+    o.commitNews,
+  )
+  checkOption(o.readOnly === 'quorum' || o.checkQuorum, 'readOnly', "'quorum' when checkQuorum is off", o.readOnly)
 }
 
 function checkLimits(o: Settings): void {
-  demand(o.maxBytesPerMessage >= 0, 'maxBytesPerMessage', '>= 0', o.maxBytesPerMessage)
-  demand(isCount(o.maxInflightMessages, 1, 2 ** 31), 'maxInflightMessages', '>= 1', o.maxInflightMessages)
-  demand(o.maxInflightBytes >= o.maxBytesPerMessage, 'maxInflightBytes', '>= maxBytesPerMessage', o.maxInflightBytes)
-  demand(o.maxUncommittedBytes > 0, 'maxUncommittedBytes', '> 0', o.maxUncommittedBytes)
-  demand(o.maxProposalBytes > 0, 'maxProposalBytes', '> 0', o.maxProposalBytes)
-  demand(o.maxApplyingBytes > 0, 'maxApplyingBytes', '> 0', o.maxApplyingBytes)
-  demand(isCount(o.maxPendingReads, 1, 2 ** 31), 'maxPendingReads', '>= 1', o.maxPendingReads)
+  checkOption(o.maxBytesPerMessage >= 0, 'maxBytesPerMessage', '>= 0', o.maxBytesPerMessage)
+  checkOption(isCount(o.maxInflightMessages, 1, 2 ** 31), 'maxInflightMessages', '>= 1', o.maxInflightMessages)
+  checkOption(
+    o.maxInflightBytes >= o.maxBytesPerMessage,
+    'maxInflightBytes',
+    '>= maxBytesPerMessage',
+    o.maxInflightBytes,
+  )
+  checkOption(o.maxUncommittedBytes > 0, 'maxUncommittedBytes', '> 0', o.maxUncommittedBytes)
+  checkOption(o.maxProposalBytes > 0, 'maxProposalBytes', '> 0', o.maxProposalBytes)
+  checkOption(o.maxApplyingBytes > 0, 'maxApplyingBytes', '> 0', o.maxApplyingBytes)
+  checkOption(isCount(o.maxPendingReads, 1, 2 ** 31), 'maxPendingReads', '>= 1', o.maxPendingReads)
 }
 
 function isCount(value: number, min: number, max: number): boolean {
   return Number.isInteger(value) && value >= min && value <= max
 }
 
-function demand(ok: boolean, option: string, allowed: string, value: unknown): void {
+function checkOption(ok: boolean, option: string, allowed: string, value: unknown): void {
   if (!ok) throw new RaftOptionsError(option, allowed, value)
 }

@@ -48,7 +48,7 @@ export class Progress {
   /** The entries to send next are being loaded from storage. */
   awaitsStorage = false
   /** The replica was sent `quiesce` and has not responded. */
-  hushed = false
+  awaitsQuiesceAck = false
   /** The recovery round for which the replica awaits a response; 0 if there is none. */
   recoveryRound = 0
   #restartedAt = -1
@@ -79,9 +79,9 @@ export class Progress {
     this.awaitsStorage = false
     this.heldOff = false
     this.wantsCommits = false
-    this.hushed = false
+    this.awaitsQuiesceAck = false
     this.recoveryRound = 0
-    this.#probesAnew()
+    this.#resetProbeBackoff()
   }
 
   /**
@@ -92,8 +92,8 @@ export class Progress {
   restart(rejected: Position, hint: Position, recoveryRound: number, tick: number): boolean {
     // The snapshot in flight replaces the replica's whole log. The replica then repeats its request.
     if (this.state === 'snapshot') return false
-    const isAnswer = this.state === 'probe' && this.match === 0 && this.next === rejected
-    if (!isAnswer && this.#restartedAt === tick) return false
+    const isProbeResponse = this.state === 'probe' && this.match === 0 && this.next === rejected
+    if (!isProbeResponse && this.#restartedAt === tick) return false
     this.#restartedAt = tick
     this.match = 0
     this.#enter('probe')
@@ -101,7 +101,7 @@ export class Progress {
     this.sentCommit = Math.min(this.sentCommit, hint)
     this.awaitsStorage = false
     this.recoveryRound = recoveryRound
-    this.#probesAnew()
+    this.#resetProbeBackoff()
     return true
   }
 
@@ -162,7 +162,7 @@ export class Progress {
     return true
   }
 
-  #probesAnew(): void {
+  #resetProbeBackoff(): void {
     this.#probePause = 1
     this.#probeWait = 1
   }
@@ -187,7 +187,7 @@ export class Progress {
     this.match = end
     if (end > this.next) this.next = end
     this.flowPaused = false
-    this.#probesAnew()
+    this.#resetProbeBackoff()
     return true
   }
 
@@ -209,7 +209,7 @@ export class Progress {
     this.next = Math.max(hint, this.match)
     this.sentCommit = Math.min(this.sentCommit, this.next)
     this.flowPaused = false
-    this.#probesAnew()
+    this.#resetProbeBackoff()
     return true
   }
 

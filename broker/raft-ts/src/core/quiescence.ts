@@ -17,9 +17,9 @@ import type { Raft } from './raft.ts'
 import { successionTicks } from './succession.ts'
 
 /** Ticks that a leader has to contact a follower that has become reachable again. */
-const LEADER_NEWS_TICKS = 2
+const LEADER_CONTACT_TICKS = 2
 /** Ticks that a leader waits for responses to `quiesce` before it starts heartbeats: busy hosts can take that long. */
-const HUSH_TICKS = 5
+const QUIESCE_WAIT_TICKS = 5
 
 /** Leader, at each heartbeat interval. Returns whether the group became quiescent. */
 export function maybeQuiesce<D>(raft: Raft<D>): boolean {
@@ -57,39 +57,39 @@ function sendQuiesce<D>(raft: Raft<D>, to: NodeId, answer?: true): void {
  * follower.
  * @returns false if quiescence is disabled.
  */
-export function hush<D>(raft: Raft<D>, followers: readonly Progress[]): boolean {
+export function requestQuiesce<D>(raft: Raft<D>, followers: readonly Progress[]): boolean {
   if (raft.options.quiesceAfterTicks === 0) return false
   for (const peer of followers) {
     if (peer.id === raft.id || raft.tracker.isLost(peer.id)) continue
-    peer.hushed = true
+    peer.awaitsQuiesceAck = true
     peer.sentCommit = raft.log.committed
     sendQuiesce(raft, peer.id, true)
-    raft.hushTicks = 1
+    raft.quiesceWaitTicks = 1
     raft.quiescent = false
   }
-  if (raft.hushTicks === 0) becomeQuiescent(raft)
+  if (raft.quiesceWaitTicks === 0) becomeQuiescent(raft)
   return true
 }
 
 /** Whether a message only confirms that a follower is quiescent too. */
-export function isHushAnswer<D>(raft: Raft<D>, message: Message<D>): boolean {
-  if (message.type !== 'append-accepted' || raft.hushTicks === 0 || message.term !== raft.term) return false
-  return raft.tracker.get(message.from)?.hushed === true && message.end === raft.log.lastEnd()
+export function isQuiesceAck<D>(raft: Raft<D>, message: Message<D>): boolean {
+  if (message.type !== 'append-accepted' || raft.quiesceWaitTicks === 0 || message.term !== raft.term) return false
+  return raft.tracker.get(message.from)?.awaitsQuiesceAck === true && message.end === raft.log.lastEnd()
 }
 
 /** Records a follower's acknowledgement of `quiesce`. The leader becomes quiescent after the last one. */
-export function hushAnswered<D>(raft: Raft<D>, peer: Progress): void {
-  if (!peer.hushed) return
-  peer.hushed = false
-  if (raft.hushTicks === 0 || raft.tracker.members.some(({ hushed }) => hushed)) return
-  raft.hushTicks = 0
+export function handleQuiesceAck<D>(raft: Raft<D>, peer: Progress): void {
+  if (!peer.awaitsQuiesceAck) return
+  peer.awaitsQuiesceAck = false
+  if (raft.quiesceWaitTicks === 0 || raft.tracker.members.some(({ awaitsQuiesceAck }) => awaitsQuiesceAck)) return
+  raft.quiesceWaitTicks = 0
   becomeQuiescent(raft)
 }
 
 /** Leader, at each tick. @returns whether it is still waiting for `quiesce` acknowledgements and must skip the tick. */
-export function tickHush<D>(raft: Raft<D>): boolean {
-  if (raft.hushTicks === 0) return false
-  if (raft.hushTicks++ < HUSH_TICKS) return true
+export function tickQuiesceWait<D>(raft: Raft<D>): boolean {
+  if (raft.quiesceWaitTicks === 0) return false
+  if (raft.quiesceWaitTicks++ < QUIESCE_WAIT_TICKS) return true
   // A follower runs an older release that does not acknowledge `quiesce`, or a message was lost.
   raft.wake()
   return false
@@ -107,7 +107,7 @@ function idle<D>(raft: Raft<D>): boolean {
     // The peer's commit position is not checked, because `quiesce` implies that the whole log is committed.
     if (peer.match !== end || peer.state !== 'replicate') return false
   }
-  return raft.tracker.quorumInSight()
+  return raft.tracker.quorumReachable()
 }
 
 /** Handles a node that the caller reports as unreachable. The timers resume if the group depends on that node. */
@@ -117,7 +117,7 @@ export function peerLost<D>(raft: Raft<D>, id: NodeId): void {
     // Messages in flight are probably lost.
     const peer = raft.tracker.get(id)
     if (peer?.state === 'replicate') peer.becomeProbe()
-    if (!raft.tracker.quorumInSight()) raft.wake()
+    if (!raft.tracker.quorumReachable()) raft.wake()
     return
   }
   if (raft.leaderId !== id) return
@@ -134,10 +134,11 @@ export function peerLost<D>(raft: Raft<D>, id: NodeId): void {
 export function peerFound<D>(raft: Raft<D>, id: NodeId): void {
   if (!raft.tracker.has(id)) return
   raft.tracker.setLost(id, false)
-  const peer = raft.role === 'leader' && (raft.quiescent || raft.hushTicks > 0) ? raft.tracker.get(id) : undefined
-  if (peer !== undefined) hush(raft, [peer])
+  const peer =
+    raft.role === 'leader' && (raft.quiescent || raft.quiesceWaitTicks > 0) ? raft.tracker.get(id) : undefined
+  if (peer !== undefined) requestQuiesce(raft, [peer])
   else if (raft.role === 'leader' || raft.leaderId === id || raft.leaderId === NO_NODE) raft.wake()
-  if (raft.role === 'follower' && raft.leaderId === NO_NODE) standSoon(raft)
+  if (raft.role === 'follower' && raft.leaderId === NO_NODE) campaignSoon(raft)
 }
 
 /**
@@ -145,9 +146,9 @@ export function peerFound<D>(raft: Raft<D>, id: NodeId): void {
  * reachable, instead of after a random timeout. An existing leader has a few ticks to announce itself, and pre-votes do
  * not disrupt it.
  */
-function standSoon<D>(raft: Raft<D>): void {
-  if (!raft.promotable() || !raft.tracker.quorumInSight()) return
+function campaignSoon<D>(raft: Raft<D>): void {
+  if (!raft.promotable() || !raft.tracker.quorumReachable()) return
   const waitTicks =
-    LEADER_NEWS_TICKS + successionTicks(raft.group, raft.confState, NO_NODE, raft.id) + raft.priorityTicks()
+    LEADER_CONTACT_TICKS + successionTicks(raft.group, raft.confState, NO_NODE, raft.id) + raft.priorityTicks()
   raft.electionTimeout = Math.min(raft.electionTimeout, raft.electionElapsed + waitTicks)
 }

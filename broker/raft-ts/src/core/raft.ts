@@ -78,7 +78,7 @@ export class Raft<D> {
   /** Leader: end of the log at its election. Later entries are of its own term. */
   termStart: Position = 0
   /** Leader: elected over an empty log without an entry of its own, so it may serve immediately. */
-  readyAtOnce = false
+  readyWithoutEntry = false
   /** Leader: target of a running transfer. */
   transferTarget: NodeId = NO_NODE
   /**
@@ -109,7 +109,7 @@ export class Raft<D> {
   /** No timers run: the group is idle and every log is equal. */
   quiescent = false
   /** Leader: ticks spent waiting for responses to `quiesce`; 0 if none is outstanding. */
-  hushTicks = 0
+  quiesceWaitTicks = 0
   /** Tick count at the last proposal, read or change of role. */
   activeAt = 0
   /** Tick count when this node was last woken. A peer that has not been heard from since then may be down. */
@@ -150,7 +150,7 @@ export class Raft<D> {
 
   /** Whether a leader may serve: an entry of its own term is committed, or the log was empty. */
   committedInOwnTerm(): boolean {
-    return this.readyAtOnce || this.log.committed > this.termStart
+    return this.readyWithoutEntry || this.log.committed > this.termStart
   }
 
   /** The fields common to all messages to `to`. */
@@ -175,8 +175,8 @@ export class Raft<D> {
 
   /** Resumes the timers. A leader sends a heartbeat at its next tick. */
   wake(): void {
-    const isWaiting = this.hushTicks > 0
-    this.hushTicks = 0
+    const isWaiting = this.quiesceWaitTicks > 0
+    this.quiesceWaitTicks = 0
     if (!this.quiescent && !isWaiting) return
     this.wokenAt = this.ticks
     this.wokenEnd = this.log.lastEnd()

@@ -34,7 +34,7 @@ export function addRead<D>(raft: Raft<D>, context: ReadContext, from: NodeId): R
   }
   const position = raft.log.committed
   if (raft.options.readOnly === 'lease' || raft.tracker.singleVoter()) {
-    answer(raft, { context, from, position, round: 0 })
+    completeRead(raft, { context, from, position, round: 0 })
     return { kind: 'pending' }
   }
   const fresh = !raft.readRoundOpen
@@ -54,7 +54,7 @@ export function releaseReads<D>(raft: Raft<D>): void {
   let count = 0
   for (const read of raft.pendingReads) {
     if (read.round === 0 || read.round > confirmed) break
-    answer(raft, read)
+    completeRead(raft, read)
     count++
   }
   if (count > 0) raft.pendingReads.splice(0, count)
@@ -68,7 +68,7 @@ export function startWaitingReads<D>(raft: Raft<D>): void {
   for (const read of waiting) addRead(raft, read.context, read.from)
 }
 
-function answer<D>(raft: Raft<D>, read: PendingRead): void {
+function completeRead<D>(raft: Raft<D>, read: PendingRead): void {
   const { context, from, position } = read
   if (from === raft.id) {
     raft.readStates.push({ context, position })

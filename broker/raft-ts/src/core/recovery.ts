@@ -36,10 +36,10 @@ export function hasTarget<D>({ recovery, term }: Raft<D>): boolean {
 }
 
 /** Records the recovery target if a leader's append carries one. */
-export function noteTarget<D>(raft: Raft<D>, { recovery: answer, term }: AppendMessage<D>): void {
+export function noteTarget<D>(raft: Raft<D>, { recovery: response, term }: AppendMessage<D>): void {
   const { recovery } = raft
-  if (recovery === null || answer === undefined || answer.round !== recovery.round) return
-  recovery.target = { term, end: answer.end }
+  if (recovery === null || response === undefined || response.round !== recovery.round) return
+  recovery.target = { term, end: response.end }
   recovery.ticks = 0
 }
 
@@ -73,7 +73,7 @@ export function tickRecovery<D>(raft: Raft<D>): void {
 }
 
 /** Follower, on a heartbeat: requests the recovery target from the leader. */
-export function askForTarget<D>(raft: Raft<D>, to: NodeId): void {
+export function requestTarget<D>(raft: Raft<D>, to: NodeId): void {
   const { recovery, log } = raft
   if (recovery === null) return
   const hint = log.lastEnd()

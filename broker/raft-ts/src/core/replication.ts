@@ -49,13 +49,13 @@ export function flushAppends<D>(raft: Raft<D>): void {
   for (let i = 0; i < members.length; i++) {
     const peer = members[i]!
     if (peer.id === raft.id) continue
-    if (sendAppend(raft, peer, false)) sendWhatFits(raft, peer)
-    else if (deservesCommitNews(raft, peer)) sendAppend(raft, peer, true)
+    if (sendAppend(raft, peer, false)) fillWindow(raft, peer)
+    else if (needsCommitUpdate(raft, peer)) sendAppend(raft, peer, true)
   }
 }
 
 /** Whether to send a peer the commit position in an empty append. A committed membership change is always sent. */
-function deservesCommitNews<D>(raft: Raft<D>, peer: Progress): boolean {
+function needsCommitUpdate<D>(raft: Raft<D>, peer: Progress): boolean {
   const { committed, confChangedAt, configEntries } = raft.log
   if (!peer.canBumpCommit(committed)) return false
   if (raft.options.commitNews === 'at-once' || peer.wantsCommits) return true
@@ -72,7 +72,7 @@ export function sendAppend<D>(raft: Raft<D>, peer: Progress, evenIfEmpty: boolea
 }
 
 /** Repeats a probe without its entries, which may still be in transit. */
-export function askAgain<D>(raft: Raft<D>, peer: Progress): void {
+export function repeatProbe<D>(raft: Raft<D>, peer: Progress): void {
   sendAppendOf(raft, peer, true, false)
   peer.flowPaused = true
 }
@@ -210,12 +210,12 @@ export function storageReady<D>(raft: Raft<D>): void {
     if (!peer.awaitsStorage) continue
     peer.awaitsStorage = false
     if (peer.state === 'probe') peer.flowPaused = false
-    sendWhatFits(raft, peer)
+    fillWindow(raft, peer)
   }
 }
 
 /** Fills a peer's window. */
-export function sendWhatFits<D>(raft: Raft<D>, peer: Progress): void {
+export function fillWindow<D>(raft: Raft<D>, peer: Progress): void {
   if (peer.id === raft.id) return
   while (sendAppend(raft, peer, false)) {
     // Each iteration sends one message; it ends when the window is full or nothing is left.

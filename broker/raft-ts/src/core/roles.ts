@@ -24,16 +24,16 @@ function reset<D>(raft: Raft<D>, term: Term): void {
   raft.resetElectionTimeout()
   raft.transferTarget = NO_NODE
   raft.tracker.clearVotes()
-  raft.tracker.rest()
+  raft.tracker.stopLeading()
   raft.pendingConfEnd = 0
   raft.uncommittedBytes = 0
   raft.uncommittedSpans = []
-  raft.readyAtOnce = false
+  raft.readyWithoutEntry = false
   raft.pendingReads = []
   raft.readRoundOpen = false
   raft.sendsPending = false
   raft.quiescent = false
-  raft.hushTicks = 0
+  raft.quiesceWaitTicks = 0
   raft.activeAt = raft.ticks
 }
 
@@ -71,7 +71,7 @@ export function becomeCandidate<D>(raft: Raft<D>): void {
 export function becomeLeader<D>(raft: Raft<D>): void {
   invariant(raft.role === 'candidate', () => `a ${raft.role} cannot become leader`)
   reset(raft, raft.term)
-  raft.tracker.lead(raft.log.lastEnd())
+  raft.tracker.startLeading(raft.log.lastEnd())
   raft.role = 'leader'
   raft.leaderId = raft.id
   endRecovery(raft, 'elected')
@@ -86,7 +86,7 @@ export function becomeLeader<D>(raft: Raft<D>): void {
   raft.termStart = end
   // The uncommitted part may contain a membership change: the next one has to wait for it.
   raft.pendingConfEnd = end
-  if (raft.options.leaderEntry === 'unless-empty' && end === 0) raft.readyAtOnce = true
+  if (raft.options.leaderEntry === 'unless-empty' && end === 0) raft.readyWithoutEntry = true
   else appendLeaderEntry(raft)
   if (raft.tracing) raft.trace({ kind: 'became-leader' })
 }

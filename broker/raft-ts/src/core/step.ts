@@ -11,20 +11,20 @@ import { isFromLeader, stepFollower } from './follower.ts'
 import { NO_NODE } from './ids.ts'
 import { stepLeader } from './leader.ts'
 import type { Message, VoteRequestMessage, VoteResponseMessage } from './messages.ts'
-import { isHushAnswer } from './quiescence.ts'
+import { isQuiesceAck } from './quiescence.ts'
 import type { Raft } from './raft.ts'
 import { ACCEPTED, type StepResult } from './results.ts'
 import { becomeFollower } from './roles.ts'
 
 /** @param message validated, or sent by this node itself. */
 export function step<D>(raft: Raft<D>, message: Message<D>): StepResult {
-  if (message.type !== 'quiesce' && !isLateVote(raft, message) && !isHushAnswer(raft, message)) raft.wake()
+  if (message.type !== 'quiesce' && !isLateVote(raft, message) && !isQuiesceAck(raft, message)) raft.wake()
   if (isVote(message)) learnCommit(raft, message)
-  if (!isRequestOfFollower(message)) {
+  if (!isForwardedRequest(message)) {
     if (message.term > raft.term) {
-      if (!meetHigherTerm(raft, message)) return ACCEPTED
+      if (!handleHigherTerm(raft, message)) return ACCEPTED
     } else if (message.term < raft.term) {
-      meetLowerTerm(raft, message)
+      handleLowerTerm(raft, message)
       return ACCEPTED
     }
   }
@@ -56,7 +56,7 @@ function stepCandidate<D>(raft: Raft<D>, message: Message<D>): StepResult {
 }
 
 /** Forwarded application requests are valid in any term. */
-function isRequestOfFollower<D>(message: Message<D>): boolean {
+function isForwardedRequest<D>(message: Message<D>): boolean {
   return message.type === 'forward-proposal' || message.type === 'read-request' || message.type === 'transfer-request'
 }
 
@@ -74,14 +74,14 @@ function isVote<D>(message: Message<D>): message is VoteRequestMessage | VoteRes
 
 /** Votes that arrive after the election are no reason to wake the group. */
 function isLateVote<D>({ role, term }: Raft<D>, message: Message<D>): boolean {
-  const isAnswer = message.type === 'vote-response' || message.type === 'pre-vote-response'
-  return isAnswer && role === 'leader' && message.term <= term
+  const isResponse = message.type === 'vote-response' || message.type === 'pre-vote-response'
+  return isResponse && role === 'leader' && message.term <= term
 }
 
 /**
  * Adopts the message's term, unless it is the prospective term of a pre-vote. Returns whether to handle the message.
  */
-function meetHigherTerm<D>(raft: Raft<D>, message: Message<D>): boolean {
+function handleHigherTerm<D>(raft: Raft<D>, message: Message<D>): boolean {
   if (message.type === 'vote-request' || message.type === 'pre-vote-request') {
     if (!message.transfer && leaderIsProtected(raft)) {
       // There is a live leader: a node that lost contact with it gets neither its vote nor a new term.
@@ -106,7 +106,7 @@ function meetHigherTerm<D>(raft: Raft<D>, message: Message<D>): boolean {
   return true
 }
 
-function meetLowerTerm<D>(raft: Raft<D>, message: Message<D>): void {
+function handleLowerTerm<D>(raft: Raft<D>, message: Message<D>): void {
   const { group } = raft
   const { checkQuorum, preVote } = raft.options
   const { type } = message

@@ -24,12 +24,14 @@ export function successionTicks(
   lost: NodeId,
   id: NodeId,
 ): number {
-  const heirs = [...new Set([...voters, ...votersOutgoing])].filter((voter) => voter !== lost).sort((a, b) => a - b)
-  const place = heirs.indexOf(id)
-  invariant(place >= 0, () => `node ${id} is not a voter, or is the lost one`)
+  const successors = [...new Set([...voters, ...votersOutgoing])]
+    .filter((voter) => voter !== lost)
+    .sort((a, b) => a - b)
+  const rank = successors.indexOf(id)
+  invariant(rank >= 0, () => `node ${id} is not a voter, or is the lost one`)
   // `| 0` keeps the result a small integer. V8 represents the remainder of a large number as a float, and storing one
   // in a timer field would change the layout of all nodes and deoptimize their code.
-  const turn = ((place + hashOf(String(group))) % heirs.length) | 0
+  const turn = ((rank + hashOf(String(group))) % successors.length) | 0
   return 1 + STEP_TICKS * turn
 }
 

@@ -2,7 +2,7 @@
 import { isLeaderLost, startElection } from './election.ts'
 import { NO_NODE } from './ids.ts'
 import { checkQuorum } from './leader.ts'
-import { maybeQuiesce, tickHush } from './quiescence.ts'
+import { maybeQuiesce, tickQuiesceWait } from './quiescence.ts'
 import type { Raft } from './raft.ts'
 import { tickRecovery } from './recovery.ts'
 import { broadcastHeartbeat } from './replication.ts'
@@ -31,18 +31,18 @@ function tickElection<D>(raft: Raft<D>): void {
     raft.electionElapsed = Math.max(againAt, raft.options.electionTicks)
     return
   }
-  stand(raft)
+  campaignOnTimeout(raft)
 }
 
 /** Starts an election that the host had deferred. @returns whether it starts: a leader may be known by now. */
 export function standAfterWait<D>(raft: Raft<D>): boolean {
   if (raft.quiescent || raft.role === 'leader' || raft.priority === 0 || !raft.promotable()) return false
   if (raft.electionElapsed < raft.options.electionTicks) return false
-  stand(raft)
+  campaignOnTimeout(raft)
   return true
 }
 
-function stand<D>(raft: Raft<D>): void {
+function campaignOnTimeout<D>(raft: Raft<D>): void {
   if (isLeaderLost(raft)) raft.preVoteRepeats = REPEAT_COUNT
   else raft.preVoteRepeats = raft.role === 'pre-candidate' ? Math.max(0, raft.preVoteRepeats - 1) : 0
   raft.electionElapsed = 0
@@ -51,7 +51,7 @@ function stand<D>(raft: Raft<D>): void {
 }
 
 function tickLeader<D>(raft: Raft<D>): void {
-  if (tickHush(raft)) return
+  if (tickQuiesceWait(raft)) return
   raft.heartbeatElapsed++
   if (raft.electionElapsed >= raft.options.electionTicks) {
     raft.electionElapsed = 0

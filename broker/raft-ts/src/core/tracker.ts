@@ -68,14 +68,14 @@ export class Tracker {
   }
 
   /** Creates the members' progress when this node becomes leader. It knows only its own log, which ends at `logEnd`. */
-  lead(logEnd: Position): void {
+  startLeading(logEnd: Position): void {
     this.#leading = true
-    this.#follow(NO_FRESH, logEnd)
+    this.#trackMembers(NO_FRESH, logEnd)
     for (const peer of this.members) peer.reset(logEnd)
   }
 
   /** Drops the members' progress when this node stops leading. */
-  rest(): void {
+  stopLeading(): void {
     this.#leading = false
     this.members = NONE
     this.#incoming = NONE
@@ -89,10 +89,10 @@ export class Tracker {
   configure(confState: ConfState, fresh: ReadonlySet<NodeId>, probeFrom: Position): void {
     this.confState = confState
     if (this.#lost.length > 0) this.#lost = this.#lost.filter((id) => this.has(id) && !fresh.has(id))
-    if (this.#leading) this.#follow(fresh, probeFrom)
+    if (this.#leading) this.#trackMembers(fresh, probeFrom)
   }
 
-  #follow(fresh: ReadonlySet<NodeId>, probeFrom: Position): void {
+  #trackMembers(fresh: ReadonlySet<NodeId>, probeFrom: Position): void {
     const { confState } = this
     const members: Progress[] = []
     for (const id of this.ids) {
@@ -130,9 +130,9 @@ export class Tracker {
   }
 
   /** Whether the members not reported as lost are a majority (of both halves). */
-  quorumInSight(): boolean {
-    const isInSight = (id: NodeId): boolean => !this.isLost(id)
-    return isMajority(this.confState.voters, isInSight) && isMajority(this.confState.votersOutgoing, isInSight)
+  quorumReachable(): boolean {
+    const isReachable = (id: NodeId): boolean => !this.isLost(id)
+    return isMajority(this.confState.voters, isReachable) && isMajority(this.confState.votersOutgoing, isReachable)
   }
 
   /** Whether one voter alone is a majority. */

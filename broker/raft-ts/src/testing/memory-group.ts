@@ -54,7 +54,7 @@ export function logOf(terms: readonly Term[]): Entry<string>[] {
 }
 
 /** A small random number generator, seeded with the node's id, so that timeouts differ by node but not by run. */
-function drawsOf(seed: number): () => number {
+function seededRandom(seed: number): () => number {
   let state = (seed + 1) * 0x9e3779b1
   return () => {
     state = (state + 0x6d2b79f5) | 0
@@ -212,7 +212,7 @@ export class MemoryGroup {
       storage,
       electionTicks: 10,
       heartbeatTicks: 1,
-      random: drawsOf(id),
+      random: seededRandom(id),
       onTrace: (event) => trace.push(event),
       ...this.#options.raft,
     })

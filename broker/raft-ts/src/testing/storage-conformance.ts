@@ -46,10 +46,10 @@ export interface StorageCheck {
 
 /** Every check, for a loop over a test runner: `for (const c of storageConformance(h)) test(c.name, c.run)`. */
 export function storageConformance<D>(harness: StorageHarness<D>): StorageCheck[] {
-  const check = (name: string, body: (log: Trial<D>) => Promise<void>): StorageCheck => ({
+  const check = (name: string, body: (log: TestLog<D>) => Promise<void>): StorageCheck => ({
     name,
     run: async () => {
-      const log = new Trial(harness, await harness.create())
+      const log = new TestLog(harness, await harness.create())
       try {
         await body(log)
       } finally {
@@ -74,7 +74,7 @@ export function storageConformance<D>(harness: StorageHarness<D>): StorageCheck[
   ]
 }
 
-class Trial<D> {
+class TestLog<D> {
   driver: StorageDriver<D>
   readonly harness: StorageHarness<D>
 
@@ -170,7 +170,7 @@ function expectEqual(found: unknown, expected: unknown, what: string): void {
   expect(found === expected, `${what} is ${String(found)}, not ${String(expected)}`)
 }
 
-async function emptyLog<D>(log: Trial<D>): Promise<void> {
+async function emptyLog<D>(log: TestLog<D>): Promise<void> {
   expectEqual(log.storage.startPosition(), 0, 'start')
   expectEqual(log.storage.endPosition(), 0, 'end')
   expectEqual(log.storage.termAt(0), 0, 'term at 0')
@@ -179,7 +179,7 @@ async function emptyLog<D>(log: Trial<D>): Promise<void> {
   expectEqual(log.storage.initialState().hardState, null, 'hard state')
 }
 
-async function readBack<D>(log: Trial<D>): Promise<void> {
+async function readBack<D>(log: TestLog<D>): Promise<void> {
   const leader: Entry<D> = { base: 0, end: 1, term: 1, kind: 'leader', bytes: 0, data: null, change: null }
   const entries = [leader, log.entry(1, 4, 1), log.entry(4, 5, 1, 1000), log.entry(5, 100, 2)]
   await log.append(...entries.slice(0, 2))
@@ -190,7 +190,7 @@ async function readBack<D>(log: Trial<D>): Promise<void> {
   expectEqual(part.length, 2, 'entries of [1, 5)')
 }
 
-async function terms<D>(log: Trial<D>): Promise<void> {
+async function terms<D>(log: TestLog<D>): Promise<void> {
   await log.append(log.entry(0, 3, 1), log.entry(3, 7, 1), log.entry(7, 9, 4))
   const expected = [
     [1, 1],
@@ -205,7 +205,7 @@ async function terms<D>(log: Trial<D>): Promise<void> {
   expectEqual(log.storage.termAt(10), 'unavailable', 'term past the end')
 }
 
-async function boundaries<D>(log: Trial<D>): Promise<void> {
+async function boundaries<D>(log: TestLog<D>): Promise<void> {
   await log.append(log.entry(0, 3, 1), log.entry(3, 4, 1), log.entry(4, 9, 2))
   const expected = [
     [0, 0],
@@ -225,7 +225,7 @@ async function boundaries<D>(log: Trial<D>): Promise<void> {
   }
 }
 
-async function limits<D>(log: Trial<D>): Promise<void> {
+async function limits<D>(log: TestLog<D>): Promise<void> {
   const entries = [log.entry(0, 1, 1, 100), log.entry(1, 2, 1, 100), log.entry(2, 3, 1, 100)]
   await log.append(...entries)
   expectEqual((await log.read(0, 3, 0)).length, 1, 'entries within 0 bytes')
@@ -235,7 +235,7 @@ async function limits<D>(log: Trial<D>): Promise<void> {
   await log.expectLog(...entries)
 }
 
-async function replaceTail<D>(log: Trial<D>): Promise<void> {
+async function replaceTail<D>(log: TestLog<D>): Promise<void> {
   const kept = log.entry(0, 3, 1)
   await log.append(kept, log.entry(3, 6, 1), log.entry(6, 8, 1))
   const replacement = [log.entry(3, 4, 2), log.entry(4, 5, 2)]
@@ -246,7 +246,7 @@ async function replaceTail<D>(log: Trial<D>): Promise<void> {
   await log.expectLog(kept, ...replacement)
 }
 
-async function restart<D>(log: Trial<D>): Promise<void> {
+async function restart<D>(log: TestLog<D>): Promise<void> {
   const entries = [log.entry(0, 2, 1), log.entry(2, 3, 3)]
   await log.write({ hardState: { term: 3, vote: 1, commit: 2 }, entries })
   await log.reopen()
@@ -258,7 +258,7 @@ async function restart<D>(log: Trial<D>): Promise<void> {
   await log.expectLog(...entries)
 }
 
-async function configuration<D>(log: Trial<D>): Promise<void> {
+async function configuration<D>(log: TestLog<D>): Promise<void> {
   if (log.driver.saveConfState === undefined) return
   await log.write({ hardState: { term: 1, vote: 1, commit: 3 }, entries: [log.entry(0, 3, 1), log.entry(3, 5, 1)] })
   const joint: ConfState = { ...confStateOf([1, 2, 4], [5]), votersOutgoing: [1, 2, 3], autoLeave: true }
@@ -271,7 +271,7 @@ async function configuration<D>(log: Trial<D>): Promise<void> {
   }
 }
 
-async function restartAfterReplace<D>(log: Trial<D>): Promise<void> {
+async function restartAfterReplace<D>(log: TestLog<D>): Promise<void> {
   const kept = log.entry(0, 1, 1)
   await log.append(kept, log.entry(1, 5, 1), log.entry(5, 6, 1))
   const replacement = log.entry(1, 2, 2)
@@ -281,7 +281,7 @@ async function restartAfterReplace<D>(log: Trial<D>): Promise<void> {
   expectEqual(log.storage.endPosition(), 2, 'end')
 }
 
-async function compaction<D>(log: Trial<D>): Promise<void> {
+async function compaction<D>(log: TestLog<D>): Promise<void> {
   if (log.driver.compactTo === null) return
   const last = log.entry(6, 8, 2)
   await log.append(log.entry(0, 3, 1), log.entry(3, 6, 1), last)
@@ -297,7 +297,7 @@ function startAt(position: Position, data: unknown = null): Snapshot {
   return { position, term: 2, confState: confStateOf([1, 2, 3]), confPosition: position, data }
 }
 
-async function handOver<D>(log: Trial<D>): Promise<void> {
+async function handOver<D>(log: TestLog<D>): Promise<void> {
   await log.append(log.entry(0, 3, 1))
   await log.write({ snapshot: startAt(50), hardState: { term: 2, vote: null, commit: 50 } })
   expectEqual(log.storage.startPosition(), 50, 'start')
@@ -306,7 +306,7 @@ async function handOver<D>(log: Trial<D>): Promise<void> {
   expectEqual(log.storage.termAt(49), 'compacted', 'term below the start')
 }
 
-async function appendAfterHandOver<D>(log: Trial<D>): Promise<void> {
+async function appendAfterHandOver<D>(log: TestLog<D>): Promise<void> {
   const entry = log.entry(50, 53, 2)
   await log.write({ snapshot: startAt(50), entries: [entry], hardState: { term: 2, vote: null, commit: 50 } })
   await log.reopen()
@@ -317,7 +317,7 @@ async function appendAfterHandOver<D>(log: Trial<D>): Promise<void> {
   expectEqual(confState.voters.join(), '1,2,3', 'voters')
 }
 
-async function snapshotState<D>(log: Trial<D>): Promise<void> {
+async function snapshotState<D>(log: TestLog<D>): Promise<void> {
   if (log.harness.snapshots === false) return
   await log.write({ snapshot: startAt(7, 'state'), hardState: { term: 2, vote: null, commit: 7 } })
   const snapshot = log.storage.snapshot()

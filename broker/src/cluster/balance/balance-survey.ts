@@ -19,7 +19,7 @@ export interface SurveyInput {
   readonly brokers: readonly BrokerStatus[]
   readonly partitions: readonly PartitionStatus[]
   /** A broker that has been down long enough for its replicas to be re-created elsewhere; null if there is none. */
-  readonly givenUp: number | null
+  readonly abandonedBrokerId: number | null
 }
 
 /** Returns the registered brokers that are down and have replicas. */
@@ -35,18 +35,19 @@ export function lostBrokers(image: MetadataImage, isUp: (brokerId: number) => bo
   return lost.filter((brokerId) => holders.has(brokerId))
 }
 
-export function surveyOf({ image, brokers, partitions, givenUp }: SurveyInput): BalanceSurvey {
+export function surveyOf({ image, brokers, partitions, abandonedBrokerId }: SurveyInput): BalanceSurvey {
   const statuses = new Map(partitions.map((status) => [raftGroupKey(status.topicId, status.partition), status]))
   const balanced: BalancedPartition[] = []
   /** Bytes being moved to each broker. */
-  const arriving = new Map<number, number>()
+  const incomingBytes = new Map<number, number>()
   let movingCount = 0
   for (const { name, topicId, partitions: wanted } of image.topicsById.values()) {
     for (const partition of wanted) {
       const status = statuses.get(raftGroupKey(topicId, partition.partition))
       const logBytes = status?.log?.logBytes ?? 0
       if (partition.target !== null) movingCount++
-      for (const brokerId of arrivals(partition)) arriving.set(brokerId, (arriving.get(brokerId) ?? 0) + logBytes)
+      for (const brokerId of incomingBrokers(partition))
+        incomingBytes.set(brokerId, (incomingBytes.get(brokerId) ?? 0) + logBytes)
       const isKept = image.balance.kept.has(partitionKey({ topicId, partition: partition.partition }))
       balanced.push({
         topic: name,
@@ -59,57 +60,63 @@ export function surveyOf({ image, brokers, partitions, givenUp }: SurveyInput): 
     }
   }
   return {
-    brokers: brokers.flatMap((status) => balancedBroker(image, status, givenUp, arriving) ?? []),
+    brokers: brokers.flatMap((status) => balancedBroker(image, status, abandonedBrokerId, incomingBytes) ?? []),
     partitions: balanced,
     movingCount,
-    obstacle: obstacleOf(image, brokers, partitions, givenUp),
+    obstacle: blockingReason(image, brokers, partitions, abandonedBrokerId),
   }
 }
 
-function arrivals({ replicas, target }: PartitionImage): number[] {
+function incomingBrokers({ replicas, target }: PartitionImage): number[] {
   return (target ?? []).map(({ brokerId }) => brokerId).filter((id) => replicaOn(replicas, id) === undefined)
 }
 
 function balancedBroker(
   image: MetadataImage,
   { brokerId, isUp, report }: BrokerStatus,
-  givenUp: number | null,
-  arriving: ReadonlyMap<number, number>,
+  abandonedBrokerId: number | null,
+  incomingBytes: ReadonlyMap<number, number>,
 ): BalancedBroker | null {
   const broker = image.brokers.get(brokerId)
   if (broker === undefined) return null
   const disk: BalancedDisk | null =
     report?.disk === undefined
       ? null
-      : { ...report.disk, freeBytes: report.disk.freeBytes - (arriving.get(brokerId) ?? 0) }
-  const takes = isUp && report !== null && !report.isStopping && takesReplicas(broker)
-  return { brokerId, rack: broker.rack, takesReplicas: takes, isGivenUp: brokerId === givenUp, disk }
+      : { ...report.disk, freeBytes: report.disk.freeBytes - (incomingBytes.get(brokerId) ?? 0) }
+  const acceptsReplicas = isUp && report !== null && !report.isStopping && takesReplicas(broker)
+  return {
+    brokerId,
+    rack: broker.rack,
+    takesReplicas: acceptsReplicas,
+    isAbandoned: brokerId === abandonedBrokerId,
+    disk,
+  }
 }
 
 /** Partition problems that block balancing, because moves could make them worse and would be slowed by them. */
-const TROUBLES: Readonly<Partial<Record<PartitionProblemKind, string>>> = {
+const BLOCKING_PROBLEMS: Readonly<Partial<Record<PartitionProblemKind, string>>> = {
   leaderless: 'without a leader',
   damaged: 'damaged',
   'under-replicated': 'under-replicated',
 }
 
-function obstacleOf(
+function blockingReason(
   image: MetadataImage,
   brokers: readonly BrokerStatus[],
   partitions: readonly PartitionStatus[],
-  givenUp: number | null,
+  abandonedBrokerId: number | null,
 ): string | null {
   const lost = lostBrokers(image, (id) => brokers.some(({ brokerId, isUp }) => brokerId === id && isUp))
   for (const { brokerId, isUp, isDrained, isDecommissioning, report } of brokers) {
     if (isDecommissioning) return `broker ${brokerId} is being decommissioned`
     if (isDrained) return `broker ${brokerId} is drained`
-    if (brokerId === givenUp) continue
+    if (brokerId === abandonedBrokerId) continue
     if (lost.includes(brokerId)) return `broker ${brokerId} is not up`
     if (isUp && report === null) return `broker ${brokerId} does not respond`
     if (report?.isStopping) return `broker ${brokerId} is stopping`
   }
-  if (givenUp !== null) return null
-  for (const [kind, text] of Object.entries(TROUBLES)) {
+  if (abandonedBrokerId !== null) return null
+  for (const [kind, text] of Object.entries(BLOCKING_PROBLEMS)) {
     const count = partitions.filter(({ problems }) => problems.some((problem) => problem === kind)).length
     if (count > 0) return count === 1 ? `a partition is ${text}` : `${count} partitions are ${text}`
   }

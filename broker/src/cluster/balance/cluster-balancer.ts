@@ -45,7 +45,7 @@ const INTERVAL_MS = 1000
 /**
  * Surveys may use at most 1/N of the elapsed time, because the leaders' responses total megabytes in a large cluster.
  */
-const SURVEY_PART = 20
+const SURVEY_PAUSE_FACTOR = 20
 /**
  * Maximum pause between surveys. The pause grows with the duration of the last survey, which a timeout on a crashed
  * broker can inflate.
@@ -96,12 +96,12 @@ export class ClusterBalancer {
       this.#lostSinceMs.clear()
       return
     }
-    const givenUp = this.#givenUp()
+    const abandonedBrokerId = this.#abandonedBrokerId()
     const { isPaused, isUnderWay } = image().balance
-    if (this.#isBusy || isPaused || (!isUnderWay && givenUp === null)) return
+    if (this.#isBusy || isPaused || (!isUnderWay && abandonedBrokerId === null)) return
     if (this.#nowMs < this.#nextAtMs || this.#freeSlots() === 0) return
     this.#isBusy = true
-    this.#run(givenUp)
+    this.#run(abandonedBrokerId)
       .catch((error: unknown) => {
         if (isStratalogError(error) && error.retriable) return
         this.#context.logger.warn({ err: error }, 'the cluster could not be balanced')
@@ -111,35 +111,38 @@ export class ClusterBalancer {
       })
   }
 
-  async #run(givenUp: number | null): Promise<void> {
+  async #run(abandonedBrokerId: number | null): Promise<void> {
     const { image } = this.#context
     const { controller } = this.#options
     if (!image().balance.isUnderWay) await controller.requestBalancing()
-    if (givenUp !== null) await this.#cancelMovesTo(givenUp)
+    if (abandonedBrokerId !== null) await this.#cancelMovesTo(abandonedBrokerId)
     const { requestCount } = image().balance
     const beganAtMs = this.#nowMs
-    const survey = await this.#survey(givenUp)
+    const survey = await this.#survey(abandonedBrokerId)
     const tookMs = this.#nowMs - beganAtMs
-    this.#nextAtMs = this.#nowMs + Math.min(SURVEY_PAUSE_MAX_MS, tookMs * SURVEY_PART)
-    this.#note(survey.obstacle)
+    this.#nextAtMs = this.#nowMs + Math.min(SURVEY_PAUSE_MAX_MS, tookMs * SURVEY_PAUSE_FACTOR)
+    this.#logObstacle(survey.obstacle)
     if (survey.obstacle !== null) {
       this.#nextAtMs = Math.max(this.#nextAtMs, this.#nowMs + WAITING_MS)
       return
     }
-    const steps = nextSteps(this.#withoutRestless(survey, givenUp), this.#limits.movesMax)
+    const steps = nextSteps(this.#pinOverCopyLimit(survey, abandonedBrokerId), this.#limits.movesMax)
     if (steps.length > 0) {
       const startedCount = await controller.balancePartitions(steps)
       for (const step of steps) if (isCopy(step)) this.#count(step)
-      this.#context.logger.info({ startedCount, steps: steps.map(textOf) }, 'moving partitions to balance the cluster')
+      this.#context.logger.info(
+        { startedCount, steps: steps.map(formatStep) },
+        'moving partitions to balance the cluster',
+      )
     } else if (survey.movingCount === 0) await this.#complete(requestCount)
   }
 
   /** Pins the partitions that have reached the copy limit to their current brokers. */
-  #withoutRestless(survey: BalanceSurvey, givenUp: number | null): BalanceSurvey {
+  #pinOverCopyLimit(survey: BalanceSurvey, abandonedBrokerId: number | null): BalanceSurvey {
     const { requestCount } = this.#context.image().balance
     if (this.#copies.requestCount !== requestCount) this.#copies = { requestCount, byName: new Map() }
     const { byName } = this.#copies
-    if (givenUp !== null || byName.size === 0) return survey
+    if (abandonedBrokerId !== null || byName.size === 0) return survey
     const partitions = survey.partitions.map((each) =>
       (byName.get(nameOf(each)) ?? 0) < COPIES_MAX ? each : { ...each, isFixed: true },
     )
@@ -155,9 +158,9 @@ export class ClusterBalancer {
   async #cancelMovesTo(brokerId: number): Promise<void> {
     for (const { name, partitions } of this.#context.image().topicsById.values()) {
       for (const { partition, replicas, target } of partitions) {
-        const isOnItsWay =
+        const isIncoming =
           replicaOn(target ?? [], brokerId) !== undefined && replicaOn(replicas, brokerId) === undefined
-        if (isOnItsWay) await this.#options.controller.cancelMove(name, partition)
+        if (isIncoming) await this.#options.controller.cancelMove(name, partition)
       }
     }
   }
@@ -177,17 +180,17 @@ export class ClusterBalancer {
     logger.info({}, 'the cluster is balanced')
   }
 
-  async #survey(givenUp: number | null): Promise<BalanceSurvey> {
+  async #survey(abandonedBrokerId: number | null): Promise<BalanceSurvey> {
     const { cluster } = this.#options
     const [brokers, partitions] = await Promise.all([
       cluster.brokerStatuses(),
       cluster.partitionStatuses({}, SURVEY_TIMEOUT_MS),
     ])
-    return surveyOf({ image: this.#context.image(), brokers, partitions, givenUp })
+    return surveyOf({ image: this.#context.image(), brokers, partitions, abandonedBrokerId })
   }
 
   /** Returns the only lost broker once it has been down long enough; otherwise null. */
-  #givenUp(): number | null {
+  #abandonedBrokerId(): number | null {
     const { lostBrokerMs } = this.#limits
     const lost = lostBrokers(this.#context.image(), this.#options.isUp)
     for (const id of this.#lostSinceMs.keys()) if (!lost.includes(id)) this.#lostSinceMs.delete(id)
@@ -205,7 +208,7 @@ export class ClusterBalancer {
     return Math.max(0, this.#limits.movesMax - movingCount)
   }
 
-  #note(obstacle: string | null): void {
+  #logObstacle(obstacle: string | null): void {
     if (obstacle !== null && obstacle !== this.#obstacle) {
       this.#context.logger.info({ reason: obstacle }, 'balancing is blocked')
     }
@@ -242,6 +245,6 @@ function isCopy({ from, to }: BalanceStep): boolean {
   return to.some((id) => !from.includes(id))
 }
 
-function textOf({ topic, partition, from, to }: BalanceStep): string {
+function formatStep({ topic, partition, from, to }: BalanceStep): string {
   return `${topic}-${partition}: ${from.join(',')} -> ${to.join(',')}`
 }

@@ -131,7 +131,7 @@ export class GoalLoads {
   }
 
   /** The imbalance; 0 is perfect. */
-  get badness(): number {
+  get imbalance(): number {
     return this.#states.reduce(
       (sum, { excess, scale }) => sum + excess.reduce((part, value) => part + (value / scale) ** 2, 0),
       0,

@@ -9,7 +9,7 @@ const TIB = 1024 * GIB
 
 function broker(brokerId: number, changes: Partial<BalancedBroker> = {}): BalancedBroker {
   const disk = { totalBytes: 10 * TIB, freeBytes: 8 * TIB }
-  return { brokerId, rack: '', takesReplicas: true, isGivenUp: false, disk, ...changes }
+  return { brokerId, rack: '', takesReplicas: true, isAbandoned: false, disk, ...changes }
 }
 
 function partition(number: number, brokerIds: readonly number[], changes: Partial<BalancedPartition> = {}) {
@@ -119,7 +119,7 @@ test('fixed partitions, and brokers that take no replicas, stay as they are', ()
 test('replicas of an abandoned broker are re-created in other racks than the remaining ones', () => {
   const racks = ['a', 'a', 'b', 'b', 'c', 'c']
   const brokers = racks.map((rack, i) =>
-    broker(i + 1, { rack, ...(i === 5 ? { takesReplicas: false, isGivenUp: true } : {}) }),
+    broker(i + 1, { rack, ...(i === 5 ? { takesReplicas: false, isAbandoned: true } : {}) }),
   )
   const partitions = Array.from({ length: 40 }, (_, i) => partition(i, [1 + (i % 2), 3 + (i % 2), 5 + (i % 2)]))
   const after = applied(partitions, stepsOf(new BalancePlanner(brokers, partitions)))
@@ -167,13 +167,13 @@ test('property: a plan ends, leads to where no step is left, and never makes the
       const shared = (ids: readonly number[]): number =>
         ids.flatMap((id, i) => ids.slice(0, i).filter((other) => rackOf(other) === rackOf(id))).length
       const steps: BalanceStep[] = []
-      let before = planner.badness
+      let before = planner.imbalance
       for (let step = planner.next(); step !== null; step = planner.next()) {
         steps.push(step)
         assert.ok(steps.length <= 1000, 'the plan ends')
         assert.equal(new Set(step.to).size, step.from.length)
         assert.ok(shared(step.to) <= shared(step.from), 'no more replicas share a rack than before')
-        const after = planner.badness
+        const after = planner.imbalance
         if (step.to.every((id) => step.from.includes(id))) assert.ok(after.leaders < before.leaders)
         else if (shared(step.to) === shared(step.from)) assert.ok(after.replicas < before.replicas)
         before = after

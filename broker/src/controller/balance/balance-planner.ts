@@ -7,7 +7,7 @@
  * ```
  * Invariant: a partition keeps its number of replicas, on distinct brokers, and never has more rack sharing than
  * before.
- * Invariant: a balancing step that copies data lowers the replicas' {@link GoalLoads.badness} by more than its cost,
+ * Invariant: a balancing step that copies data lowers the replicas' {@link GoalLoads.imbalance} by more than its cost,
  * and a step that only changes a leader lowers that of the leaders. A plan therefore terminates, and its result needs
  * no further plan.
  */
@@ -20,12 +20,12 @@ const FREE_SHARE_MIN = 0.15
  * Each comparison of two brokers selects the best 1/N of the source's partitions, so that a full plan for thousands of
  * partitions costs little more than its first steps. With up to N partitions, each step is the best possible one.
  */
-const CHOSEN_PART = 64
+const SELECTION_DIVISOR = 64
 /** Prevents steps that are caused only by rounding errors. */
 const GAIN_MIN = 1e-9
 
 /** A partition in the plan. */
-interface Placed {
+interface PlannedPartition {
   readonly partition: BalancedPartition
   readonly loads: Loads
   readonly leaderLoads: Loads
@@ -38,7 +38,7 @@ interface Placed {
 
 /** A possible replica move between two brokers, identified by position. */
 interface Candidate {
-  readonly placed: Placed
+  readonly planned: PlannedPartition
   readonly from: number
   readonly to: number
 }
@@ -50,17 +50,17 @@ export class BalancePlanner {
   readonly #racks: ReadonlyMap<number, string>
   readonly #freeBytes: number[]
   /** The partitions on each broker, by position, including fixed ones. */
-  readonly #held: readonly Set<Placed>[]
-  readonly #partitions: readonly Placed[]
+  readonly #held: readonly Set<PlannedPartition>[]
+  readonly #partitions: readonly PlannedPartition[]
   readonly #replicas: GoalLoads
   readonly #leaders: GoalLoads
   /** Abandoned brokers, whose replicas must be re-created, and the partitions that still have a replica on one. */
-  readonly #givenUp: ReadonlySet<number>
-  readonly #orphans: Set<Placed>
+  readonly #abandoned: ReadonlySet<number>
+  readonly #orphans: Set<PlannedPartition>
   /** Partitions whose replicas could share fewer racks. */
-  readonly #crowded: Set<Placed>
+  readonly #rackSharing: Set<PlannedPartition>
   /** The best candidates from the last comparison of two brokers, the best one last. */
-  #chosen: { readonly from: number; readonly to: number; readonly partitions: Placed[] } = {
+  #chosen: { readonly from: number; readonly to: number; readonly partitions: PlannedPartition[] } = {
     from: 0,
     to: 0,
     partitions: [],
@@ -90,29 +90,29 @@ export class BalancePlanner {
     }))
     const held = this.#brokers.map(() => [0, 0, 0])
     const led = this.#brokers.map(() => [0, 0])
-    for (const placed of this.#partitions) {
-      for (const [place, brokerId] of placed.brokerIds.entries()) {
+    for (const planned of this.#partitions) {
+      for (const [replicaIndex, brokerId] of planned.brokerIds.entries()) {
         const position = this.#positions.get(brokerId)
         if (position === undefined) continue
-        this.#held[position]!.add(placed)
-        placed.topicCounts[position]!++
-        addTo(held[position]!, placed.loads)
-        if (place === 0) addTo(led[position]!, placed.leaderLoads)
+        this.#held[position]!.add(planned)
+        planned.topicCounts[position]!++
+        addTo(held[position]!, planned.loads)
+        if (replicaIndex === 0) addTo(led[position]!, planned.leaderLoads)
       }
     }
     this.#replicas = GoalLoads.ofReplicas(this.#brokers, held)
     this.#leaders = GoalLoads.ofLeaders(this.#brokers, led)
-    this.#givenUp = new Set(brokers.filter(({ isGivenUp }) => isGivenUp).map(({ brokerId }) => brokerId))
-    this.#orphans = new Set(this.#partitions.filter((placed) => this.#lostReplica(placed) !== null))
+    this.#abandoned = new Set(brokers.filter(({ isAbandoned }) => isAbandoned).map(({ brokerId }) => brokerId))
+    this.#orphans = new Set(this.#partitions.filter((planned) => this.#lostReplica(planned) !== null))
     const hasSharedRacks = new Set(this.#racks.values()).size < this.#racks.size
-    this.#crowded = new Set(
-      this.#partitions.filter((placed) => hasSharedRacks && this.#rackStep(placed, false) !== null),
+    this.#rackSharing = new Set(
+      this.#partitions.filter((planned) => hasSharedRacks && this.#rackStep(planned, false) !== null),
     )
   }
 
   /** The imbalance of replicas and of leaders after the steps so far; 0 is perfect. */
-  get badness(): { readonly replicas: number; readonly leaders: number } {
-    return { replicas: this.#replicas.badness, leaders: this.#leaders.badness }
+  get imbalance(): { readonly replicas: number; readonly leaders: number } {
+    return { replicas: this.#replicas.imbalance, leaders: this.#leaders.imbalance }
   }
 
   /** Returns the next step, which later steps treat as complete; null if the cluster is balanced. */
@@ -126,41 +126,41 @@ export class BalancePlanner {
   /**
    * Returns the abandoned broker that has a replica of the partition; null if there is none or the replica must stay.
    */
-  #lostReplica({ partition, brokerIds }: Placed): number | null {
-    return partition.isFixed ? null : (brokerIds.find((id) => this.#givenUp.has(id)) ?? null)
+  #lostReplica({ partition, brokerIds }: PlannedPartition): number | null {
+    return partition.isFixed ? null : (brokerIds.find((id) => this.#abandoned.has(id)) ?? null)
   }
 
   /** Assigns a lost replica to the least loaded broker in a rack with the fewest of the other replicas. */
   #nextReplacement(): BalanceStep | null {
-    for (const placed of this.#orphans) {
-      const lost = this.#lostReplica(placed)
-      const inRack = (to: number): number => this.#inRackOf(placed, this.#brokers[to]!.brokerId, lost ?? -1)
+    for (const planned of this.#orphans) {
+      const lost = this.#lostReplica(planned)
+      const inRack = (to: number): number => this.#inRackOf(planned, this.#brokers[to]!.brokerId, lost ?? -1)
       const [to] = this.#byPressure(this.#replicas)
         .reverse()
-        .filter((position) => !this.#held[position]!.has(placed) && this.#hasRoom(placed, position))
+        .filter((position) => !this.#held[position]!.has(planned) && this.#hasFreeSpace(planned, position))
         .sort((a, b) => inRack(a) - inRack(b))
       if (lost === null || to === undefined) continue
-      return this.#replace(placed, lost, to)
+      return this.#replace(planned, lost, to)
     }
     return null
   }
 
-  #replace(placed: Placed, lost: number, to: number): BalanceStep {
-    const { partition, brokerIds } = placed
-    const place = brokerIds.indexOf(lost)
-    placed.brokerIds = brokerIds.with(place, this.#brokers[to]!.brokerId)
-    this.#held[to]!.add(placed)
-    placed.topicCounts[to]!++
+  #replace(planned: PlannedPartition, lost: number, to: number): BalanceStep {
+    const { partition, brokerIds } = planned
+    const replicaIndex = brokerIds.indexOf(lost)
+    planned.brokerIds = brokerIds.with(replicaIndex, this.#brokers[to]!.brokerId)
+    this.#held[to]!.add(planned)
+    planned.topicCounts[to]!++
     this.#freeBytes[to]! -= partition.logBytes
-    this.#replicas.add(placed.loads, to)
-    if (place === 0) this.#leaders.add(placed.leaderLoads, to)
-    if (this.#lostReplica(placed) === null) this.#orphans.delete(placed)
-    return stepOf(placed, brokerIds, partition.logBytes)
+    this.#replicas.add(planned.loads, to)
+    if (replicaIndex === 0) this.#leaders.add(planned.leaderLoads, to)
+    if (this.#lostReplica(planned) === null) this.#orphans.delete(planned)
+    return stepOf(planned, brokerIds, partition.logBytes)
   }
 
   #nextRackStep(): Candidate | null {
-    for (const placed of this.#crowded) {
-      const candidate = this.#rackStep(placed, true)
+    for (const planned of this.#rackSharing) {
+      const candidate = this.#rackStep(planned, true)
       if (candidate !== null) return candidate
     }
     return null
@@ -168,23 +168,23 @@ export class BalancePlanner {
 
   /**
    * Moves a replica from the rack with the most replicas to one with fewer.
-   * @param needsRoom whether the target must have free space.
+   * @param needsFreeSpace whether the target must have free space.
    */
-  #rackStep(placed: Placed, needsRoom: boolean): Candidate | null {
-    if (placed.partition.isFixed || !this.#sharesRack(placed)) return null
+  #rackStep(planned: PlannedPartition, needsFreeSpace: boolean): Candidate | null {
+    if (planned.partition.isFixed || !this.#sharesRack(planned)) return null
     let best: Candidate | null = null
     let bestScore = 0
-    for (const brokerId of placed.brokerIds) {
+    for (const brokerId of planned.brokerIds) {
       const from = this.#positions.get(brokerId)
-      const neighbours = this.#inRackOf(placed, brokerId, brokerId)
+      const neighbours = this.#inRackOf(planned, brokerId, brokerId)
       if (from === undefined || neighbours === 0) continue
       for (const [to, other] of this.#brokers.entries()) {
-        if (placed.brokerIds.includes(other.brokerId) || (needsRoom && !this.#hasRoom(placed, to))) continue
-        const fewer = neighbours - this.#inRackOf(placed, other.brokerId, brokerId)
+        if (planned.brokerIds.includes(other.brokerId) || (needsFreeSpace && !this.#hasFreeSpace(planned, to))) continue
+        const fewer = neighbours - this.#inRackOf(planned, other.brokerId, brokerId)
         if (fewer <= 0) continue
         const score = fewer * 1e6 + this.#replicas.pressure(from) - this.#replicas.pressure(to)
         if (best !== null && score <= bestScore) continue
-        best = { placed, from, to }
+        best = { planned, from, to }
         bestScore = score
       }
     }
@@ -210,24 +210,24 @@ export class BalancePlanner {
   #nextChosen(): Candidate | null {
     const { from, to, partitions } = this.#chosen
     while (partitions.length > 0 && this.#replicas.isWorthAStep(from, to)) {
-      const placed = partitions.pop()!
-      if (this.#gain(placed, from, to) > GAIN_MIN) return { placed, from, to }
+      const planned = partitions.pop()!
+      if (this.#gain(planned, from, to) > GAIN_MIN) return { planned, from, to }
     }
     partitions.length = 0
     return null
   }
 
-  #bestBetween(from: number, to: number): Placed[] {
-    const found: (readonly [score: number, placed: Placed])[] = []
-    for (const placed of this.#held[from]!) {
-      const gain = this.#gain(placed, from, to)
-      if (gain > GAIN_MIN) found.push([gain + this.#preference(placed, from, to), placed])
+  #bestBetween(from: number, to: number): PlannedPartition[] {
+    const found: (readonly [score: number, placed: PlannedPartition])[] = []
+    for (const planned of this.#held[from]!) {
+      const gain = this.#gain(planned, from, to)
+      if (gain > GAIN_MIN) found.push([gain + this.#preference(planned, from, to), planned])
     }
-    const count = Math.ceil(this.#held[from]!.size / CHOSEN_PART)
+    const count = Math.ceil(this.#held[from]!.size / SELECTION_DIVISOR)
     return found
       .sort(([left], [right]) => right - left)
       .slice(0, count)
-      .map(([, placed]) => placed)
+      .map(([, planned]) => planned)
       .reverse()
   }
 
@@ -235,64 +235,64 @@ export class BalancePlanner {
    * Returns a bonus that ranks worthwhile moves. It favours topics that are concentrated on the source, and moves that
    * also improve the balance of preferred leaders.
    */
-  #preference({ topicCounts, leaderLoads, brokerIds }: Placed, from: number, to: number): number {
-    const crowd = this.#replicas.gainOfCount(topicCounts[from]! - topicCounts[to]!)
-    return crowd + (brokerIds[0] === this.#brokers[from]!.brokerId ? this.#leaders.gain(leaderLoads, from, to) : 0)
+  #preference({ topicCounts, leaderLoads, brokerIds }: PlannedPartition, from: number, to: number): number {
+    const spreadGain = this.#replicas.gainOfCount(topicCounts[from]! - topicCounts[to]!)
+    return spreadGain + (brokerIds[0] === this.#brokers[from]!.brokerId ? this.#leaders.gain(leaderLoads, from, to) : 0)
   }
 
   /** Returns the gain of moving a replica minus its cost; 0 if it cannot move. */
-  #gain(placed: Placed, from: number, to: number): number {
-    if (placed.partition.isFixed || !this.#held[from]!.has(placed) || this.#held[to]!.has(placed)) return 0
-    const gain = this.#replicas.gain(placed.loads, from, to) - placed.copyCost
-    if (gain <= GAIN_MIN || !this.#hasRoom(placed, to)) return 0
-    const [giver, taker] = [this.#brokers[from]!.brokerId, this.#brokers[to]!.brokerId]
-    return this.#inRackOf(placed, taker, giver) > this.#inRackOf(placed, giver, giver) ? 0 : gain
+  #gain(planned: PlannedPartition, from: number, to: number): number {
+    if (planned.partition.isFixed || !this.#held[from]!.has(planned) || this.#held[to]!.has(planned)) return 0
+    const gain = this.#replicas.gain(planned.loads, from, to) - planned.copyCost
+    if (gain <= GAIN_MIN || !this.#hasFreeSpace(planned, to)) return 0
+    const [sourceId, targetId] = [this.#brokers[from]!.brokerId, this.#brokers[to]!.brokerId]
+    return this.#inRackOf(planned, targetId, sourceId) > this.#inRackOf(planned, sourceId, sourceId) ? 0 : gain
   }
 
   #nextLeaderStep(): BalanceStep | null {
     const order = this.#byPressure(this.#leaders)
     for (const from of order) {
-      const giver = this.#brokers[from]!.brokerId
+      const sourceId = this.#brokers[from]!.brokerId
       for (const to of order.toReversed()) {
         if (from === to || !this.#leaders.isWorthAStep(from, to)) continue
-        let best: Placed | null = null
+        let best: PlannedPartition | null = null
         let bestGain = GAIN_MIN
-        for (const placed of this.#held[from]!) {
-          if (placed.partition.isFixed || placed.brokerIds[0] !== giver || !this.#held[to]!.has(placed)) continue
-          const gain = this.#leaders.gain(placed.leaderLoads, from, to)
+        for (const planned of this.#held[from]!) {
+          if (planned.partition.isFixed || planned.brokerIds[0] !== sourceId || !this.#held[to]!.has(planned)) continue
+          const gain = this.#leaders.gain(planned.leaderLoads, from, to)
           if (gain <= bestGain) continue
-          best = placed
+          best = planned
           bestGain = gain
         }
-        if (best !== null) return this.#changeLeader({ placed: best, from, to })
+        if (best !== null) return this.#changeLeader({ planned: best, from, to })
       }
     }
     return null
   }
 
-  #moveReplica({ placed, from, to }: Candidate): BalanceStep {
-    const { partition, brokerIds } = placed
-    const [giver, taker] = [this.#brokers[from]!.brokerId, this.#brokers[to]!.brokerId]
-    const place = brokerIds.indexOf(giver)
-    placed.brokerIds = brokerIds.with(place, taker)
-    this.#held[from]!.delete(placed)
-    this.#held[to]!.add(placed)
-    placed.topicCounts[from]!--
-    placed.topicCounts[to]!++
+  #moveReplica({ planned, from, to }: Candidate): BalanceStep {
+    const { partition, brokerIds } = planned
+    const [sourceId, targetId] = [this.#brokers[from]!.brokerId, this.#brokers[to]!.brokerId]
+    const replicaIndex = brokerIds.indexOf(sourceId)
+    planned.brokerIds = brokerIds.with(replicaIndex, targetId)
+    this.#held[from]!.delete(planned)
+    this.#held[to]!.add(planned)
+    planned.topicCounts[from]!--
+    planned.topicCounts[to]!++
     this.#freeBytes[from]! += partition.logBytes
     this.#freeBytes[to]! -= partition.logBytes
-    this.#replicas.move(placed.loads, from, to)
-    if (place === 0) this.#leaders.move(placed.leaderLoads, from, to)
-    if (this.#rackStep(placed, false) === null) this.#crowded.delete(placed)
-    return stepOf(placed, brokerIds, partition.logBytes)
+    this.#replicas.move(planned.loads, from, to)
+    if (replicaIndex === 0) this.#leaders.move(planned.leaderLoads, from, to)
+    if (this.#rackStep(planned, false) === null) this.#rackSharing.delete(planned)
+    return stepOf(planned, brokerIds, partition.logBytes)
   }
 
-  #changeLeader({ placed, from, to }: Candidate): BalanceStep {
-    const { brokerIds } = placed
+  #changeLeader({ planned, from, to }: Candidate): BalanceStep {
+    const { brokerIds } = planned
     const leader = this.#brokers[to]!.brokerId
-    placed.brokerIds = [leader, ...brokerIds.filter((brokerId) => brokerId !== leader)]
-    this.#leaders.move(placed.leaderLoads, from, to)
-    return stepOf(placed, brokerIds, 0)
+    planned.brokerIds = [leader, ...brokerIds.filter((brokerId) => brokerId !== leader)]
+    this.#leaders.move(planned.leaderLoads, from, to)
+    return stepOf(planned, brokerIds, 0)
   }
 
   /** Positions of brokers, the most loaded first. */
@@ -301,19 +301,19 @@ export class BalancePlanner {
     return pressures.map((_, i) => i).sort((a, b) => pressures[b]! - pressures[a]! || a - b)
   }
 
-  #hasRoom({ partition }: Placed, to: number): boolean {
+  #hasFreeSpace({ partition }: PlannedPartition, to: number): boolean {
     const { disk } = this.#brokers[to]!
     return disk === null || this.#freeBytes[to]! - partition.logBytes >= disk.totalBytes * FREE_SHARE_MIN
   }
 
-  #sharesRack({ brokerIds }: Placed): boolean {
+  #sharesRack({ brokerIds }: PlannedPartition): boolean {
     return brokerIds.some((id, i) =>
       brokerIds.some((other, k) => k < i && this.#racks.get(id) === this.#racks.get(other)),
     )
   }
 
   /** Counts the partition's replicas in a broker's rack, excluding the one on `except`. */
-  #inRackOf({ brokerIds }: Placed, brokerId: number, except: number): number {
+  #inRackOf({ brokerIds }: PlannedPartition, brokerId: number, except: number): number {
     const rack = this.#racks.get(brokerId)
     return brokerIds.filter((id) => id !== except && this.#racks.get(id) === rack).length
   }
@@ -340,7 +340,7 @@ function addTo(sums: number[], loads: Loads): void {
   for (let i = 0; i < sums.length; i++) sums[i]! += loads[i]!
 }
 
-function stepOf({ partition, brokerIds }: Placed, from: readonly number[], bytes: number): BalanceStep {
+function stepOf({ partition, brokerIds }: PlannedPartition, from: readonly number[], bytes: number): BalanceStep {
   return { topic: partition.topic, partition: partition.partition, from, to: brokerIds, bytes }
 }
 

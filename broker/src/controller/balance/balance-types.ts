@@ -13,7 +13,7 @@ export interface BalancedBroker {
   /** Up, and neither drained nor being decommissioned. Other brokers neither receive nor give up replicas. */
   readonly takesReplicas: boolean
   /** Down for so long that its replicas must be re-created on other brokers. */
-  readonly isGivenUp: boolean
+  readonly isAbandoned: boolean
   /** Null when unknown. */
   readonly disk: BalancedDisk | null
 }

@@ -11,7 +11,7 @@ export function checkMember(
 ): ClassicMember | StratalogError {
   const holder = instanceId === null ? memberId : classic.instances.get(instanceId)
   if (holder === undefined) return unknownClassicMember(groupId, memberId)
-  if (holder !== memberId) return notHolder(groupId, memberId, instanceId)
+  if (holder !== memberId) return instanceMismatch(groupId, memberId, instanceId)
   return classic.members.get(memberId) ?? unknownClassicMember(groupId, memberId)
 }
 
@@ -33,7 +33,7 @@ export function checkGeneration(
  * The error for a request that uses another member's instance id. A process without a member id is about to rejoin and
  * is not fenced: librdkafka commits this way after a session timeout, and treats FENCED_INSTANCE_ID as fatal.
  */
-export function notHolder(groupId: string, memberId: string, instanceId: string | null): StratalogError {
+export function instanceMismatch(groupId: string, memberId: string, instanceId: string | null): StratalogError {
   return memberId === '' ? unknownClassicMember(groupId, memberId) : fencedInstance(groupId, memberId, instanceId)
 }
 

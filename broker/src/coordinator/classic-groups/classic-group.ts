@@ -11,7 +11,7 @@
  * Only the last completed generation is stored. A new coordinator resumes from it, so members see only a change of
  * address. A rebalance in progress restarts.
  */
-import type { JoinAnswer, SyncAnswer } from './classic-types.ts'
+import type { JoinResponse, SyncResponse } from './classic-types.ts'
 import type { ClassicMemberValue, ClassicProtocol, ClassicValue } from './classic-value.ts'
 import { NO_BYTES } from './classic-value.ts'
 
@@ -48,7 +48,7 @@ export class ClassicGroup {
   /** Static members: instance id to member id. */
   readonly instances: Map<string, string> = new Map()
   /** Member ids that were issued but not yet used to join, with their expiry times. */
-  readonly invited: Map<string, number> = new Map()
+  readonly pendingMembers: Map<string, number> = new Map()
   /** Members whose JoinGroup waits for the next generation, and the request's id. */
   readonly joining: Map<ClassicMember, number> = new Map()
   /** Members whose SyncGroup waits for the assignment, and the request's id. */
@@ -89,11 +89,11 @@ export class ClassicGroup {
 
   /** Whether the group has neither members nor pending members. */
   get isUnused(): boolean {
-    return this.members.size === 0 && this.invited.size === 0
+    return this.members.size === 0 && this.pendingMembers.size === 0
   }
 
   get haveAllJoined(): boolean {
-    return this.joining.size === this.members.size && this.invited.size === 0
+    return this.joining.size === this.members.size && this.pendingMembers.size === 0
   }
 
   /** The longest of the members' timeouts. */
@@ -106,7 +106,7 @@ export class ClassicGroup {
   /** O(members). */
   get deadlineMs(): number {
     let next = Math.min(this.joinDeadlineMs, this.syncDeadlineMs)
-    for (const deadlineMs of this.invited.values()) next = Math.min(next, deadlineMs)
+    for (const deadlineMs of this.pendingMembers.values()) next = Math.min(next, deadlineMs)
     for (const member of this.members.values()) next = Math.min(next, this.deadlineOf(member))
     return next
   }
@@ -161,7 +161,7 @@ export class ClassicGroup {
   extendDeadlines(lostMs: number, nowMs: number): void {
     this.joinDeadlineMs += lostMs
     this.syncDeadlineMs += lostMs
-    for (const [memberId, deadlineMs] of this.invited) this.invited.set(memberId, deadlineMs + lostMs)
+    for (const [memberId, deadlineMs] of this.pendingMembers) this.pendingMembers.set(memberId, deadlineMs + lostMs)
     for (const member of this.members.values()) {
       member.lastHeartbeatMs = Math.min(nowMs, member.lastHeartbeatMs + lostMs)
     }
@@ -175,8 +175,8 @@ export class ClassicGroup {
     return { protocolType, protocol, generation, leaderId, members }
   }
 
-  /** The join response for the current generation. @param skipsAssignment see {@link JoinAnswer}. */
-  joinAnswer(member: ClassicMember, skipsAssignment = false): JoinAnswer {
+  /** The join response for the current generation. @param skipsAssignment see {@link JoinResponse}. */
+  joinResponse(member: ClassicMember, skipsAssignment = false): JoinResponse {
     const { memberId } = member
     const { generation, protocolType } = this
     const protocol = this.protocol ?? ''
@@ -185,7 +185,7 @@ export class ClassicGroup {
     return { memberId, generation, protocolType, protocol, leaderId, skipsAssignment, members }
   }
 
-  syncAnswer({ assignment }: ClassicMember): SyncAnswer {
+  syncResponse({ assignment }: ClassicMember): SyncResponse {
     return { protocolType: this.protocolType, protocol: this.protocol ?? '', assignment }
   }
 
@@ -199,7 +199,7 @@ export class ClassicGroup {
   }
 }
 
-function joinedMember({ memberId, value }: ClassicMember, protocol: string): JoinAnswer['members'][number] {
+function joinedMember({ memberId, value }: ClassicMember, protocol: string): JoinResponse['members'][number] {
   return { memberId, instanceId: value.instanceId, metadata: metadataFor(value.protocols, protocol) }
 }
 

@@ -5,19 +5,19 @@ import { assignedOf, ClassicFixture, codeOf, joinedOf, protocols } from './test/
 
 test('a new dynamic member receives its id first; static members and old clients join immediately', () => {
   const group = new ClassicFixture()
-  const first = group.join('', { takesIdFirst: true })
+  const first = group.join('', { requiresMemberId: true })
   assert.equal(codeOf(first), 'MEMBER_ID_REQUIRED')
   const { metadata } = first.answer as unknown as { metadata: Record<string, string> }
-  const joined = joinedOf(group.join(metadata['memberId'], { takesIdFirst: true }))
+  const joined = joinedOf(group.join(metadata['memberId'], { requiresMemberId: true }))
   assert.deepEqual([joined.memberId, joined.generation, joined.leaderId], ['m-1', 1, 'm-1'])
   assert.equal(codeOf(group.join('nobody')), 'UNKNOWN_MEMBER_ID')
   const other = new ClassicFixture()
-  assert.equal(joinedOf(other.join('', { takesIdFirst: true, instanceId: 'i' })).memberId, 'm-1')
+  assert.equal(joinedOf(other.join('', { requiresMemberId: true, instanceId: 'i' })).memberId, 'm-1')
 })
 
 test('an unused member id expires after the session timeout, together with its group', () => {
   const group = new ClassicFixture()
-  group.join('', { takesIdFirst: true })
+  group.join('', { requiresMemberId: true })
   group.pass(9999)
   assert.notEqual(group.state, 'gone')
   group.pass(1)

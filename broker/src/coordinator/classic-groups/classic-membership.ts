@@ -29,11 +29,11 @@ export function sync(change: ClassicChange, request: ClassicSync, requestId: num
   classic.unsynced.delete(member)
   if (classic.unsynced.size === 0) classic.syncDeadlineMs = Number.POSITIVE_INFINITY
   if (classic.state === 'stable') {
-    pending.answers.push({ requestId, answer: classic.syncAnswer(member) })
+    pending.classicResponses.push({ requestId, response: classic.syncResponse(member) })
     return null
   }
   const former = classic.syncing.get(member)
-  if (former !== undefined) pending.answers.push({ requestId: former, answer: rebalanceInProgress(groupId) })
+  if (former !== undefined) pending.classicResponses.push({ requestId: former, response: rebalanceInProgress(groupId) })
   classic.syncing.set(member, requestId)
   if (classic.leaderId === member.memberId) completeSyncs(change, request.assignments)
   return null
@@ -43,7 +43,7 @@ export function sync(change: ClassicChange, request: ClassicSync, requestId: num
  * Handles a heartbeat. Errors: UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, ILLEGAL_GENERATION; REBALANCE_IN_PROGRESS if the
  * member must rejoin.
  */
-export function beat({ classic, pending }: ClassicChange, identity: ClassicIdentity): StratalogError | null {
+export function heartbeat({ classic, pending }: ClassicChange, identity: ClassicIdentity): StratalogError | null {
   const { groupId } = pending.group
   const member = checkGeneration(classic, groupId, identity)
   if (member instanceof StratalogError) return member
@@ -86,7 +86,7 @@ export function leaveAll(change: ClassicChange, leaves: readonly ClassicLeave[])
 function leaveOne(change: ClassicChange, { memberId, instanceId }: ClassicLeave): string | StratalogError {
   const { classic, pending } = change
   const { groupId } = pending.group
-  if (classic.invited.delete(memberId)) return memberId
+  if (classic.pendingMembers.delete(memberId)) return memberId
   const holder = memberId === '' && instanceId !== null ? classic.instances.get(instanceId) : memberId
   if (holder === undefined) return unknownClassicMember(groupId, instanceId ?? '')
   const member = checkMember(classic, groupId, { memberId: holder, instanceId })
@@ -100,11 +100,12 @@ function leaveOne(change: ClassicChange, { memberId, instanceId }: ClassicLeave)
 export function expireClassic(change: ClassicChange): void {
   const { classic, pending } = change
   const { nowMs } = pending
-  const hadInvited = classic.invited.size > 0
-  for (const [memberId, deadlineMs] of classic.invited) if (deadlineMs <= nowMs) classic.invited.delete(memberId)
-  const silent = [...classic.members.values()].filter((member) => classic.deadlineOf(member) <= nowMs)
-  removeAll(change, silent, ({ value }) => `it sent no heartbeat for ${value.sessionTimeoutMs} ms`)
-  if (silent.length > 0 || (hadInvited && classic.invited.size === 0)) continueWithout(change, silent)
+  const hadPending = classic.pendingMembers.size > 0
+  for (const [memberId, deadlineMs] of classic.pendingMembers)
+    if (deadlineMs <= nowMs) classic.pendingMembers.delete(memberId)
+  const expired = [...classic.members.values()].filter((member) => classic.deadlineOf(member) <= nowMs)
+  removeAll(change, expired, ({ value }) => `it sent no heartbeat for ${value.sessionTimeoutMs} ms`)
+  if (expired.length > 0 || (hadPending && classic.pendingMembers.size === 0)) continueWithout(change, expired)
   if (classic.joinDeadlineMs <= nowMs) endJoining(change)
   if (classic.syncDeadlineMs > nowMs) return
   classic.syncDeadlineMs = Number.POSITIVE_INFINITY
@@ -113,20 +114,20 @@ export function expireClassic(change: ClassicChange): void {
   if (unsynced.length > 0) beginRebalance(change, 'members did not send SyncGroup in time')
 }
 
-function continueWithout(change: ClassicChange, silent: readonly ClassicMember[]): void {
-  if (silent.length > 0) rebalanceWithout(change, `${silent.map(({ memberId }) => memberId).join(', ')} timed out`)
+function continueWithout(change: ClassicChange, expired: readonly ClassicMember[]): void {
+  if (expired.length > 0) rebalanceWithout(change, `${expired.map(({ memberId }) => memberId).join(', ')} timed out`)
   else if (change.classic.state === 'preparing') rebalanceWithout(change, '')
 }
 
 function removeAll(
   change: ClassicChange,
   members: readonly ClassicMember[],
-  why: (member: ClassicMember) => string,
+  reason: (member: ClassicMember) => string,
 ): void {
   const { groupId } = change.pending.group
   for (const member of members) {
     removeClassicMember(change, member)
-    change.pending.events.push(`member ${member.memberId} of group ${groupId} was removed: ${why(member)}`)
+    change.pending.events.push(`member ${member.memberId} of group ${groupId} was removed: ${reason(member)}`)
   }
 }
 

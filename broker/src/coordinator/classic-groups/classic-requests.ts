@@ -18,10 +18,10 @@ import { unknownClassicMember } from './classic-checks.ts'
 import { type ClassicDescription, describeClassic } from './classic-description.ts'
 import { ClassicGroup } from './classic-group.ts'
 import { checkJoin } from './classic-limits.ts'
-import { beat, checkCommitter, leaveAll, sync } from './classic-membership.ts'
+import { checkCommitter, heartbeat, leaveAll, sync } from './classic-membership.ts'
 import type { ClassicIdentity, ClassicJoin, ClassicLeave, ClassicSync } from './classic-types.ts'
 import { join } from './joins.ts'
-import { beatMixed, checkMixed, joinMixed, leaveMixed, syncMixed } from './mixed-members.ts'
+import { checkMixed, heartbeatMixed, joinMixed, leaveMixed, syncMixed } from './mixed-members.ts'
 import { type ClassicChange, rebalanceWithout, removeClassicMember } from './rebalance.ts'
 
 const NOTHING = { records: [], response: null, wakes: [], events: [] } as const
@@ -58,10 +58,10 @@ export class ClassicRequests {
 
   heartbeat(groupId: string, identity: ClassicIdentity, nowMs: number): Result<null> {
     const mixed = this.#mixed(groupId, nowMs)
-    if (mixed !== null) return this.#beatMixed(mixed, identity)
+    if (mixed !== null) return this.#heartbeatMixed(mixed, identity)
     const change = this.#changeOf(groupId, identity.memberId, nowMs)
     if (change instanceof StratalogError) return change
-    return beat(change, identity) ?? NOTHING
+    return heartbeat(change, identity) ?? NOTHING
   }
 
   /** Handles LeaveGroup. Returns one result per member, in request order. */
@@ -113,9 +113,9 @@ export class ClassicRequests {
     const pending = this.#table.pendingOf(group, nowMs)
     const member = identity !== null && identity.generation < 0 && group.memberCount === 0 ? null : identity
     // Older clients send no member identity with a transactional commit. Kafka accepts that, and so do we.
-    const outsider = isTransactional ? null : checkOutsider(group)
+    const nonMemberError = isTransactional ? null : checkNonMemberCommit(group)
     const error =
-      (member === null ? outsider : checkInsider(pending, member, isTransactional)) ??
+      (member === null ? nonMemberError : checkCommittingMember(pending, member, isTransactional)) ??
       checkOffsetCount(groupId, group.offsets.size + commits.length)
     if (error !== null) return error
     const committed = isTransactional
@@ -135,7 +135,7 @@ export class ClassicRequests {
   ): Result<readonly CommittedOffset[]> {
     const group = this.#table.findOrCreate(groupId, true)
     if (group instanceof StratalogError) return group
-    const error = caller !== null && group.isCoordinated ? checkMemberEpoch(group, caller) : null
+    const error = caller !== null && group.usesServerAssignment ? checkMemberEpoch(group, caller) : null
     return error ?? { ...NOTHING, response: fetchKafkaOffsets(group, partitions, isStable) }
   }
 
@@ -149,8 +149,8 @@ export class ClassicRequests {
     return new StratalogError('GROUP_ID_NOT_FOUND', text)
   }
 
-  #beatMixed(pending: PendingRecords, identity: ClassicIdentity): Result<null> {
-    const error = beatMixed(pending, identity)
+  #heartbeatMixed(pending: PendingRecords, identity: ClassicIdentity): Result<null> {
+    const error = heartbeatMixed(pending, identity)
     const member = pending.group.members.get(identity.memberId)
     // The member now has a deadline for rejoining.
     if (member !== undefined) this.#table.deadlines.schedule(member)
@@ -173,13 +173,13 @@ export class ClassicRequests {
   }
 }
 
-function checkOutsider({ groupId, memberCount }: Group): StratalogError | null {
+function checkNonMemberCommit({ groupId, memberCount }: Group): StratalogError | null {
   if (memberCount === 0) return null
   const text = `group ${groupId} has ${memberCount} members, so only members may commit offsets`
   return new StratalogError('UNKNOWN_MEMBER_ID', text)
 }
 
-function checkInsider(
+function checkCommittingMember(
   pending: PendingRecords,
   identity: ClassicIdentity,
   isTransactional: boolean,

@@ -22,12 +22,12 @@ export interface ClassicJoin {
    * Whether a new dynamic member first receives its id with MEMBER_ID_REQUIRED, so that a lost response leaves no
    * orphaned member.
    */
-  readonly takesIdFirst: boolean
-  /** Whether the member understands {@link JoinAnswer.skipsAssignment}. */
+  readonly requiresMemberId: boolean
+  /** Whether the member understands {@link JoinResponse.skipsAssignment}. */
   readonly canSkipAssignment: boolean
 }
 
-export interface JoinAnswer {
+export interface JoinResponse {
   readonly memberId: string
   readonly generation: number
   readonly protocolType: string
@@ -63,7 +63,7 @@ export interface ClassicSync extends ClassicIdentity {
   readonly assignments: ReadonlyMap<string, Buffer>
 }
 
-export interface SyncAnswer {
+export interface SyncResponse {
   readonly protocolType: string
   readonly protocol: string
   readonly assignment: Buffer
@@ -76,7 +76,7 @@ export interface ClassicLeave {
 }
 
 /** The response to a JoinGroup or SyncGroup, which may have waited for other members. */
-export interface ClassicAnswer {
+export interface ClassicResponse {
   readonly requestId: number
-  readonly answer: JoinAnswer | SyncAnswer | StratalogError
+  readonly response: JoinResponse | SyncResponse | StratalogError
 }

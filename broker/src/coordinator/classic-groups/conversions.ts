@@ -33,7 +33,7 @@ import {
 import { beginRebalance, storeGeneration } from './rebalance.ts'
 
 /** Checks whether a classic group can convert to server-side assignment. Null for a group without classic members. */
-export function checkCoordinated({ group, context }: PendingRecords): StratalogError | null {
+export function checkConvertible({ group, context }: PendingRecords): StratalogError | null {
   const { classic, groupId } = group
   if (classic === null || classic.members.size === 0) return null
   const { protocolType } = classic
@@ -43,13 +43,13 @@ export function checkCoordinated({ group, context }: PendingRecords): StratalogE
   return new StratalogError('INCONSISTENT_GROUP_PROTOCOL', text)
 }
 
-/** Converts the group to server-side assignment. Requires that {@link checkCoordinated} passed. */
-export function becomeCoordinated(pending: PendingRecords): void {
-  const { group, answers, nowMs } = pending
+/** Converts the group to server-side assignment. Requires that {@link checkConvertible} passed. */
+export function convertToServerAssignment(pending: PendingRecords): void {
+  const { group, classicResponses, nowMs } = pending
   const { classic, groupId } = group
   if (classic === null) return
   for (const requestId of [...classic.joining.values(), ...classic.syncing.values()]) {
-    answers.push({ requestId, answer: rebalanceInProgress(groupId) })
+    classicResponses.push({ requestId, response: rebalanceInProgress(groupId) })
   }
   group.classic = null
   if (classic.members.size === 0) return
@@ -72,7 +72,7 @@ export function becomeCoordinated(pending: PendingRecords): void {
 }
 
 /**
- * Whether {@link becomeCoordinated} wrote this group record. Such a record has no assignor and no classic members. The
+ * Whether {@link convertToServerAssignment} wrote this group record. Such a record has no assignor and no classic members. The
  * only other such record is the first generation of a new classic group, which has no topics version.
  */
 export function isConversion({ classic, assignor, topicsVersion, emptySinceMs }: GroupValue): boolean {
@@ -80,7 +80,7 @@ export function isConversion({ classic, assignor, topicsVersion, emptySinceMs }:
 }
 
 /** Converts the group back to client-side assignment if only classic members remain. @returns whether it did. */
-export function maybeBecomeClassic(pending: PendingRecords): boolean {
+export function maybeConvertToClassic(pending: PendingRecords): boolean {
   const { group, context } = pending
   const { groupId } = group
   const members = [...group.members.values()]
@@ -113,7 +113,11 @@ export function memberValueOf(
 ): MemberValue {
   const { instanceId, clientId, address, rebalanceTimeoutMs, sessionTimeoutMs, protocols } = value
   return {
-    ...{ instanceId, clientId, address, rebalanceTimeoutMs, sessionTimeoutMs },
+    instanceId,
+    clientId,
+    address,
+    rebalanceTimeoutMs,
+    sessionTimeoutMs,
     rack: rack === '' ? null : rack,
     topics: sortedNames(topics),
     topicPattern: null,
@@ -160,7 +164,11 @@ function classicMember(
   const member = new ClassicMember(
     memberId,
     {
-      ...{ instanceId, clientId, address, sessionTimeoutMs, rebalanceTimeoutMs },
+      instanceId,
+      clientId,
+      address,
+      sessionTimeoutMs,
+      rebalanceTimeoutMs,
       protocols: protocols.map((name) => ({ name, metadata })),
     },
     lastHeartbeatMs,

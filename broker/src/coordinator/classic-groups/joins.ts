@@ -13,15 +13,15 @@ import { beginRebalance, type ClassicChange, rebalance, storeGeneration } from '
 export function join(change: ClassicChange, request: ClassicJoin, requestId: number): StratalogError | null {
   const { classic, pending } = change
   const { groupId, memberId, protocolType, protocols } = request
-  const error = checkRoom(change, memberId) ?? checkGroupBytes(classic, request)
+  const error = checkGroupSize(change, memberId) ?? checkGroupBytes(classic, request)
   if (error !== null) return error
   if (!classic.accepts(protocolType, protocols)) return noCommonProtocol(change, request)
   if (memberId === '') {
-    joinAnew(change, request, requestId)
+    joinNewMember(change, request, requestId)
     return null
   }
-  if (classic.invited.delete(memberId)) {
-    joinAnew(change, { ...request, newMemberId: memberId, takesIdFirst: false }, requestId)
+  if (classic.pendingMembers.delete(memberId)) {
+    joinNewMember(change, { ...request, newMemberId: memberId, requiresMemberId: false }, requestId)
     return null
   }
   const known = checkMember(classic, groupId, request)
@@ -33,21 +33,21 @@ export function join(change: ClassicChange, request: ClassicJoin, requestId: num
     return null
   }
   known.lastHeartbeatMs = pending.nowMs
-  pending.answers.push({ requestId, answer: classic.joinAnswer(known) })
+  pending.classicResponses.push({ requestId, response: classic.joinResponse(known) })
   return null
 }
 
-function joinAnew(change: ClassicChange, request: ClassicJoin, requestId: number): void {
+function joinNewMember(change: ClassicChange, request: ClassicJoin, requestId: number): void {
   const { classic, pending } = change
-  const { instanceId, newMemberId, takesIdFirst, sessionTimeoutMs, groupId } = request
+  const { instanceId, newMemberId, requiresMemberId, sessionTimeoutMs, groupId } = request
   const former = instanceId === null ? undefined : classic.instances.get(instanceId)
   if (former !== undefined) {
     replaceStatic(change, classic.members.get(former)!, request, requestId)
-  } else if (instanceId === null && takesIdFirst) {
-    classic.invited.set(newMemberId, pending.nowMs + sessionTimeoutMs)
+  } else if (instanceId === null && requiresMemberId) {
+    classic.pendingMembers.set(newMemberId, pending.nowMs + sessionTimeoutMs)
     const text = `member ${newMemberId} of group ${groupId} must rejoin with this member id`
-    const answer = StratalogError.answer('MEMBER_ID_REQUIRED', text, { metadata: { memberId: newMemberId } })
-    pending.answers.push({ requestId, answer })
+    const response = StratalogError.answer('MEMBER_ID_REQUIRED', text, { metadata: { memberId: newMemberId } })
+    pending.classicResponses.push({ requestId, response: response })
   } else addMember(change, request, requestId)
 }
 
@@ -73,7 +73,10 @@ function replaceStatic(change: ClassicChange, former: ClassicMember, request: Cl
   const formerLeaderId = classic.leaderId
   for (const parked of [classic.joining.get(former), classic.syncing.get(former)]) {
     if (parked !== undefined)
-      pending.answers.push({ requestId: parked, answer: fencedInstance(groupId, former.memberId, request.instanceId) })
+      pending.classicResponses.push({
+        requestId: parked,
+        response: fencedInstance(groupId, former.memberId, request.instanceId),
+      })
   }
   classic.remove(former)
   const member = new ClassicMember(newMemberId, memberValue(request), pending.nowMs)
@@ -90,10 +93,10 @@ function replaceStatic(change: ClassicChange, former: ClassicMember, request: Cl
   }
   storeGeneration(change)
   const isLeader = classic.leaderId === newMemberId
-  const answer = classic.joinAnswer(member, isLeader && canSkipAssignment)
+  const response = classic.joinResponse(member, isLeader && canSkipAssignment)
   // An older client would recompute the assignment if the response named it as leader.
-  const told = isLeader && !canSkipAssignment ? { ...answer, leaderId: former.memberId, members: [] } : answer
-  pending.answers.push({ requestId, answer: told })
+  const adjusted = isLeader && !canSkipAssignment ? { ...response, leaderId: former.memberId, members: [] } : response
+  pending.classicResponses.push({ requestId, response: adjusted })
 }
 
 /** The leader rejoins when topics have changed; other members rejoin when their subscriptions have changed. */
@@ -106,7 +109,7 @@ function park({ classic, pending }: ClassicChange, member: ClassicMember, reques
   const former = classic.joining.get(member)
   // The client no longer waits for its earlier JoinGroup.
   if (former !== undefined) {
-    pending.answers.push({ requestId: former, answer: rebalanceInProgress(pending.group.groupId) })
+    pending.classicResponses.push({ requestId: former, response: rebalanceInProgress(pending.group.groupId) })
   }
   classic.joining.set(member, requestId)
 }
@@ -121,13 +124,13 @@ function memberValue(request: ClassicJoin): ClassicMember['value'] {
 }
 
 /** Checks the group size limit. During a rebalance, only members that have rejoined count. */
-function checkRoom({ classic, pending }: ClassicChange, memberId: string): StratalogError | null {
+function checkGroupSize({ classic, pending }: ClassicChange, memberId: string): StratalogError | null {
   const { groupSizeMax } = pending.context.config
   const isJoining = classic.state === 'preparing'
   const known = classic.members.get(memberId)
   if (known !== undefined && (!isJoining || classic.joining.has(known))) return null
   const count = isJoining ? classic.joining.size : classic.members.size
-  if (count < groupSizeMax && (memberId !== '' || classic.invited.size < groupSizeMax)) return null
+  if (count < groupSizeMax && (memberId !== '' || classic.pendingMembers.size < groupSizeMax)) return null
   const text = `group ${pending.group.groupId} has ${count} members; the limit is ${groupSizeMax}`
   return new StratalogError('GROUP_MAX_SIZE_REACHED', text, { metadata: { limit: String(groupSizeMax) } })
 }

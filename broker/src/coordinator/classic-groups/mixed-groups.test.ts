@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type Assignment, EMPTY_ASSIGNMENT } from '../consumer-groups/assignment.ts'
 import { ok, parts, refused } from '../consumer-groups/test/shard-fixture.ts'
-import type { SyncAnswer } from './classic-types.ts'
+import type { SyncResponse } from './classic-types.ts'
 import { writeAssignment } from './consumer-protocol.ts'
 import {
   ClassicFixture,
@@ -31,7 +31,7 @@ function rejoin(
   owned?: Assignment,
 ): { generation: number; read: readonly number[] } {
   const { generation } = joinedOf(group.join(memberId, consumer(owned)))
-  const synced: Reply<SyncAnswer> = group.sync(memberId, generation)
+  const synced: Reply<SyncResponse> = group.sync(memberId, generation)
   return { generation, read: partitionsOf(synced) }
 }
 
@@ -108,8 +108,8 @@ test('partitions that a member reports as owned do not override the assignment o
 test('a classic member that joins a consumer group receives its id first', () => {
   const group = new ClassicFixture()
   const { memberEpoch } = ok(group.coordinated('new')).response
-  assert.equal(codeOf(group.join('', { ...consumer(), takesIdFirst: true })), 'MEMBER_ID_REQUIRED')
-  const { generation, leaderId, members } = joinedOf(group.join('given', { ...consumer(), takesIdFirst: true }))
+  assert.equal(codeOf(group.join('', { ...consumer(), requiresMemberId: true })), 'MEMBER_ID_REQUIRED')
+  const { generation, leaderId, members } = joinedOf(group.join('given', { ...consumer(), requiresMemberId: true }))
   assert.deepEqual([leaderId, members.length], ['', 0], 'only the coordinator assigns')
   assert.deepEqual(partitionsOf(group.sync('given', generation)), [])
   const released = ok(group.coordinated('new', memberEpoch, parts(1, 0, 1, 2, 3))).response

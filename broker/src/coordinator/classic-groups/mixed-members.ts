@@ -17,14 +17,14 @@ import { admit, changeValue, checkSize, removeMember } from '../consumer-groups/
 import type { PendingRecords } from '../consumer-groups/pending-records.ts'
 import { hasChangeFor, reconcile } from '../consumer-groups/reconciliation.ts'
 import { assignPartitions } from '../consumer-groups/targets.ts'
-import { fencedInstance, notHolder, rebalanceInProgress, unknownClassicMember } from './classic-checks.ts'
+import { fencedInstance, instanceMismatch, rebalanceInProgress, unknownClassicMember } from './classic-checks.ts'
 import type { ClassicIdentity, ClassicJoin, ClassicLeave, ClassicSync } from './classic-types.ts'
 import { CONSUMER_PROTOCOL, type ConsumerSubscription, subscriptionIn, writeAssignment } from './consumer-protocol.ts'
-import { maybeBecomeClassic, memberValueOf } from './conversions.ts'
+import { maybeConvertToClassic, memberValueOf } from './conversions.ts'
 
 /** Handles JoinGroup, and responds immediately. A returned error means that nothing changed. */
 export function joinMixed(pending: PendingRecords, request: ClassicJoin, requestId: number): StratalogError | null {
-  const { group, context, nowMs, answers } = pending
+  const { group, context, nowMs, classicResponses } = pending
   const { groupId, instanceId, protocols, protocolType } = request
   const subscription = protocolType === CONSUMER_PROTOCOL ? subscriptionIn(protocols, context.topics) : null
   if (subscription === null || !hasCommonProtocol(group, request)) return noCommonProtocol(request)
@@ -46,9 +46,12 @@ export function joinMixed(pending: PendingRecords, request: ClassicJoin, request
     checkLost(request, known, subscription)
   if (error !== null) return error
   const memberId = request.memberId === '' ? request.newMemberId : request.memberId
-  if (request.memberId === '' && instanceId === null && request.takesIdFirst) {
+  if (request.memberId === '' && instanceId === null && request.requiresMemberId) {
     const text = `member ${memberId} of group ${groupId} must rejoin with this member id`
-    answers.push({ requestId, answer: StratalogError.answer('MEMBER_ID_REQUIRED', text, { metadata: { memberId } }) })
+    classicResponses.push({
+      requestId,
+      response: StratalogError.answer('MEMBER_ID_REQUIRED', text, { metadata: { memberId } }),
+    })
     return null
   }
   const value = memberValueOf(request, subscription)
@@ -61,31 +64,39 @@ export function joinMixed(pending: PendingRecords, request: ClassicJoin, request
   }
   const member = group.members.get(memberId)!
   member.lastHeartbeatMs = nowMs
-  answers.push({
+  classicResponses.push({
     requestId,
-    answer: {
-      ...{ memberId, generation: member.current.memberEpoch, protocolType, protocol: protocols[0]!.name },
-      ...{ leaderId: '', skipsAssignment: false, members: [] },
+    response: {
+      memberId,
+      generation: member.current.memberEpoch,
+      protocolType,
+      protocol: protocols[0]!.name,
+      leaderId: '',
+      skipsAssignment: false,
+      members: [],
     },
   })
   // It may have replaced the last non-classic member.
-  if (former !== undefined) maybeBecomeClassic(pending)
+  if (former !== undefined) maybeConvertToClassic(pending)
   return null
 }
 
 export function syncMixed(pending: PendingRecords, request: ClassicSync, requestId: number): StratalogError | null {
-  const { group, context, nowMs, answers } = pending
+  const { group, context, nowMs, classicResponses } = pending
   const member = checkMixed(group, request)
   if (member instanceof StratalogError) return member
   member.recordHeartbeat(nowMs)
   const { protocols, version } = member.value.classic!
   const assignment = writeAssignment(member.current.assigned, version, context.topics)
-  answers.push({ requestId, answer: { protocolType: CONSUMER_PROTOCOL, protocol: protocols[0] ?? '', assignment } })
+  classicResponses.push({
+    requestId,
+    response: { protocolType: CONSUMER_PROTOCOL, protocol: protocols[0] ?? '', assignment },
+  })
   return null
 }
 
 /** Handles a heartbeat. REBALANCE_IN_PROGRESS means that the member must rejoin within its rebalance timeout. */
-export function beatMixed({ group, nowMs }: PendingRecords, identity: ClassicIdentity): StratalogError | null {
+export function heartbeatMixed({ group, nowMs }: PendingRecords, identity: ClassicIdentity): StratalogError | null {
   const member = checkMixed(group, identity)
   if (member instanceof StratalogError) return member
   member.recordHeartbeat(nowMs)
@@ -112,7 +123,7 @@ export function leaveMixed(
     hasLeft = true
     return null
   })
-  if (hasLeft && !maybeBecomeClassic(pending)) assignPartitions(pending, true)
+  if (hasLeft && !maybeConvertToClassic(pending)) assignPartitions(pending, true)
   return results
 }
 
@@ -121,7 +132,7 @@ export function checkMixed(group: Group, identity: ClassicIdentity): Member | St
   const { groupId } = group
   const { memberId, instanceId, generation } = identity
   const holder = instanceId === null ? memberId : group.instances.get(instanceId)
-  if (holder !== undefined && holder !== memberId) return notHolder(groupId, memberId, instanceId)
+  if (holder !== undefined && holder !== memberId) return instanceMismatch(groupId, memberId, instanceId)
   const member = holder === undefined ? undefined : group.members.get(holder)
   if (member?.value.classic === undefined) return unknownClassicMember(groupId, memberId)
   const { memberEpoch } = member.current

@@ -12,34 +12,34 @@ export interface ClassicChange {
   readonly classic: ClassicGroup
 }
 
-/** Starts or advances a rebalance after a member has joined or changed. @param why the reason to log. */
-export function rebalance(change: ClassicChange, why: string): void {
+/** Starts or advances a rebalance after a member has joined or changed. @param reason the reason to log. */
+export function rebalance(change: ClassicChange, reason: string): void {
   if (change.classic.state === 'preparing') continueRebalance(change)
-  else beginRebalance(change, why)
+  else beginRebalance(change, reason)
 }
 
 /** Starts or advances a rebalance after members were removed. */
-export function rebalanceWithout(change: ClassicChange, why: string): void {
+export function rebalanceWithout(change: ClassicChange, reason: string): void {
   const { classic } = change
   // The only member of a new group has left, so there is no need to wait for others.
   if (classic.state === 'preparing' && classic.isUnused) completeJoins(change)
-  else if (classic.state !== 'empty') rebalance(change, why)
+  else if (classic.state !== 'empty') rebalance(change, reason)
 }
 
 /** Starts a rebalance. All members must rejoin, which they learn from their next heartbeat. */
-export function beginRebalance(change: ClassicChange, why: string): void {
+export function beginRebalance(change: ClassicChange, reason: string): void {
   const { classic, pending } = change
   const { nowMs, context, events, group } = pending
   for (const [member, requestId] of classic.syncing) {
     member.lastHeartbeatMs = nowMs
-    pending.answers.push({ requestId, answer: rebalanceInProgress(group.groupId) })
+    pending.classicResponses.push({ requestId, response: rebalanceInProgress(group.groupId) })
   }
   classic.syncing.clear()
   classic.unsynced.clear()
   classic.syncDeadlineMs = Number.POSITIVE_INFINITY
   const isFirst = classic.state === 'empty'
   classic.state = 'preparing'
-  events.push(`group ${group.groupId} is rebalancing after generation ${classic.generation}: ${why}`)
+  events.push(`group ${group.groupId} is rebalancing after generation ${classic.generation}: ${reason}`)
   const { initialRebalanceDelayMs } = context.config
   if (isFirst && initialRebalanceDelayMs > 0) {
     classic.hasNewMember = false
@@ -91,7 +91,7 @@ function completeJoins(change: ClassicChange): void {
   const leader = classic.leaderId === null ? undefined : classic.members.get(classic.leaderId)
   if (leader === undefined || !classic.joining.has(leader)) classic.leaderId = firstJoined.memberId
   classic.generation = nextGeneration(change)
-  noteGeneration(change)
+  reserveGeneration(change)
   classic.protocol = classic.votedProtocol()
   classic.state = 'completing'
   classic.syncDeadlineMs = nowMs + classic.rebalanceTimeoutMs
@@ -103,7 +103,7 @@ function completeJoins(change: ClassicChange): void {
   for (const [member, requestId] of classic.joining) {
     member.isNew = false
     member.lastHeartbeatMs = nowMs
-    pending.answers.push({ requestId, answer: classic.joinAnswer(member) })
+    pending.classicResponses.push({ requestId, response: classic.joinResponse(member) })
   }
   classic.joining.clear()
   events.push(`generation ${classic.generation} of group ${group.groupId} has ${classic.members.size} members`)
@@ -117,7 +117,7 @@ export function completeSyncs(change: ClassicChange, assignments: ReadonlyMap<st
   storeGeneration(change)
   for (const [member, requestId] of classic.syncing) {
     member.lastHeartbeatMs = pending.nowMs
-    pending.answers.push({ requestId, answer: classic.syncAnswer(member) })
+    pending.classicResponses.push({ requestId, response: classic.syncResponse(member) })
   }
   classic.syncing.clear()
 }
@@ -144,7 +144,7 @@ export function removeClassicMember({ classic, pending }: ClassicChange, member:
   const { groupId } = pending.group
   for (const requestId of [classic.joining.get(member), classic.syncing.get(member)]) {
     if (requestId === undefined) continue
-    pending.answers.push({ requestId, answer: unknownClassicMember(groupId, member.memberId) })
+    pending.classicResponses.push({ requestId, response: unknownClassicMember(groupId, member.memberId) })
   }
   classic.remove(member)
 }
@@ -163,7 +163,7 @@ function becomeEmpty(change: ClassicChange): void {
  * Records the generation, so that the next coordinator never reuses it, even if this one fails before the group is
  * stable. Otherwise members of the two generations would be indistinguishable.
  */
-function noteGeneration({ classic, pending }: ClassicChange): void {
+function reserveGeneration({ classic, pending }: ClassicChange): void {
   const { groupId, value } = pending.group
   pending.put({ type: 'group', groupId, value: { ...value, epoch: classic.generation } })
 }

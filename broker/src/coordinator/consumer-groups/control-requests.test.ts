@@ -93,7 +93,7 @@ test('changes beyond a limit, for a consumer group or below feature level 3 are 
   ok(fixture.commit(null, at(1, 0, 1)))
   refused(alter(fixture, CONTROLS), 'INCONSISTENT_GROUP_PROTOCOL')
   fixture.shard = new GroupShard(CONFIG, { allows: (feature) => feature !== 'queue-controls' })
-  fixture.shard.takeLead(fixture.topics, 0)
+  fixture.shard.becomeLeader(fixture.topics, 0)
   refused(alter(fixture, CONTROLS), 'INVALID_REQUEST', /queue controls need feature level 3/)
   refused(fixture.shard.backup.import('g', { kind: 'controls', topicId: ID, controls: CONTROLS }, 0), 'INVALID_REQUEST')
 })

@@ -1,12 +1,12 @@
 /** Handles requests for a queue group's controls (pause, rate limit and bindings) on its coordinator. */
 import { StratalogError } from '@stratalog/proto'
-import { featureRefusal } from '../../config/feature-levels.ts'
+import { featureNotEnabledError } from '../../config/feature-levels.ts'
 import { type GroupControls, NO_CONTROLS } from '../queues/queue-types.ts'
 import { type ControlsChange, checkControls, hasControls, sameControls } from './group-controls.ts'
 import type { GroupTable } from './group-table.ts'
 import type { Result } from './group-types.ts'
 import type { PendingRecords } from './pending-records.ts'
-import { refuseReaders } from './queue-requests.ts'
+import { checkNotConsumerGroup } from './queue-requests.ts'
 
 export class ControlRequests {
   readonly #table: GroupTable
@@ -43,10 +43,10 @@ export function changeControls(
 ): StratalogError | null {
   const { group, context } = pending
   const { groupId, queues } = group
-  if (!context.features.allows('queue-controls')) return featureRefusal('queue-controls')
+  if (!context.features.allows('queue-controls')) return featureNotEnabledError('queue-controls')
   const topic = context.topics.byId.get(topicId)
   if (topic === undefined) return new StratalogError('UNKNOWN_TOPIC_ID', `there is no topic with id ${topicId}`)
-  const refusal = checkControls(change) ?? refuseReaders(group)
+  const refusal = checkControls(change) ?? checkNotConsumerGroup(group)
   if (refusal !== null) return refusal
   const former = queues.controls(topicId)
   const controls = { ...former, ...change }

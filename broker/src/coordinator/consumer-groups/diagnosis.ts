@@ -26,33 +26,33 @@ export function diagnoseGroup(
   topicName: TopicNames,
   heartbeatIntervalMs: number,
 ): string[] {
-  const ofPartitions = issues.map((issue) => ofIssue(issue, topicName))
-  if (group.members.length === 0) return ['The group has no members.', ...ofPartitions]
+  const partitionFindings = issues.map((issue) => describeIssue(issue, topicName))
+  if (group.members.length === 0) return ['The group has no members.', ...partitionFindings]
   const silentMs = MISSED_HEARTBEATS * heartbeatIntervalMs
   return [
-    ...ofPartitions,
-    ...group.members.flatMap((member) => ofMember(member, topicName, silentMs)),
-    ...ofWaiting(group, topicName),
-    ...ofAssignment(group),
+    ...partitionFindings,
+    ...group.members.flatMap((member) => describeMember(member, topicName, silentMs)),
+    ...describeRevocations(group, topicName),
+    ...describeAssignment(group),
   ]
 }
 
-function ofIssue(issue: PartitionIssue, topicName: TopicNames): string {
-  const place = `Partition ${topicName(issue.topicId)}-${issue.partition}`
+function describeIssue(issue: PartitionIssue, topicName: TopicNames): string {
+  const subject = `Partition ${topicName(issue.topicId)}-${issue.partition}`
   switch (issue.kind) {
     case 'no-leader':
-      return `${place} has no leader.`
+      return `${subject} has no leader.`
     case 'offset-out-of-range': {
       const { offset, logStartOffset, visibleEnd } = issue
       if (offset < logStartOffset) {
-        return `${place} is committed at offset ${offset}, and the records before ${logStartOffset} are deleted: members with onOutOfRange=fail stop there until the group is reset.`
+        return `${subject} is committed at offset ${offset}, and the records before ${logStartOffset} are deleted: members with onOutOfRange=fail stop there until the group is reset.`
       }
-      return `${place} is committed at offset ${offset}, which is out of range: the log has ${logStartOffset} to ${visibleEnd}.`
+      return `${subject} is committed at offset ${offset}, which is out of range: the log has ${logStartOffset} to ${visibleEnd}.`
     }
   }
 }
 
-function ofMember(member: MemberDescription, topicName: TopicNames, silentMs: number): string[] {
+function describeMember(member: MemberDescription, topicName: TopicNames, silentMs: number): string[] {
   const name = nameOf(member)
   const sentences = member.stalls.map(({ topicId, partition, offset, forMs }) => {
     return `${name} has been at offset ${offset} of ${topicName(topicId)}-${partition} for ${duration(forMs)}.`
@@ -73,7 +73,7 @@ function ofMember(member: MemberDescription, topicName: TopicNames, silentMs: nu
 }
 
 /** Members that have not yet released all revoked partitions, and those that wait for them. */
-function ofWaiting(group: GroupDescription, topicName: TopicNames): string[] {
+function describeRevocations(group: GroupDescription, topicName: TopicNames): string[] {
   return group.members
     .filter(({ revoking }) => revoking.size > 0)
     .map((member) => {
@@ -93,7 +93,7 @@ function waitsFor({ target }: MemberDescription, revoking: Assignment): boolean 
   return false
 }
 
-function ofAssignment(group: GroupDescription): string[] {
+function describeAssignment(group: GroupDescription): string[] {
   if (group.isClassic && group.state === 'reconciling') {
     return ['Rebalancing: the partitions are assigned when all members have joined again.']
   }

@@ -1,6 +1,6 @@
 /** Exports and imports the durable state of groups for backups. Members and open transactions are excluded. */
 import { StratalogError } from '@stratalog/proto'
-import { featureRefusal, valueRefusal } from '../../config/feature-levels.ts'
+import { featureNotEnabledError, valueNotEnabledError } from '../../config/feature-levels.ts'
 import { firstLevel3Setting } from '../../config/group-settings.ts'
 import { ClassicGroup } from '../classic-groups/classic-group.ts'
 import { CONSUMER_PROTOCOL } from '../classic-groups/consumer-protocol.ts'
@@ -11,12 +11,12 @@ import type { Group } from './group.ts'
 import { bindingBytes, hasControls } from './group-controls.ts'
 import { checkOffsetCount } from './group-limits.ts'
 import { type GroupRecord, type OpenJob, QUEUE_PAGE_OFFSETS } from './group-records.ts'
-import { type GroupTable, refuseQueues } from './group-table.ts'
+import { checkNotQueueGroup, type GroupTable } from './group-table.ts'
 import type { Result } from './group-types.ts'
 import { setKafkaOffsets } from './kafka-offsets.ts'
 import { checkEmpty } from './offsets.ts'
 import type { PendingRecords } from './pending-records.ts'
-import { refuseReaders } from './queue-requests.ts'
+import { checkNotConsumerGroup } from './queue-requests.ts'
 import { checkPartition } from './topic-catalog.ts'
 
 export interface ProtocolState {
@@ -182,7 +182,7 @@ function bytesOf(state: GroupStateEntry['state']): number {
 }
 
 function importState(pending: PendingRecords, state: ImportedState): StratalogError | null {
-  if (state.kind !== 'protocol' && !pending.context.features.allows('queues')) return featureRefusal('queues')
+  if (state.kind !== 'protocol' && !pending.context.features.allows('queues')) return featureNotEnabledError('queues')
   switch (state.kind) {
     case 'protocol':
       return importProtocol(pending, state)
@@ -200,7 +200,8 @@ function importState(pending: PendingRecords, state: ImportedState): StratalogEr
 function importOffset(pending: PendingRecords, { kind: _, ...commit }: OffsetState): StratalogError | null {
   const { group } = pending
   if (group.offsets.get(commit.topicId, commit.partition) !== undefined) return null
-  const refusal = refuseQueues(group) ?? checkEmpty(group) ?? checkOffsetCount(group.groupId, group.offsets.size + 1)
+  const refusal =
+    checkNotQueueGroup(group) ?? checkEmpty(group) ?? checkOffsetCount(group.groupId, group.offsets.size + 1)
   return refusal ?? setKafkaOffsets(pending, [commit], false)[0]!.error
 }
 
@@ -220,7 +221,7 @@ function importProtocol(pending: PendingRecords, { isClassic, protocolType }: Pr
 
 function importSettings(pending: PendingRecords, { settings }: SettingsState): StratalogError | null {
   const gated = pending.context.features.allows('kafka-settings') ? null : firstLevel3Setting(settings)
-  if (gated !== null) return valueRefusal('INVALID_CONFIG', 'kafka-settings', `this value of ${gated}`)
+  if (gated !== null) return valueNotEnabledError('INVALID_CONFIG', 'kafka-settings', `this value of ${gated}`)
   const { groupId, settings: own } = pending.group
   if (Object.keys(settings).every((name) => own !== null && Object.hasOwn(own, name))) return null
   pending.put({ type: 'group-settings', groupId, value: { settings: { ...settings, ...own } } })
@@ -233,22 +234,22 @@ function importQueue(pending: PendingRecords, state: QueueState): StratalogError
   const { topicId, partition, endOffset, openJobs } = state
   const topic = context.topics.byId.get(topicId)
   if (topic === undefined) return new StratalogError('UNKNOWN_TOPIC_ID', `there is no topic with id ${topicId}`)
-  const refusal = checkPartition(topic, partition) ?? refuseReaders(group)
+  const refusal = checkPartition(topic, partition) ?? checkNotConsumerGroup(group)
   if (refusal !== null) return refusal
-  const present = group.queues.get(topicId, partition)
-  if ((present?.endOffset ?? -1) >= endOffset) return null
-  const place = { groupId: group.groupId, topicId, partition }
+  const existing = group.queues.get(topicId, partition)
+  if ((existing?.endOffset ?? -1) >= endOffset) return null
+  const recordKey = { groupId: group.groupId, topicId, partition }
   const pages = new Map<number, OpenJob[]>()
   for (const job of openJobs) {
     const page = Math.floor(job.offset / QUEUE_PAGE_OFFSETS)
     if (!pages.has(page)) pages.set(page, [])
     pages.get(page)!.push(job)
   }
-  for (const page of [...(present?.pages.keys() ?? [])]) {
-    if (!pages.has(page)) pending.put({ type: 'queue-page', ...place, page, value: null })
+  for (const page of [...(existing?.pages.keys() ?? [])]) {
+    if (!pages.has(page)) pending.put({ type: 'queue-page', ...recordKey, page, value: null })
   }
   // Write the end offset last, so that no open job counts as done if only some of these records are committed.
-  for (const [page, jobs] of pages) pending.put({ type: 'queue-page', ...place, page, value: { jobs } })
-  pending.put({ type: 'queue-end', ...place, value: { endOffset } })
+  for (const [page, jobs] of pages) pending.put({ type: 'queue-page', ...recordKey, page, value: { jobs } })
+  pending.put({ type: 'queue-end', ...recordKey, value: { endOffset } })
   return null
 }

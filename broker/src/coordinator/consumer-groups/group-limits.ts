@@ -158,20 +158,20 @@ function checkTimeout(field: string, value: number, min: number, max: number): S
   return outOfRange(field, value, min, max, 'INVALID_REQUEST', 'ms')
 }
 
-function overLimit(field: string, is: number, max: number, code: ErrorName, unit = 'characters'): StratalogError {
-  const text = `${field} has ${is} ${unit}; it may have ${max}`
+function overLimit(field: string, actual: number, max: number, code: ErrorName, unit = 'characters'): StratalogError {
+  const text = `${field} has ${actual} ${unit}; the limit is ${max}`
   return new StratalogError(code, text, { metadata: { field, limit: String(max) } })
 }
 
 function outOfRange(
   field: string,
-  is: number,
+  actual: number,
   min: number,
   max: number,
   code: ErrorName,
   unit: string,
 ): StratalogError {
-  const text = `${field} has ${is} ${unit}; it must be ${min} to ${max}`
+  const text = `${field} has ${actual} ${unit}; it must be ${min} to ${max}`
   return new StratalogError(code, text, { metadata: { field, limit: String(max) } })
 }
 

@@ -37,7 +37,7 @@ export function positionOf(group: Group): GroupPosition | null {
   if (classic !== null && classic.members.size > 0 && classic.protocolType !== CONSUMER_PROTOCOL) return null
   const members = [...group.members.values()]
   const stalls = members.flatMap(({ memberId, lastHeartbeatMs, stalls }) =>
-    stalls.map(({ forMs, ...place }) => ({ memberId, ...place, sinceAtMs: lastHeartbeatMs - forMs })),
+    stalls.map(({ forMs, ...position }) => ({ memberId, ...position, sinceAtMs: lastHeartbeatMs - forMs })),
   )
   return {
     groupId,

@@ -103,9 +103,9 @@ export class GroupQueues {
 
   *#progressRecords(): Generator<QueueRecord> {
     for (const [topicId, partition, { endOffset, pages }] of this.#partitions) {
-      const place = { groupId: this.#groupId, topicId, partition }
-      for (const [page, jobs] of pages) yield { type: 'queue-page', ...place, page, value: { jobs } }
-      if (endOffset !== null) yield { type: 'queue-end', ...place, value: { endOffset } }
+      const key = { groupId: this.#groupId, topicId, partition }
+      for (const [page, jobs] of pages) yield { type: 'queue-page', ...key, page, value: { jobs } }
+      if (endOffset !== null) yield { type: 'queue-end', ...key, value: { endOffset } }
     }
   }
 

@@ -9,7 +9,7 @@ import { invariant, StratalogError } from '@stratalog/proto'
 import type { FeatureGate } from '../../config/feature-levels.ts'
 import { expireClassic } from '../classic-groups/classic-membership.ts'
 import { ClassicRequests } from '../classic-groups/classic-requests.ts'
-import { maybeBecomeClassic } from '../classic-groups/conversions.ts'
+import { maybeConvertToClassic } from '../classic-groups/conversions.ts'
 import { ControlRequests } from './control-requests.ts'
 import { descriptionOf, summaryOf } from './description.ts'
 import type { Group } from './group.ts'
@@ -27,17 +27,17 @@ import {
   type HeartbeatResponse,
   JOIN_EPOCH,
   LEAVE_EPOCH,
-  LEAVE_FOR_A_WHILE_EPOCH,
   type Result,
+  TEMPORARY_LEAVE_EPOCH,
 } from './group-types.ts'
 import { Member } from './member.ts'
 import {
   checkKafkaMember,
   handleHeartbeat,
   leave,
+  removeIncompleteJoins,
   removeMembersAt,
   removeOverdue,
-  removeUnanswered,
 } from './membership.ts'
 import { OffsetRequests } from './offset-requests.ts'
 import { checkEmpty, dropGroup, dropTopic, expire, nextExpiryMs } from './offsets.ts'
@@ -105,21 +105,21 @@ export class GroupShard {
   }
 
   /** Starts serving requests, after all committed records are applied. Restarts every member's session timeout. */
-  takeLead(topics: TopicCatalog, nowMs: number): GroupChange[] {
+  becomeLeader(topics: TopicCatalog, nowMs: number): GroupChange[] {
     invariant(!this.#table.isLeading, 'the shard is already the leader')
     const patterns = new TopicPatterns(topics)
     this.#table.context = { topics, patterns, config: this.#config, features: this.#features }
     return this.#changeAll(nowMs, (pending) => {
       const { group } = pending
-      group.takeLead(nowMs)
+      group.becomeLeader(nowMs)
       for (const member of group.members.values()) {
         member.lastHeartbeatMs = nowMs
         member.revokingSinceMs = member.current.revoking.size === 0 ? null : nowMs
         this.#table.deadlines.schedule(member)
       }
       if (group.classic === null) {
-        const isIncomplete = removeUnanswered(pending) || lacksEmptySince(group)
-        if (!maybeBecomeClassic(pending)) assignPartitions(pending, isIncomplete)
+        const isIncomplete = removeIncompleteJoins(pending) || lacksEmptySince(group)
+        if (!maybeConvertToClassic(pending)) assignPartitions(pending, isIncomplete)
       }
       group.expiryDeadlineMs = nextExpiryMs(group, this.#config.offsetsRetentionMs)
       this.#table.deadlines.schedule(group)
@@ -134,7 +134,7 @@ export class GroupShard {
    */
   heartbeat(request: HeartbeatRequest, nowMs: number, arrivedMs: number = nowMs): Result<HeartbeatResponse> {
     const { groupId, memberId, memberEpoch } = request
-    if (!Number.isInteger(memberEpoch) || memberEpoch < LEAVE_FOR_A_WHILE_EPOCH) return invalidEpoch(memberEpoch)
+    if (!Number.isInteger(memberEpoch) || memberEpoch < TEMPORARY_LEAVE_EPOCH) return invalidEpoch(memberEpoch)
     const group = this.#table.findOrCreate(groupId)
     if (group instanceof StratalogError) return group
     const error =
@@ -236,7 +236,7 @@ export class GroupShard {
 
   /**
    * Removes the state of topics that were deleted before this shard became the leader. The catalog must be at least as
-   * recent as the call to {@link takeLead}.
+   * recent as the call to {@link becomeLeader}.
    */
   dropUnknownTopics(nowMs: number): GroupChange[] {
     return this.#changeAll(nowMs, (pending) => {
@@ -276,7 +276,7 @@ export class GroupShard {
   }
 
   /** Whether a queue group has started on a topic. Leader only. */
-  hasBegunWith(groupId: string, topicId: string): boolean {
+  hasStartedOn(groupId: string, topicId: string): boolean {
     return this.#table.groups.get(groupId)?.queues.hasTopic(topicId) ?? false
   }
 

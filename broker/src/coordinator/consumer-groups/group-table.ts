@@ -1,6 +1,6 @@
 /** The groups of one partition of the offsets topic by id, with their deadlines and the size of their records. */
 import { invariant, StratalogError } from '@stratalog/proto'
-import { valueRefusal } from '../../config/feature-levels.ts'
+import { valueNotEnabledError } from '../../config/feature-levels.ts'
 import { DeadlineQueue } from './deadline-queue.ts'
 import { Group } from './group.ts'
 import { checkGroupId, checkOptionalGroupId, isLevel2GroupId } from './group-limits.ts'
@@ -61,7 +61,7 @@ export class GroupTable {
   /** Like {@link getOrCreate}. Additional error: INCONSISTENT_GROUP_PROTOCOL for a queue group. */
   findOrCreate(groupId: string, allowsEmptyId = false): Group | StratalogError {
     const group = this.getOrCreate(groupId, allowsEmptyId)
-    return group instanceof StratalogError ? group : (refuseQueues(group) ?? group)
+    return group instanceof StratalogError ? group : (checkNotQueueGroup(group) ?? group)
   }
 
   /** A new group is kept once it has records. Errors: INVALID_GROUP_ID. */
@@ -72,10 +72,10 @@ export class GroupTable {
     if (known !== null) return known
     if (!isLevel2GroupId(groupId) && !features.allows('kafka-groups')) {
       const subject = 'a group id that is empty, has more than 255 characters or has a control character'
-      return valueRefusal('INVALID_GROUP_ID', 'kafka-groups', subject)
+      return valueNotEnabledError('INVALID_GROUP_ID', 'kafka-groups', subject)
     }
     const group = new Group(groupId)
-    group.takeLead(0)
+    group.becomeLeader(0)
     return group
   }
 
@@ -94,10 +94,10 @@ export class GroupTable {
       invariant(pending.records.length === 0, 'a rejected request has produced records')
       return response
     }
-    const { records, answers, group } = pending
+    const { records, classicResponses, group } = pending
     // A group kept by `retainGroup` can be added or removed without any record.
     const isUnchanged = group.retainedUntilMs === null && group.isGone !== this.#groups.has(group.groupId)
-    if (records.length === 0 && answers.length === 0 && group.classic === null && isUnchanged) {
+    if (records.length === 0 && classicResponses.length === 0 && group.classic === null && isUnchanged) {
       return { records: [], response, wakes: [], events: [] }
     }
     return { ...this.#conclude(pending, callerId), response }
@@ -111,7 +111,8 @@ export class GroupTable {
       const pending = new PendingRecords(group, context, nowMs)
       change(pending)
       const concluded = this.#conclude(pending, null)
-      if (pending.records.length > 0 || pending.events.length > 0 || pending.answers.length > 0) changes.push(concluded)
+      if (pending.records.length > 0 || pending.events.length > 0 || pending.classicResponses.length > 0)
+        changes.push(concluded)
     }
     return changes
   }
@@ -133,7 +134,7 @@ export class GroupTable {
 
   /** Keeps or drops the group, schedules its deadline, and lists the members whose next heartbeat has a change. */
   #conclude(pending: PendingRecords, callerId: string | null): GroupChange {
-    const { group, context, nowMs, records, events, answers, stateBytes } = pending
+    const { group, context, nowMs, records, events, classicResponses, stateBytes } = pending
     this.#keep(group, stateBytes)
     if (group.memberCount === 0 && !group.isGone && group.expiryDeadlineMs === Number.POSITIVE_INFINITY) {
       group.expiryDeadlineMs = nowMs + context.config.offsetsRetentionMs
@@ -151,7 +152,7 @@ export class GroupTable {
         if (member.memberId !== callerId && hasChangeFor(group, member)) wakes.push(member.memberId)
       }
     }
-    return { groupId: group.groupId, records, wakes, events, answers }
+    return { groupId: group.groupId, records, wakes, events, classicResponses: classicResponses }
   }
 
   #keep(group: Group, bytesBefore: number): void {
@@ -168,7 +169,7 @@ export class GroupTable {
 }
 
 /** Returns an error for a queue group; null for a group that may commit offsets. */
-export function refuseQueues({ groupId, queues }: Group): StratalogError | null {
+export function checkNotQueueGroup({ groupId, queues }: Group): StratalogError | null {
   if (queues.size === 0) return null
   const text = `group ${groupId} is a queue group, so it cannot have members or commit offsets`
   return new StratalogError('INCONSISTENT_GROUP_PROTOCOL', text, { hint: 'Choose another group to read the topic.' })

@@ -4,7 +4,7 @@
  */
 import type { StratalogError } from '@stratalog/proto'
 import type { ClassicState } from '../classic-groups/classic-group.ts'
-import type { ClassicAnswer } from '../classic-groups/classic-types.ts'
+import type { ClassicResponse } from '../classic-groups/classic-types.ts'
 import type { TransactionId } from '../transactions/transaction-types.ts'
 import type { Assignment } from './assignment.ts'
 import type { GroupRecord, OffsetValue } from './group-records.ts'
@@ -42,7 +42,7 @@ export interface Outcome<Response> {
   /** Messages for the log, such as `member m-1 of group g joined`. */
   readonly events: readonly string[]
   /** Responses to this or earlier requests of classic members. They must also wait for the commit. */
-  readonly answers?: readonly ClassicAnswer[]
+  readonly classicResponses?: readonly ClassicResponse[]
 }
 
 /** An error means that nothing changed. */
@@ -56,7 +56,7 @@ export interface GroupChange extends Omit<Outcome<null>, 'response'> {
 /** Special heartbeat epochs: join, leave permanently, and leave temporarily (static members). */
 export const JOIN_EPOCH = 0
 export const LEAVE_EPOCH = -1
-export const LEAVE_FOR_A_WHILE_EPOCH = -2
+export const TEMPORARY_LEAVE_EPOCH = -2
 
 /** A member's subscription and metadata. */
 export interface Subscription {
@@ -86,7 +86,7 @@ export interface Stall {
 export interface HeartbeatRequest {
   readonly groupId: string
   readonly memberId: string
-  /** {@link JOIN_EPOCH}, {@link LEAVE_EPOCH}, {@link LEAVE_FOR_A_WHILE_EPOCH}, or the epoch last received. */
+  /** {@link JOIN_EPOCH}, {@link LEAVE_EPOCH}, {@link TEMPORARY_LEAVE_EPOCH}, or the epoch last received. */
   readonly memberEpoch: number
   /** Empty for a dynamic member. */
   readonly instanceId: string

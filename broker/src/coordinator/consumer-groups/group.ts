@@ -34,7 +34,7 @@ export class Group {
    * Not durable. The interruptions recorded for each member that was removed for missing heartbeats, by member id. They
    * are withdrawn if the member rejoins.
    */
-  readonly silenced: Map<string, readonly Interrupted[]> = new Map()
+  readonly interruptionsByMember: Map<string, readonly Interrupted[]> = new Map()
   /** Members that have partitions to take or to release. */
   readonly unsettled: Set<Member> = new Set()
   /** The member that may be reading each partition; null while another broker leads. */
@@ -85,9 +85,9 @@ export class Group {
 
   /** Whether it has any state other than settings and staged offsets. */
   get isUsed(): boolean {
-    const hasSomebody = this.members.size > 0 || !(this.classic?.isUnused ?? true)
+    const hasMembers = this.members.size > 0 || !(this.classic?.isUnused ?? true)
     const hasPosition = this.offsets.size > 0 || this.queues.size > 0
-    return this.#value !== null || hasSomebody || hasPosition || this.retainedUntilMs !== null
+    return this.#value !== null || hasMembers || hasPosition || this.retainedUntilMs !== null
   }
 
   /** Null if the group has no settings of its own. */
@@ -106,7 +106,7 @@ export class Group {
   }
 
   /** Whether it uses server-side assignment, or did so for its last members. Leader only. */
-  get isCoordinated(): boolean {
+  get usesServerAssignment(): boolean {
     return this.classic === null && (this.hasRecord || this.members.size > 0)
   }
 
@@ -133,7 +133,7 @@ export class Group {
     return this.owners.get(topicId, partition)
   }
 
-  takeLead(nowMs: number): void {
+  becomeLeader(nowMs: number): void {
     this.owners = new PartitionMap()
     const { classic } = this.value
     // If it also has server-assigned members, the final record of a conversion was lost.
@@ -320,8 +320,8 @@ export class Group {
     for (const [topicId, partition] of ownedPartitions(member.current)) {
       const other = owners.get(topicId, partition)?.memberId
       invariant(other === undefined, () => {
-        const place = `partition ${partition} of ${topicId} in group ${this.groupId}`
-        return `${place} would belong to ${member.memberId} and ${other}`
+        const subject = `partition ${partition} of ${topicId} in group ${this.groupId}`
+        return `${subject} would belong to ${member.memberId} and ${other}`
       })
       owners.set(topicId, partition, member)
     }

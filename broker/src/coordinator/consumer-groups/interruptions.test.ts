@@ -130,7 +130,7 @@ test('the withdrawable interruptions are bounded, and the latest are always kept
 test('no interruption is written below its feature level', () => {
   const fixture = new ShardFixture([ORDERS])
   fixture.shard = new GroupShard(fixture.config, { allows: () => false })
-  fixture.shard.takeLead(fixture.topics, fixture.nowMs)
+  fixture.shard.becomeLeader(fixture.topics, fixture.nowMs)
   const { memberEpoch } = ok(fixture.beat('a', { subscription: subscribe(['orders']) })).response
   ok(fixture.commit({ memberId: 'a', memberEpoch }, at(1, 0, 10, { interruption: { ...ONCE, underWay: true } })))
   assert.deepEqual(interruptions(fixture), [undefined, undefined])

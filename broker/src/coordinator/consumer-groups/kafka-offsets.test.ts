@@ -17,7 +17,7 @@ function atLevel(featureLevel: number): ShardFixture {
     CONFIG,
     featureGate(() => featureLevel),
   )
-  fixture.shard.takeLead(fixture.topics, fixture.nowMs)
+  fixture.shard.becomeLeader(fixture.topics, fixture.nowMs)
   return fixture
 }
 
@@ -160,7 +160,7 @@ test('a commit whose partitions are all refused creates no group', () => {
 test('a long group id limits the offsets of a commit, because each record repeats it', () => {
   const fixture = atLevel(3)
   const commits = Array.from({ length: 2049 }, () => at(1, 0, 1))
-  refused(commit(fixture, 'g'.repeat(32_767), ...commits), 'INVALID_GROUP_ID', /2049 offsets; it may have 2048/)
+  refused(commit(fixture, 'g'.repeat(32_767), ...commits), 'INVALID_GROUP_ID', /2049 offsets; the limit is 2048/)
   ok(commit(fixture, 'g', ...commits))
 })
 

@@ -1,6 +1,6 @@
 /** Offsets as Kafka clients commit and fetch them: any int64 and any leader epoch are stored and returned unchanged. */
 import type { StratalogError } from '@stratalog/proto'
-import { valueRefusal } from '../../config/feature-levels.ts'
+import { valueNotEnabledError } from '../../config/feature-levels.ts'
 import type { TransactionId } from '../transactions/transaction-types.ts'
 import type { Assignment } from './assignment.ts'
 import type { Group } from './group.ts'
@@ -40,7 +40,7 @@ export function stageKafkaOffsets(
   const hasKafkaGroups = pending.context.features.allows('kafka-groups')
   const check: CommitCheck = ({ offset, metadata }) => {
     if (offset >= 0 || hasKafkaGroups) return checkMetadata(metadata)
-    return valueRefusal('INVALID_REQUEST', 'kafka-groups', 'a negative offset in a transaction')
+    return valueNotEnabledError('INVALID_REQUEST', 'kafka-groups', 'a negative offset in a transaction')
   }
   return stage(pending, null, memberId, transaction, commits.map(clamped), check, hasKafkaGroups)
 }

@@ -99,7 +99,7 @@ export function subscriptionOf(value: MemberValue): Subscription {
 }
 
 /** Whether all fields that affect the target assignment are equal. */
-export function sameWishes(left: MemberValue, right: MemberValue): boolean {
+export function sameAssignorInput(left: MemberValue, right: MemberValue): boolean {
   return (
     sameNames(left.topics, right.topics) &&
     left.topicPattern === right.topicPattern &&
@@ -111,7 +111,7 @@ export function sameWishes(left: MemberValue, right: MemberValue): boolean {
 /** Ignores the address, which changes with every connection. */
 export function sameMemberValue(left: MemberValue, right: MemberValue): boolean {
   return (
-    sameWishes(left, right) &&
+    sameAssignorInput(left, right) &&
     left.instanceId === right.instanceId &&
     left.clientId === right.clientId &&
     left.rebalanceTimeoutMs === right.rebalanceTimeoutMs &&

@@ -7,21 +7,21 @@
 import { StratalogError } from '@stratalog/proto'
 import { groupTiming } from '../../config/group-settings.ts'
 import { fencedInstance } from '../classic-groups/classic-checks.ts'
-import { becomeCoordinated, checkCoordinated, maybeBecomeClassic } from '../classic-groups/conversions.ts'
+import { checkConvertible, convertToServerAssignment, maybeConvertToClassic } from '../classic-groups/conversions.ts'
 import { EMPTY_ASSIGNMENT } from './assignment.ts'
 import type { Group } from './group.ts'
 import { checkMemberIds, checkSubscription } from './group-limits.ts'
 import type { MemberValue } from './group-records.ts'
-import { type HeartbeatRequest, type HeartbeatResponse, JOIN_EPOCH, LEAVE_FOR_A_WHILE_EPOCH } from './group-types.ts'
+import { type HeartbeatRequest, type HeartbeatResponse, JOIN_EPOCH, TEMPORARY_LEAVE_EPOCH } from './group-types.ts'
 import { recordInterruptions, withdrawInterruptions } from './interruptions.ts'
-import { type Member, sameMemberValue, sameWishes, subscriptionOf } from './member.ts'
+import { type Member, sameAssignorInput, sameMemberValue, subscriptionOf } from './member.ts'
 import type { PendingRecords } from './pending-records.ts'
 import { reconcile } from './reconciliation.ts'
 import { sortedNames } from './subscriptions.ts'
 import { assignPartitions } from './targets.ts'
 
 /** The number of missed heartbeats after which a static member can be replaced without having left. */
-const SILENT_HEARTBEATS = 3
+const MISSED_HEARTBEATS_MAX = 3
 /** The factor by which heartbeats speed up during a rebalance. */
 const UNSETTLED_SPEED_UP = 10
 
@@ -31,13 +31,13 @@ const UNSETTLED_SPEED_UP = 10
  */
 const HOLD_SHARE = 0.5
 /** The minimum number of heartbeats per session timeout, because some may be lost or late. */
-const HEARTBEATS_A_SESSION = 3
+const HEARTBEATS_PER_SESSION = 3
 
 /**
  * Limit on the partitions of removed members whose interruptions can still be withdrawn. Those of the most recently
  * removed member are always kept.
  */
-const SILENCED_PARTITIONS_MAX = 10_000
+const INTERRUPTED_PARTITIONS_MAX = 10_000
 
 /** The epoch of a member that has not received a response yet. */
 const NO_EPOCH = -1
@@ -59,25 +59,25 @@ export function handleHeartbeat(
   const error = checkEpoch(known, request.memberEpoch)
   if (error !== null) return error
   const { memberEpoch, away } = known.current
-  if (away && request.memberEpoch === JOIN_EPOCH) return returnMember(pending, known, request)
+  if (away && request.memberEpoch === JOIN_EPOCH) return readmitMember(pending, known, request)
   if (request.memberEpoch !== memberEpoch) {
     known.recordHeartbeat(arrivedMs)
     return responseTo(pending, request, known)
   }
-  return stay(pending, known, request, arrivedMs)
+  return handleCurrentMember(pending, known, request, arrivedMs)
 }
 
 /** Idempotent, because the first response may have been lost. */
 export function leave(pending: PendingRecords, request: HeartbeatRequest): HeartbeatResponse | StratalogError {
   const { groupId, memberId, memberEpoch } = request
   const member = pending.group.members.get(memberId)
-  if (memberEpoch === LEAVE_FOR_A_WHILE_EPOCH) {
+  if (memberEpoch === TEMPORARY_LEAVE_EPOCH) {
     if (member !== undefined && member.value.instanceId === null) return notStatic(memberId)
     if (member !== undefined && !member.current.away) suspendMember(pending, member)
   } else if (member !== undefined) {
     removeMember(pending, member)
     pending.events.push(`member ${memberId} of group ${groupId} left`)
-    if (!maybeBecomeClassic(pending)) assignPartitions(pending, true)
+    if (!maybeConvertToClassic(pending)) assignPartitions(pending, true)
   }
   return { memberEpoch, heartbeatIntervalMs: heartbeatIntervalOf(pending), assignment: null, holdMs: 0 }
 }
@@ -85,7 +85,8 @@ export function leave(pending: PendingRecords, request: HeartbeatRequest): Heart
 /** Validates a non-join heartbeat as Kafka does. Errors: GROUP_ID_NOT_FOUND, UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID. */
 export function checkKafkaMember(group: Group, { memberId, instanceId }: HeartbeatRequest): StratalogError | null {
   const { groupId } = group
-  if (!group.isCoordinated) return new StratalogError('GROUP_ID_NOT_FOUND', `there is no consumer group ${groupId}`)
+  if (!group.usesServerAssignment)
+    return new StratalogError('GROUP_ID_NOT_FOUND', `there is no consumer group ${groupId}`)
   const holder = group.instances.get(instanceId) ?? memberId
   if (holder !== memberId) return fencedInstance(groupId, memberId, instanceId)
   return group.members.has(memberId) ? null : unknownMember(groupId, memberId)
@@ -98,17 +99,17 @@ export function removeOverdue(pending: PendingRecords, members: readonly Member[
   for (const member of members) {
     if (pending.group.members.get(member.memberId) !== member || member.deadlineMs > nowMs) continue
     const { sessionTimeoutMs, rebalanceTimeoutMs } = member.value
-    const why =
+    const reason =
       member.sessionDeadlineMs <= nowMs
         ? `it sent no heartbeat for ${sessionTimeoutMs} ms`
         : `it did not release its partitions within ${rebalanceTimeoutMs} ms`
-    pending.events.push(`member ${member.memberId} of group ${pending.group.groupId} was removed: ${why}`)
+    pending.events.push(`member ${member.memberId} of group ${pending.group.groupId} was removed: ${reason}`)
     // Only a session timeout suggests a crash. A slow member is alive, and a temporary leave is a clean shutdown.
-    if (member.sessionDeadlineMs <= nowMs && !member.current.away) noteSilence(pending, member)
+    if (member.sessionDeadlineMs <= nowMs && !member.current.away) recordLostMember(pending, member)
     removeMember(pending, member)
     hasRemoved = true
   }
-  if (hasRemoved && !maybeBecomeClassic(pending)) assignPartitions(pending, true)
+  if (hasRemoved && !maybeConvertToClassic(pending)) assignPartitions(pending, true)
 }
 
 /** Removes the members at an address as if their sessions had timed out. */
@@ -116,20 +117,20 @@ export function removeMembersAt(pending: PendingRecords, address: string): void 
   const dead = [...pending.group.members.values()].filter(({ value }) => value.address === address)
   for (const member of dead) {
     pending.events.push(`member ${member.memberId} of group ${pending.group.groupId} was removed: its process exited`)
-    if (!member.current.away) noteSilence(pending, member)
+    if (!member.current.away) recordLostMember(pending, member)
     removeMember(pending, member)
   }
-  if (dead.length > 0 && !maybeBecomeClassic(pending)) assignPartitions(pending, true)
+  if (dead.length > 0 && !maybeConvertToClassic(pending)) assignPartitions(pending, true)
 }
 
 /**
  * Removes members whose join never completed because its records were lost with the previous leader.
  * @returns whether there were any.
  */
-export function removeUnanswered(pending: PendingRecords): boolean {
-  const unanswered = [...pending.group.members.values()].filter(({ current }) => current.memberEpoch === 0)
-  for (const member of unanswered) removeMember(pending, member)
-  return unanswered.length > 0
+export function removeIncompleteJoins(pending: PendingRecords): boolean {
+  const incomplete = [...pending.group.members.values()].filter(({ current }) => current.memberEpoch === 0)
+  for (const member of incomplete) removeMember(pending, member)
+  return incomplete.length > 0
 }
 
 export function unknownMember(groupId: string, memberId: string): StratalogError {
@@ -143,9 +144,9 @@ function join(pending: PendingRecords, request: HeartbeatRequest): HeartbeatResp
   const value = checkedValue(pending, request)
   if (value instanceof StratalogError) return value
   const former = staticMember(group, value.instanceId)
-  const error = checkCoordinated(pending) ?? (former === null ? checkSize(pending) : checkReleased(pending, former))
+  const error = checkConvertible(pending) ?? (former === null ? checkSize(pending) : checkReleased(pending, former))
   if (error !== null) return error
-  becomeCoordinated(pending)
+  convertToServerAssignment(pending)
   admit(pending, memberId, value, former ?? staticMember(group, value.instanceId))
   return responseTo(pending, request, group.members.get(memberId)!)
 }
@@ -156,12 +157,12 @@ export function admit(pending: PendingRecords, memberId: string, value: MemberVa
   const { groupId } = group
   const target = former?.target ?? EMPTY_ASSIGNMENT
   if (former !== null) {
-    if (!former.current.away) noteSilence(pending, former)
+    if (!former.current.away) recordLostMember(pending, former)
     removeMember(pending, former)
   }
-  const interrupted = group.silenced.get(memberId)
+  const interrupted = group.interruptionsByMember.get(memberId)
   if (interrupted !== undefined) {
-    group.silenced.delete(memberId)
+    group.interruptionsByMember.delete(memberId)
     withdrawInterruptions(pending, interrupted)
   }
   pending.put({ type: 'member', groupId, memberId, value })
@@ -175,7 +176,7 @@ export function admit(pending: PendingRecords, memberId: string, value: MemberVa
 }
 
 /** Readmits a static member that had left temporarily. */
-function returnMember(
+function readmitMember(
   pending: PendingRecords,
   member: Member,
   request: HeartbeatRequest,
@@ -183,18 +184,18 @@ function returnMember(
   const value = checkedValue(pending, request)
   if (value instanceof StratalogError) return value
   const { groupId, memberId } = request
-  const wished = member.value
+  const previous = member.value
   pending.put({ type: 'member', groupId, memberId, value })
   const epochs = { memberEpoch: pending.group.nextEpoch(), previousEpoch: NO_EPOCH }
   pending.putCurrent(memberId, { ...member.current, ...epochs, away: false })
-  if (!sameWishes(wished, value)) assignPartitions(pending, false)
+  if (!sameAssignorInput(previous, value)) assignPartitions(pending, false)
   member.lastHeartbeatMs = pending.nowMs
   reconcile(pending, member, NO_EPOCH, null)
   pending.events.push(`member ${memberId} of group ${groupId} rejoined`)
   return responseTo(pending, request, member)
 }
 
-function stay(
+function handleCurrentMember(
   pending: PendingRecords,
   member: Member,
   request: HeartbeatRequest,
@@ -250,7 +251,7 @@ export function changeValue(pending: PendingRecords, member: Member, value: Memb
   pending.put({ type: 'member', groupId: pending.group.groupId, memberId, value })
   const epochs = { memberEpoch: pending.group.nextEpoch(), previousEpoch: current.memberEpoch }
   pending.putCurrent(memberId, { ...current, ...epochs })
-  if (!sameWishes(former, value)) assignPartitions(pending, false)
+  if (!sameAssignorInput(former, value)) assignPartitions(pending, false)
 }
 
 function checkedValue(
@@ -309,7 +310,7 @@ function staticMember(group: Group, instanceId: string | null): Member | null {
 /** A static member can be replaced if it has left temporarily or missed several heartbeats. */
 function checkReleased(pending: PendingRecords, former: Member): StratalogError | null {
   const silentMs = pending.nowMs - former.lastHeartbeatMs
-  if (former.current.away || silentMs >= SILENT_HEARTBEATS * heartbeatIntervalOf(pending)) return null
+  if (former.current.away || silentMs >= MISSED_HEARTBEATS_MAX * heartbeatIntervalOf(pending)) return null
   const text = `instance id ${former.value.instanceId} is in use by member ${former.memberId}, whose last heartbeat arrived ${silentMs} ms ago`
   return new StratalogError('UNRELEASED_INSTANCE_ID', text, { metadata: { memberId: former.memberId } })
 }
@@ -335,16 +336,16 @@ function suspendMember(pending: PendingRecords, member: Member): void {
 }
 
 /** Records interruptions for a member whose heartbeats stopped. Must be called before the member is removed. */
-function noteSilence(pending: PendingRecords, member: Member): void {
+function recordLostMember(pending: PendingRecords, member: Member): void {
   if (!pending.context.features.allows('interruptions')) return
-  const { silenced } = pending.group
+  const { interruptionsByMember } = pending.group
   const interrupted = recordInterruptions(pending, member)
   if (interrupted.length === 0) return
-  silenced.set(member.memberId, interrupted)
-  let count = [...silenced.values()].reduce((sum, { length }) => sum + length, 0)
-  for (const [memberId, { length }] of silenced) {
-    if (count <= SILENCED_PARTITIONS_MAX || silenced.size === 1) break
-    silenced.delete(memberId)
+  interruptionsByMember.set(member.memberId, interrupted)
+  let count = [...interruptionsByMember.values()].reduce((sum, { length }) => sum + length, 0)
+  for (const [memberId, { length }] of interruptionsByMember) {
+    if (count <= INTERRUPTED_PARTITIONS_MAX || interruptionsByMember.size === 1) break
+    interruptionsByMember.delete(memberId)
     count -= length
   }
 }
@@ -363,7 +364,7 @@ function responseTo(pending: PendingRecords, request: HeartbeatRequest, member: 
   const { memberEpoch, assigned } = member.current
   const { sessionTimeoutMs } = member.value
   // A member with a short session timeout must send heartbeats more often.
-  const settledMs = Math.min(heartbeatIntervalOf(pending), Math.floor(sessionTimeoutMs / HEARTBEATS_A_SESSION))
+  const settledMs = Math.min(heartbeatIntervalOf(pending), Math.floor(sessionTimeoutMs / HEARTBEATS_PER_SESSION))
   const heartbeatIntervalMs = member.isSettled() ? settledMs : Math.ceil(settledMs / UNSETTLED_SPEED_UP)
   if (request.memberEpoch !== memberEpoch) return { memberEpoch, heartbeatIntervalMs, assignment: assigned, holdMs: 0 }
   const holdMs = Math.min(heartbeatIntervalMs, Math.floor(sessionTimeoutMs * HOLD_SHARE))

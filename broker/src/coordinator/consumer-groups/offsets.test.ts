@@ -281,7 +281,7 @@ test('ids at and over their limits', () => {
   refused(
     fixture.beat('a', { ...request, groupId: `${longest}x` }),
     'INVALID_GROUP_ID',
-    /32768 bytes; it may have 32767/,
+    /32768 bytes; the limit is 32767/,
   )
   refused(fixture.beat('a', { ...request, groupId: '' }), 'INVALID_GROUP_ID')
   refused(fixture.beat('a', { ...request, groupId: 'a\ud800' }), 'INVALID_GROUP_ID', /not valid Unicode/)

@@ -127,7 +127,7 @@ export function allOffsets(group: Group): readonly CommittedOffset[] {
 /** Deletes the offsets of topics that no member subscribes to. */
 export function deleteOffsets(pending: PendingRecords, partitions: Assignment): readonly CommittedOffset[] {
   const { group, context } = pending
-  const answers: CommittedOffset[] = []
+  const results: CommittedOffset[] = []
   for (const [topicId, list] of partitions) {
     const name = context.topics.byId.get(topicId)?.name
     const isInUse = name !== undefined && isRead(pending, name)
@@ -136,15 +136,15 @@ export function deleteOffsets(pending: PendingRecords, partitions: Assignment): 
       if (isInUse) {
         const text = `a member of group ${group.groupId} subscribes to topic ${name}`
         const error = new StratalogError('GROUP_SUBSCRIBED_TO_TOPIC', text, { topic: name, partition })
-        answers.push(answer(topicId, partition, former, error))
+        results.push(answer(topicId, partition, former, error))
         continue
       }
       if (former !== undefined) pending.putOffset(topicId, partition, null)
       unstage(pending, topicId, partition)
-      answers.push(answer(topicId, partition, undefined))
+      results.push(answer(topicId, partition, undefined))
     }
   }
-  return answers
+  return results
 }
 
 function isRead({ group, context }: PendingRecords, topic: string): boolean {
@@ -239,8 +239,8 @@ function isSame(
   former: OffsetValue,
   { offset, leaderEpoch, metadata, interruption, isClamped }: OffsetCommit,
 ): boolean {
-  const isSamePlace = offset === former.offset && leaderEpoch === former.leaderEpoch && metadata === former.metadata
-  return isSamePlace && isClamped === former.isClamped && sameInterruption(former.interruption, interruption)
+  const isSamePosition = offset === former.offset && leaderEpoch === former.leaderEpoch && metadata === former.metadata
+  return isSamePosition && isClamped === former.isClamped && sameInterruption(former.interruption, interruption)
 }
 
 function sameInterruption(left: Interruption | undefined, right: Interruption | undefined): boolean {

@@ -3,7 +3,7 @@
  * rolled back, so all validation must happen before the first one is added.
  */
 import type { FeatureGate } from '../../config/feature-levels.ts'
-import type { ClassicAnswer } from '../classic-groups/classic-types.ts'
+import type { ClassicResponse } from '../classic-groups/classic-types.ts'
 import type { Group } from './group.ts'
 import type { CurrentValue, GroupRecord, OffsetValue } from './group-records.ts'
 import type { GroupConfig } from './group-types.ts'
@@ -27,7 +27,7 @@ export class PendingRecords {
   /** Messages for the log. */
   readonly events: string[] = []
   /** Responses to requests of classic members. */
-  readonly answers: ClassicAnswer[] = []
+  readonly classicResponses: ClassicResponse[] = []
   /** The group's state size before this change. */
   readonly stateBytes: number
 

@@ -1,6 +1,6 @@
 /** Handles requests about a group's progress on a queue, while this broker coordinates the group. */
 import { StratalogError } from '@stratalog/proto'
-import { featureRefusal } from '../../config/feature-levels.ts'
+import { featureNotEnabledError } from '../../config/feature-levels.ts'
 import type { SettingsChange } from '../../config/stored-settings.ts'
 import type { Group } from './group.ts'
 import { checkGroupId } from './group-limits.ts'
@@ -64,12 +64,12 @@ export class QueueRequests {
   restart(groupId: string, topicId: string, starts: ReadonlyMap<number, number> | null, nowMs: number): Result<null> {
     const group = starts === null ? this.find(groupId) : this.#findOrCreate(groupId)
     if (group instanceof StratalogError) return group
-    const isMeant = (partition: number): boolean => starts?.has(partition) ?? true
+    const isSelected = (partition: number): boolean => starts?.has(partition) ?? true
     const removals = [
-      ...(group.staged?.removals((id, partition) => id === topicId && isMeant(partition)) ?? []),
+      ...(group.staged?.removals((id, partition) => id === topicId && isSelected(partition)) ?? []),
       ...group.queues
         .removals(topicId)
-        .filter((record) => ('partition' in record ? isMeant(record.partition) : starts === null)),
+        .filter((record) => ('partition' in record ? isSelected(record.partition) : starts === null)),
     ]
     const ends = [...(starts ?? [])]
       .filter(([, offset]) => offset >= 0)
@@ -86,9 +86,9 @@ export class QueueRequests {
 
   /** Errors: INVALID_GROUP_ID; those of {@link save}. */
   changeSettings(groupId: string, { set, unset }: SettingsChange, nowMs: number): Result<null> {
-    const present = this.settings(groupId)
-    if (present instanceof StratalogError) return present
-    const kept = Object.entries(present).filter(([name]) => !unset.includes(name))
+    const existing = this.settings(groupId)
+    if (existing instanceof StratalogError) return existing
+    const kept = Object.entries(existing).filter(([name]) => !unset.includes(name))
     const settings = { ...Object.fromEntries(kept), ...set }
     const value = Object.keys(settings).length === 0 ? null : { settings }
     return this.save(groupId, [{ type: 'group-settings', groupId, value }], nowMs)
@@ -107,7 +107,7 @@ export class QueueRequests {
     const group = this.#table.groups.get(groupId) ?? this.#table.findOrCreate(groupId)
     if (group instanceof StratalogError) return group
     const pending = this.#table.pendingOf(group, nowMs)
-    if (!pending.context.features.allows('queues')) return featureRefusal('queues')
+    if (!pending.context.features.allows('queues')) return featureNotEnabledError('queues')
     for (const record of records) pending.put(record)
     for (const each of staged) stageJobs(pending, each)
     return this.#table.finish(pending, null)
@@ -116,12 +116,12 @@ export class QueueRequests {
   /** Errors: those of {@link progress}. */
   #findOrCreate(groupId: string): Group | StratalogError {
     const group = this.#table.groups.get(groupId) ?? this.#table.findOrCreate(groupId)
-    return group instanceof StratalogError ? group : (refuseReaders(group) ?? group)
+    return group instanceof StratalogError ? group : (checkNotConsumerGroup(group) ?? group)
   }
 }
 
 /** Returns INCONSISTENT_GROUP_PROTOCOL for a consumer group (one with members or offsets), else null. */
-export function refuseReaders(group: Group): StratalogError | null {
+export function checkNotConsumerGroup(group: Group): StratalogError | null {
   const isReader = group.memberCount > 0 || group.offsets.size > 0 || group.staged !== null
   if (!isReader || group.queues.size > 0) return null
   const text = `group ${group.groupId} is a consumer group, so it cannot consume a queue`

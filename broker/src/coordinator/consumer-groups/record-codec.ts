@@ -153,13 +153,16 @@ function encodeGroupValue({ type, value }: LiveRecord): Uint8Array {
     case 'delayed-job': {
       const { key, value: content, headers, ...times } = value
       return DelayedJobMessage.encode({
-        ...{ ...times, ...(key && { key }), ...(content && { value: content }) },
+        ...times,
+        ...(key && { key }),
+        ...(content && { value: content }),
         headers: headers.map((header) => ({ key: header.key, ...(header.value && { value: header.value }) })),
       }).finish()
     }
     case 'job-dispatch':
       return JobDispatchMessage.encode({
-        ...{ ...value, topicId: Buffer.from(value.topicId, 'hex') },
+        ...value,
+        topicId: Buffer.from(value.topicId, 'hex'),
         jobIds: [...value.jobIds],
       }).finish()
   }
@@ -217,7 +220,7 @@ function recordOf(key: Key, value: Uint8Array | null): CoordinatorRecord {
     return {
       type: 'offset',
       groupId: key.offset.groupId ?? '',
-      ...placeOf(key.offset),
+      ...topicPartitionOf(key.offset),
       value: value && offsetValue(value),
     }
   }
@@ -272,9 +275,15 @@ function delayedJob(bytes: Uint8Array): DelayedJob {
   const { everyMs, key, value, headers, cron, timeZone, priority, keepsId, isPut, owner } =
     DelayedJobMessage.decode(bytes)
   return {
-    ...{ everyMs: countOf(everyMs, 'interval'), cron, timeZone, priority, keepsId, isPut },
+    everyMs: countOf(everyMs, 'interval'),
+    cron,
+    timeZone,
+    priority,
+    keepsId,
+    isPut,
     ...ownerField(owner),
-    ...{ key: key ? copied(key) : null, value: value ? copied(value) : null },
+    key: key ? copied(key) : null,
+    value: value ? copied(value) : null,
     headers: headers.map((header) => ({ key: header.key ?? '', value: header.value ? copied(header.value) : null })),
   }
 }
@@ -285,10 +294,10 @@ function jobDispatch(bytes: Uint8Array): JobDispatch {
 }
 
 function partitionKey(key: stratalog.v1.OffsetKey.$Properties) {
-  return { groupId: idOf(key.groupId), ...placeOf(key) }
+  return { groupId: idOf(key.groupId), ...topicPartitionOf(key) }
 }
 
-function placeOf({ topicId, partition }: stratalog.v1.OffsetKey.$Properties) {
+function topicPartitionOf({ topicId, partition }: stratalog.v1.OffsetKey.$Properties) {
   return { topicId: topicIdOf(topicId ?? NO_BYTES), partition: countOf(partition, 'partition') }
 }
 
@@ -298,11 +307,11 @@ function queueEndValue(bytes: Uint8Array): { readonly endOffset: number } {
 
 function openJobs(page: number, bytes: Uint8Array): OpenJob[] {
   const { places, attempts, notBeforeMs } = QueuePageMessage.decode(bytes)
-  return places.map((place, i) => {
-    if (place >= QUEUE_PAGE_OFFSETS || place <= (places[i - 1] ?? -1))
-      throw corrupt(`a page has invalid index ${place}`)
+  return places.map((index, i) => {
+    if (index >= QUEUE_PAGE_OFFSETS || index <= (places[i - 1] ?? -1))
+      throw corrupt(`a page has invalid index ${index}`)
     return {
-      offset: page * QUEUE_PAGE_OFFSETS + place,
+      offset: page * QUEUE_PAGE_OFFSETS + index,
       attempts: attempts[i] ?? 0,
       notBeforeMs: countOf(notBeforeMs[i], 'time'),
     }

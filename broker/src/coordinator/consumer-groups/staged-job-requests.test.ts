@@ -86,7 +86,7 @@ test('nothing is staged below the feature level, nor by a transaction that has a
   refused(check(3), 'PRODUCER_FENCED')
   refused(check(-1), 'INVALID_REQUEST', /producer_epoch/)
   fixture.shard = new GroupShard(fixture.config, { allows: (feature) => feature !== 'transactions' })
-  fixture.shard.takeLead(fixture.topics, fixture.nowMs)
+  fixture.shard.becomeLeader(fixture.topics, fixture.nowMs)
   refused(check(5), 'INVALID_REQUEST', /feature level 2/)
 })
 

@@ -8,7 +8,7 @@ import type { StagedJobs, StagedValue } from './group-records.ts'
 import type { GroupTable } from './group-table.ts'
 import type { PendingRecords } from './pending-records.ts'
 import { transactionKey } from './staged-offsets.ts'
-import { checkRoom, checkStaging } from './staging.ts'
+import { checkStagedLimits, checkStaging } from './staging.ts'
 
 /** Jobs that a transaction stages. */
 export interface JobStaging {
@@ -31,8 +31,8 @@ export class StagedJobRequests {
     const group = this.#table.getOrCreate(groupId)
     if (group instanceof StratalogError) return group
     const { producerId, producerEpoch } = transaction
-    const present = group.staged?.get(producerId, producerEpoch) ?? NOTHING
-    return checkStaging(this.#table, group, transaction) ?? checkRoom(group, transaction, present)
+    const existing = group.staged?.get(producerId, producerEpoch) ?? NOTHING
+    return checkStaging(this.#table, group, transaction) ?? checkStagedLimits(group, transaction, existing)
   }
 
   /** The staged jobs of a topic, by transaction. */
@@ -67,9 +67,9 @@ export function stageJobs(pending: PendingRecords, { transaction, jobs }: JobSta
   const { offsets, memberId, jobs: former = [] } = staged?.get(producerId, producerEpoch) ?? NOTHING
   const merged = [...former]
   for (const each of jobs) {
-    const place = merged.findIndex(({ topicId, partition }) => topicId === each.topicId && partition === each.partition)
-    if (place < 0) merged.push(each)
-    else merged[place] = together(merged[place]!, each)
+    const index = merged.findIndex(({ topicId, partition }) => topicId === each.topicId && partition === each.partition)
+    if (index < 0) merged.push(each)
+    else merged[index] = mergeJobs(merged[index]!, each)
   }
   pending.put({
     type: 'staged-offsets',
@@ -80,6 +80,6 @@ export function stageJobs(pending: PendingRecords, { transaction, jobs }: JobSta
   })
 }
 
-function together(former: StagedJobs, { offsets }: StagedJobs): StagedJobs {
+function mergeJobs(former: StagedJobs, { offsets }: StagedJobs): StagedJobs {
   return { ...former, offsets: [...new Set([...former.offsets, ...offsets])].sort((a, b) => a - b) }
 }

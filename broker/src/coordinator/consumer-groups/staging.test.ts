@@ -294,7 +294,7 @@ test('the number and size of open transactions in a group are limited', () => {
 test('nothing is staged below the required feature level', () => {
   const fixture = new ShardFixture([ORDERS])
   fixture.shard = new GroupShard(fixture.config, { allows: (feature) => feature !== 'transactions' })
-  fixture.shard.takeLead(fixture.topics, fixture.nowMs)
+  fixture.shard.becomeLeader(fixture.topics, fixture.nowMs)
   refused(fixture.stage(null, 0, at(1, 0, 10)), 'INVALID_REQUEST', /feature level 2/)
   ok(fixture.commit(null, at(1, 0, 10)))
 })

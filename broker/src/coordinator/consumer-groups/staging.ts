@@ -17,7 +17,7 @@
  * offset reset or deletion overrides the staged offsets of that partition.
  */
 import { StratalogError } from '@stratalog/proto'
-import { featureRefusal } from '../../config/feature-levels.ts'
+import { featureNotEnabledError } from '../../config/feature-levels.ts'
 import { checkTransaction } from '../transactions/transaction-limits.ts'
 import type { Outcome, TransactionId } from '../transactions/transaction-types.ts'
 import type { Assignment } from './assignment.ts'
@@ -63,28 +63,28 @@ export function stage(
     staged.set(each.topicId, each.partition, each)
   }
   let isChanged = false
-  const answers = commits.map((each) => {
+  const results = commits.map((each) => {
     const { topicId, partition, ...rest } = each
     const refusal = checkMemberCommit(pending, member, each, check)
     if (refusal !== null) return answer(topicId, partition, committed.get(topicId, partition), refusal)
     const former = staged.get(topicId, partition)?.value
-    const present = former ?? committed.get(topicId, partition)
-    if (mayRewind || present === undefined || isChange(present, each, member)) {
+    const existing = former ?? committed.get(topicId, partition)
+    if (mayRewind || existing === undefined || isChange(existing, each, member)) {
       const value = { ...rest, committedAtMs: former?.committedAtMs ?? nowMs }
       staged.set(topicId, partition, { topicId, partition, value, ...(mayRewind && { mayRewind }) })
       isChanged = true
     } else if (former === undefined) {
-      return answer(topicId, partition, present)
+      return answer(topicId, partition, existing)
     }
     return answer(topicId, partition, { ...staged.get(topicId, partition)!.value, committedAtMs: NOT_COMMITTED_MS })
   })
-  if (!isChanged) return answers
+  if (!isChanged) return results
   const offsets = Array.from(staged, ([, , each]) => each)
   const value = { offsets, memberId }
-  const overLimit = checkRoom(group, transaction, value)
+  const overLimit = checkStagedLimits(group, transaction, value)
   if (overLimit !== null) return overLimit
   pending.put({ type: 'staged-offsets', groupId, producerId, producerEpoch, value })
-  return answers
+  return results
 }
 
 /**
@@ -130,20 +130,22 @@ export function listStaged({ groupId, staged, members, classic }: Group, nowMs: 
     const { producerId, producerEpoch, memberId } = transaction
     const isMember = members.get(memberId)?.current.away === false || classic?.members.has(memberId) === true
     return {
-      ...{ groupId, producerId, producerEpoch },
+      groupId,
+      producerId,
+      producerEpoch,
       ageMs: Math.max(0, nowMs - stagedSinceMs(transaction)),
       isAbandoned: (memberId !== '' && !isMember) || staged!.abandoned.has(transactionKey(transaction)),
     }
   })
 }
 
-type Place = Pick<CommittedOffset, 'topicId' | 'partition'>
+type TopicPartition = Pick<CommittedOffset, 'topicId' | 'partition'>
 
-function isStaged(staged: StagedOffsets, { topicId, partition }: Place): boolean {
+function isStaged(staged: StagedOffsets, { topicId, partition }: TopicPartition): boolean {
   return staged.has(topicId, partition)
 }
 
-function unstable({ groupId }: Group, { topicId, partition }: Place): CommittedOffset {
+function unstable({ groupId }: Group, { topicId, partition }: TopicPartition): CommittedOffset {
   const text = `group ${groupId} has a pending transactional offset commit for partition ${partition}`
   return answer(topicId, partition, undefined, StratalogError.answer('UNSTABLE_OFFSET_COMMIT', text, { partition }))
 }
@@ -154,7 +156,7 @@ export function checkStaging(
   group: Group,
   transaction: TransactionId,
 ): StratalogError | null {
-  if (!context.features.allows('transactions')) return featureRefusal('transactions')
+  if (!context.features.allows('transactions')) return featureNotEnabledError('transactions')
   return checkTransaction(transaction) ?? checkNewest(group, transaction)
 }
 
@@ -170,7 +172,7 @@ function checkNewest({ staged }: Group, { producerId, producerEpoch }: Transacti
 }
 
 /** Errors: INVALID_REQUEST, OVERLOADED. @param value the transaction's staged state after the request. */
-export function checkRoom(
+export function checkStagedLimits(
   { groupId, staged }: Group,
   { producerId, producerEpoch }: TransactionId,
   value: StagedValue,

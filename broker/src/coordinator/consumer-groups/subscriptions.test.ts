@@ -69,8 +69,8 @@ for (const [pattern, why] of [
   ['a\\1', /invalid escape/],
   ['(?=x)', /Perl syntax/],
   ['((a{1,1000}){1,1000}){1,1000}', /too large/],
-  ['x'.repeat(32_768), /32768 characters; it may have 32767/],
-  ['x{999}'.repeat(167), /1002 characters; it may have 1000/],
+  ['x'.repeat(32_768), /32768 characters; the limit is 32767/],
+  ['x{999}'.repeat(167), /1002 characters; the limit is 1000/],
 ] as const) {
   test(`the pattern ${pattern.slice(0, 30)} is refused`, () => {
     const fixture = new ShardFixture([ORDERS])
@@ -96,7 +96,7 @@ test('ten thousand topics can be subscribed to, one more cannot', () => {
   refused(
     fixture.beat('a', { subscription: subscribe(names) }),
     'INVALID_REQUEST',
-    /topics has 10001 names; it may have 10000/,
+    /topics has 10001 names; the limit is 10000/,
   )
   const a = fixture.join('a', names.slice(0, 10_000))
   assert.equal(partitionCount(a.assignment!), 10_000)

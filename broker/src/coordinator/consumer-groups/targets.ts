@@ -5,7 +5,7 @@
  */
 import { sameAssignment } from './assignment.ts'
 import type { AssignorMember } from './assignors/assignor.ts'
-import { ASSIGNORS, mostAskedFor } from './assignors/by-name.ts'
+import { ASSIGNORS, mostRequested } from './assignors/by-name.ts'
 import type { Group } from './group.ts'
 import type { AssignorName } from './group-types.ts'
 import type { GroupContext, PendingRecords } from './pending-records.ts'
@@ -21,7 +21,7 @@ export function assignPartitions(pending: PendingRecords, isMembershipChanged: b
   const { groupId } = group
   const { topics } = context
   group.isRetargetDue = topics.version < group.value.topicsVersion
-  const assignor = mostAskedFor(wishes(group), context.config.assignor)
+  const assignor = mostRequested(requestedAssignors(group), context.config.assignor)
   let isChanged = isMembershipChanged
   if (!group.isRetargetDue) {
     for (const [member, partitions] of targetsOf(group, assignor, context)) {
@@ -48,7 +48,7 @@ export function assignPartitions(pending: PendingRecords, isMembershipChanged: b
 function targetsOf(group: Group, assignor: AssignorName, { topics, patterns }: GroupContext) {
   const members = [...group.members.values()].sort((left, right) => (left.orderKey < right.orderKey ? -1 : 1))
   const subscriptions = resolveSubscriptions(members, topics, patterns)
-  const asked = members.map(
+  const inputs = members.map(
     (member): AssignorMember => ({
       memberId: member.memberId,
       rack: member.value.rack,
@@ -56,10 +56,10 @@ function targetsOf(group: Group, assignor: AssignorName, { topics, patterns }: G
       previous: member.target,
     }),
   )
-  const targets = ASSIGNORS[assignor](asked)
+  const targets = ASSIGNORS[assignor](inputs)
   return members.map((member, i) => [member, targets[i]!] as const)
 }
 
-function* wishes(group: Group): Generator<string | null> {
+function* requestedAssignors(group: Group): Generator<string | null> {
   for (const { value } of group.members.values()) yield value.assignor
 }

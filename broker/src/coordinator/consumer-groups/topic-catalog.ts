@@ -47,7 +47,7 @@ export function topicsDelta(before: TopicCatalog, after: TopicCatalog): TopicsDe
   const deleted: TopicSummary[] = []
   for (const topic of after.byId.values()) {
     const former = before.byId.get(topic.topicId)
-    if (former !== topic && (former === undefined || !sameFacts(former, topic))) changed.push(topic)
+    if (former !== topic && (former === undefined || !samePartitions(former, topic))) changed.push(topic)
   }
   for (const topic of before.byId.values()) if (!after.byId.has(topic.topicId)) deleted.push(topic)
   return { before, after, changed, deleted }
@@ -65,7 +65,7 @@ export function isMatchable(topic: TopicSummary): boolean {
   return !isInternalTopic(topic.name)
 }
 
-function sameFacts(left: TopicSummary, right: TopicSummary): boolean {
+function samePartitions(left: TopicSummary, right: TopicSummary): boolean {
   if (left.partitionCount !== right.partitionCount) return false
   if (left.racks === right.racks) return true
   if (left.racks === null || right.racks === null) return false

@@ -21,11 +21,11 @@ import { IN_PROCESS_ADDRESS } from '../../runtime/in-process-client.ts'
 import type { AppliedPosition } from '../applied-position.ts'
 import { CheckpointWriter } from '../checkpoint-writer.ts'
 import type {
-  ClassicAnswer,
   ClassicJoin,
+  ClassicResponse,
   ClassicSync,
-  JoinAnswer,
-  SyncAnswer,
+  JoinResponse,
+  SyncResponse,
 } from '../classic-groups/classic-types.ts'
 import type { GroupPosition } from '../consumer-groups/group-progress.ts'
 import type { CoordinatorRecord, GroupRecord } from '../consumer-groups/group-records.ts'
@@ -70,7 +70,7 @@ interface ParkedHeartbeat extends Parked {
   readonly arrivedMs: number
   /** The response to send if nothing changes. */
   readonly executed: Executed<HeartbeatResponse>
-  readonly answer: (answer: Promise<HeartbeatResponse>) => void
+  readonly answer: (outcome: Promise<HeartbeatResponse>) => void
 }
 
 export interface ActiveCoordinatorOptions {
@@ -87,7 +87,7 @@ export interface ActiveCoordinatorOptions {
    * Whether this broker process coordinates the groups for the first time. If so, its stored in-process members are
    * dead.
    */
-  readonly isFirstLead?: boolean
+  readonly isFirstTerm?: boolean
   /** See CheckpointWriter. */
   readonly checkpointBytesMin: number
   /** Called once if a batch was not committed, which invalidates the in-memory state. */
@@ -108,7 +108,7 @@ const PENDING_BYTES_MAX = 8 * 1024 * 1024
 /** Pause before a metadata barrier or a leadership confirmation is repeated. */
 const RETRY_MS = 500
 /** Errors after which members rejoin automatically. */
-const ROUTINE_REFUSALS: ReadonlySet<ErrorName> = new Set([
+const ROUTINE_ERRORS: ReadonlySet<ErrorName> = new Set([
   'ILLEGAL_GENERATION',
   'REBALANCE_IN_PROGRESS',
   'UNKNOWN_MEMBER_ID',
@@ -143,14 +143,18 @@ export class ActiveCoordinator {
     this.#time = new MonotonicTime(clock)
     this.#appender = new RecordAppender(log, encodeRecord, clock, onFailed)
     this.#checkpoints = new CheckpointWriter({
-      ...{ shard, log, clock, store, whenApplied: () => this.whenApplied() },
+      shard,
+      log,
+      clock,
+      store,
+      whenApplied: () => this.whenApplied(),
       append: (records) => this.#appender.append(records),
       bytesMin: checkpointBytesMin,
     })
     this.#tickDueMs = this.#time.nowMs() + TICK_MS
     this.#stopTicking = clock.every(TICK_MS, () => this.#tick())
-    this.#apply(shard.takeLead(topics, this.#time.nowMs()))
-    if (options.isFirstLead) this.#apply(shard.removeMembersAt(IN_PROCESS_ADDRESS, this.#time.nowMs()))
+    this.#apply(shard.becomeLeader(topics, this.#time.nowMs()))
+    if (options.isFirstTerm) this.#apply(shard.removeMembersAt(IN_PROCESS_ADDRESS, this.#time.nowMs()))
     if (shard.hasUnknownTopics()) this.#dropDeletedTopics()
   }
 
@@ -159,11 +163,11 @@ export class ActiveCoordinator {
    * the last tick are removed first. Errors: the command's, OVERLOADED, those of {@link end}.
    */
   async run<Response>(groupId: string, command: ShardCommand<Response>): Promise<Response> {
-    this.#refuseOverload()
+    this.#checkOverload()
     const nowMs = this.#time.nowMs()
     // After a pause the deadlines are wrong until the next tick has extended them.
     if (nowMs - this.#tickDueMs < CLOCK_GAP_MS) this.#applyDueDeadlines(nowMs)
-    return await answerOf(this.#execute(groupId, command))
+    return await responseAfterCommit(this.#execute(groupId, command))
   }
 
   /** See RecordAppender. */
@@ -176,25 +180,25 @@ export class ActiveCoordinator {
    * Errors: those of {@link run}.
    */
   async heartbeat(request: HeartbeatRequest, { maxWaitMs, onGone }: HeartbeatWait): Promise<HeartbeatResponse> {
-    this.#refuseOverload()
+    this.#checkOverload()
     const { groupId, memberId } = request
     const former = this.#parked.take(groupId, memberId)
-    former?.answer(answerOf(former.executed))
+    former?.answer(responseAfterCommit(former.executed))
     const arrivedMs = this.#time.nowMs()
     const executed = this.#execute(groupId, (shard, nowMs) => shard.heartbeat(request, nowMs))
     const { outcome } = executed
     const waitMs = outcome instanceof StratalogError ? 0 : Math.min(maxWaitMs, outcome.holdMs)
-    if (waitMs <= 0) return await answerOf(executed)
+    if (waitMs <= 0) return await responseAfterCommit(executed)
     // If the commit fails, `end` fails all parked heartbeats.
     executed.committed.catch(() => undefined)
     if (this.#parkingError !== null) throw this.#parkingError
-    return await new Promise((answer) => {
+    return await new Promise((response) => {
       const deadlineMs = arrivedMs + waitMs
-      const parked = { groupId, memberId, deadlineMs, request, arrivedMs, executed, answer }
+      const parked = { groupId, memberId, deadlineMs, request, arrivedMs, executed, answer: response }
       this.#parked.put(parked)
       onGone(() => {
         // No client reads this response, but the promise must settle.
-        if (this.#parked.remove(parked)) answer(answerOf(executed))
+        if (this.#parked.remove(parked)) response(responseAfterCommit(executed))
       })
     })
   }
@@ -202,7 +206,7 @@ export class ActiveCoordinator {
   /**
    * Responds when all members have joined or timed out. Errors: those of {@link run}. @param onGone see HeartbeatWait.
    */
-  join(request: ClassicJoin, onGone: HeartbeatWait['onGone']): Promise<JoinAnswer> {
+  join(request: ClassicJoin, onGone: HeartbeatWait['onGone']): Promise<JoinResponse> {
     const { groupId } = request
     const onWaiting = (requestId: number): void => {
       onGone(() => {
@@ -214,15 +218,15 @@ export class ActiveCoordinator {
     const join = (requestId: number): ShardCommand<null> => {
       return (shard, nowMs) => shard.classic.join(request, requestId, nowMs)
     }
-    return this.#exchange(groupId, join, onWaiting) as Promise<JoinAnswer>
+    return this.#exchange(groupId, join, onWaiting) as Promise<JoinResponse>
   }
 
   /** Responds when the group's leader has assigned the partitions. Errors: those of {@link run}. */
-  sync(request: ClassicSync): Promise<SyncAnswer> {
+  sync(request: ClassicSync): Promise<SyncResponse> {
     const sync = (requestId: number): ShardCommand<null> => {
       return (shard, nowMs) => shard.classic.sync(request, requestId, nowMs)
     }
-    return this.#exchange(request.groupId, sync, () => undefined) as Promise<SyncAnswer>
+    return this.#exchange(request.groupId, sync, () => undefined) as Promise<SyncResponse>
   }
 
   /**
@@ -231,8 +235,8 @@ export class ActiveCoordinator {
    */
   endParking(error: StratalogError): void {
     this.#parkingError = error
-    for (const { answer } of this.#parked.takeAll()) answer(Promise.reject(error))
-    this.#waiting.answerAll(error)
+    for (const { answer: outcome } of this.#parked.takeAll()) outcome(Promise.reject(error))
+    this.#waiting.failAll(error)
   }
 
   list(): readonly GroupSummary[] {
@@ -287,8 +291,8 @@ export class ActiveCoordinator {
     this.#recordListeners.push(listener)
   }
 
-  hasBegunWith(groupId: string, topicId: string): boolean {
-    return this.#options.shard.hasBegunWith(groupId, topicId)
+  hasStartedOn(groupId: string, topicId: string): boolean {
+    return this.#options.shard.hasStartedOn(groupId, topicId)
   }
 
   queueGroups(): ReturnType<GroupShard['queueGroups']> {
@@ -381,7 +385,7 @@ export class ActiveCoordinator {
     this.#tickDueMs = nowMs + TICK_MS
     if (lateMs >= CLOCK_GAP_MS) shard.onClockGap(lateMs, nowMs)
     this.#applyDueDeadlines(nowMs)
-    for (const { answer, executed } of this.#parked.takeDue(nowMs)) answer(answerOf(executed))
+    for (const { answer: outcome, executed } of this.#parked.takeDue(nowMs)) outcome(responseAfterCommit(executed))
   }
 
   #applyDueDeadlines(nowMs: number): void {
@@ -398,7 +402,7 @@ export class ActiveCoordinator {
     this.#checkpoints.appended(result.records)
     // Changes to delayed jobs must commit atomically, or a schedule could be removed without its next run being added.
     const committed = this.#appender.append(result.records, result.records[0]?.type === 'delayed-job')
-    this.#answer(result.answers, committed)
+    this.#respond(result.classicResponses, committed)
     this.#wake(groupId, result.wakes)
     for (const listener of this.#recordListeners) listener(result.records)
     return { outcome: result.response, committed }
@@ -409,31 +413,31 @@ export class ActiveCoordinator {
     groupId: string,
     command: (requestId: number) => ShardCommand<null>,
     onWaiting: (requestId: number) => void,
-  ): Promise<JoinAnswer | SyncAnswer> {
-    this.#refuseOverload()
+  ): Promise<JoinResponse | SyncResponse> {
+    this.#checkOverload()
     if (this.#parkingError !== null) throw this.#parkingError
-    const { requestId, answer } = this.#waiting.add()
+    const { requestId, answer: response } = this.#waiting.add()
     const { outcome, committed } = this.#execute(groupId, command(requestId))
     if (outcome instanceof StratalogError) {
-      this.#logRefusal(groupId, outcome)
-      this.#waiting.answer(requestId, answerOf<JoinAnswer>({ outcome, committed }))
+      this.#logRejection(groupId, outcome)
+      this.#waiting.answer(requestId, responseAfterCommit<JoinResponse>({ outcome, committed }))
     } else {
       // If the commit fails, `end` fails all requests.
       committed.catch(() => undefined)
       onWaiting(requestId)
     }
-    return (await answer) as JoinAnswer | SyncAnswer
+    return (await response) as JoinResponse | SyncResponse
   }
 
   /** Logs why a request was rejected, because classic members receive only an error code. */
-  #logRefusal(group: string, { code, message }: StratalogError): void {
-    if (!ROUTINE_REFUSALS.has(code))
+  #logRejection(group: string, { code, message }: StratalogError): void {
+    if (!ROUTINE_ERRORS.has(code))
       this.#options.logger.warn({ group, code }, `rejected a group member's request: ${message}`)
   }
 
-  #answer(answers: readonly ClassicAnswer[] | undefined, committed: Promise<void>): void {
-    for (const { requestId, answer } of answers ?? []) {
-      this.#waiting.answer(requestId, answerOf({ outcome: answer, committed }))
+  #respond(classicResponses: readonly ClassicResponse[] | undefined, committed: Promise<void>): void {
+    for (const { requestId, response: outcome } of classicResponses ?? []) {
+      this.#waiting.answer(requestId, responseAfterCommit({ outcome: outcome, committed }))
     }
   }
 
@@ -442,12 +446,12 @@ export class ActiveCoordinator {
     for (const memberId of memberIds) {
       const parked = this.#parked.take(groupId, memberId)
       if (parked === null) continue
-      const { request, arrivedMs, answer } = parked
-      answer(answerOf(this.#execute(groupId, (shard, nowMs) => shard.heartbeat(request, nowMs, arrivedMs))))
+      const { request, arrivedMs, answer: outcome } = parked
+      outcome(responseAfterCommit(this.#execute(groupId, (shard, nowMs) => shard.heartbeat(request, nowMs, arrivedMs))))
     }
   }
 
-  #refuseOverload(): void {
+  #checkOverload(): void {
     const { pendingBytes } = this.#appender
     if (pendingBytes <= PENDING_BYTES_MAX) return
     const text = `${pendingBytes} bytes are waiting to be committed on this coordinator; the limit is ${PENDING_BYTES_MAX}`
@@ -455,13 +459,13 @@ export class ActiveCoordinator {
   }
 
   #apply(changes: readonly GroupChange[]): void {
-    for (const { groupId, records, wakes, events, answers } of changes) {
+    for (const { groupId, records, wakes, events, classicResponses } of changes) {
       this.#log(groupId, events)
       this.#countRebalances(records)
       const committed = this.#appender.append(records)
       // If the commit fails, the state is dropped.
       committed.catch(() => undefined)
-      this.#answer(answers, committed)
+      this.#respond(classicResponses, committed)
       this.#wake(groupId, wakes)
     }
   }
@@ -479,7 +483,7 @@ export class ActiveCoordinator {
 }
 
 /** Waits for the commit, and then returns the response or throws the error. */
-async function answerOf<Response>({ outcome, committed }: Executed<Response>): Promise<Response> {
+async function responseAfterCommit<Response>({ outcome, committed }: Executed<Response>): Promise<Response> {
   await committed
   if (outcome instanceof StratalogError) throw outcome
   return outcome

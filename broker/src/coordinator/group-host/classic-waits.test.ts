@@ -8,18 +8,27 @@ import { isStratalogError } from '@stratalog/proto'
 import { ManualClock, settled } from '../../testing/manual-clock.ts'
 import { MemoryLogCluster } from '../../testing/memory-replicated-log.ts'
 import { active, codeOf, openReplica } from '../../testing/offsets-partition.ts'
-import type { ClassicJoin, JoinAnswer } from '../classic-groups/classic-types.ts'
-import type { CoordinatorPartition } from './coordinator-partition.ts'
+import type { ClassicJoin, JoinResponse } from '../classic-groups/classic-types.ts'
+import type { GroupCoordinatorPartition } from './group-coordinator-partition.ts'
 
 class Joining {
-  outcome: JoinAnswer | string | null = null
+  outcome: JoinResponse | string | null = null
   leave: () => void = () => undefined
 
-  constructor(partition: CoordinatorPartition, memberId: string, name: string) {
+  constructor(partition: GroupCoordinatorPartition, memberId: string, name: string) {
     const request: ClassicJoin = {
-      ...{ groupId: 'g', memberId, newMemberId: name, instanceId: null, clientId: name, address: '10.0.0.1:1' },
-      ...{ sessionTimeoutMs: 10_000, rebalanceTimeoutMs: 20_000, protocolType: 'consumer' },
-      ...{ protocols: [{ name: 'range', metadata: Buffer.from(name) }], takesIdFirst: false, canSkipAssignment: true },
+      groupId: 'g',
+      memberId,
+      newMemberId: name,
+      instanceId: null,
+      clientId: name,
+      address: '10.0.0.1:1',
+      sessionTimeoutMs: 10_000,
+      rebalanceTimeoutMs: 20_000,
+      protocolType: 'consumer',
+      protocols: [{ name: 'range', metadata: Buffer.from(name) }],
+      requiresMemberId: false,
+      canSkipAssignment: true,
     }
     active(partition)
       .join(request, (listener) => {
@@ -103,7 +112,7 @@ test('a group can be deleted as soon as its last session has expired, before the
 
 test('a request that precedes the first tick after a pause expires no session', async () => {
   const { clock, deleteGroup } = await withSilentMember()
-  clock.standStill(60_000)
+  clock.suspend(60_000)
   assert.equal(await deleteGroup(), 'GROUP_NOT_EMPTY')
   await clock.advance(100)
   assert.equal(await deleteGroup(), 'GROUP_NOT_EMPTY')

@@ -1,5 +1,5 @@
 /**
- * This broker's group coordinator, with one CoordinatorPartition per local replica of the offsets topic. A group is
+ * This broker's group coordinator, with one GroupCoordinatorPartition per local replica of the offsets topic. A group is
  * stored in the partition that its id hashes to, and the leader of that partition is its coordinator.
  */
 import { partitionForKey, StratalogError } from '@stratalog/proto'
@@ -10,14 +10,14 @@ import type { Clock } from '../../runtime/clock.ts'
 import type { EventLog } from '../../runtime/event-log.ts'
 import { SerialQueue } from '../../runtime/semaphore.ts'
 import type { KeyValueStore } from '../../storage/key-value-store.ts'
-import type { ClassicJoin, ClassicSync, JoinAnswer, SyncAnswer } from '../classic-groups/classic-types.ts'
+import type { ClassicJoin, ClassicSync, JoinResponse, SyncResponse } from '../classic-groups/classic-types.ts'
 import type { GroupPosition } from '../consumer-groups/group-progress.ts'
 import type { GroupShard } from '../consumer-groups/group-shard.ts'
 import type { GroupConfig, GroupSummary, HeartbeatRequest, HeartbeatResponse } from '../consumer-groups/group-types.ts'
 import { NO_TOPICS, type TopicCatalog, topicsDelta } from '../consumer-groups/topic-catalog.ts'
 import { HostedPartitions } from '../hosted-partitions.ts'
 import type { ActiveCoordinator, HeartbeatWait, ShardCommand } from './active-coordinator.ts'
-import { CoordinatorPartition } from './coordinator-partition.ts'
+import { GroupCoordinatorPartition } from './group-coordinator-partition.ts'
 import { GroupRecordStore } from './group-record-store.ts'
 
 export interface GroupCoordinatorOptions {
@@ -98,7 +98,7 @@ export class GroupCoordinator {
   /**
    * Resolves when the command is committed.
    *
-   * Errors: the command's; those of CoordinatorPartitionBase.active; OVERLOADED. After NOT_COORDINATOR or
+   * Errors: the command's; those of CoordinatorPartition.active; OVERLOADED. After NOT_COORDINATOR or
    * COORDINATOR_LOAD_IN_PROGRESS the records may still be committed.
    */
   async run<Response>(groupId: string, command: ShardCommand<Response>): Promise<Response> {
@@ -106,7 +106,7 @@ export class GroupCoordinator {
   }
 
   /** Runs `work`, and commits all commands that it issues synchronously in one batch per partition. */
-  together<Answer>(work: () => Answer): Answer {
+  batched<Value>(work: () => Value): Value {
     const flushes = Array.from(this.actives(), (active) => active.gather())
     try {
       return work()
@@ -121,12 +121,12 @@ export class GroupCoordinator {
   }
 
   /** See ActiveCoordinator.join. */
-  async join(request: ClassicJoin, onGone: HeartbeatWait['onGone']): Promise<JoinAnswer> {
+  async join(request: ClassicJoin, onGone: HeartbeatWait['onGone']): Promise<JoinResponse> {
     return await this.activeOf(request.groupId).join(request, onGone)
   }
 
   /** See ActiveCoordinator.sync. */
-  async sync(request: ClassicSync): Promise<SyncAnswer> {
+  async sync(request: ClassicSync): Promise<SyncResponse> {
     return await this.activeOf(request.groupId).sync(request)
   }
 
@@ -136,7 +136,7 @@ export class GroupCoordinator {
   }
 
   /** Reads the group's state, and resolves when that state is committed. Errors: those of {@link run}. */
-  read<Answer>(groupId: string, query: (shard: GroupShard, nowMs: number) => Answer | StratalogError): Promise<Answer> {
+  read<Value>(groupId: string, query: (shard: GroupShard, nowMs: number) => Value | StratalogError): Promise<Value> {
     return this.run(groupId, (shard, nowMs) => {
       const response = query(shard, nowMs)
       return response instanceof StratalogError ? response : { records: [], response, wakes: [], events: [] }
@@ -158,8 +158,8 @@ export class GroupCoordinator {
   }
 
   /** Whether this broker coordinates the group, and the group has started on the topic. */
-  hasBegunWith(groupId: string, topicId: string): boolean {
-    return [...this.actives()].some((active) => active.hasBegunWith(groupId, topicId))
+  hasStartedOn(groupId: string, topicId: string): boolean {
+    return [...this.actives()].some((active) => active.hasStartedOn(groupId, topicId))
   }
 
   /** Partitions whose groups this broker coordinates now. */
@@ -188,8 +188,8 @@ export class GroupCoordinator {
     if (hosting === null || this.#closed) return
     const { open, assigned, partitionCount, topicId } = hosting
     await this.#closeAll(this.#hosted.stalePartitions(open))
-    for (const [partition, source] of open) {
-      if (this.#hosted.get(partition) === undefined) await this.#open(hosting, partition, source)
+    for (const [partition, replica] of open) {
+      if (this.#hosted.get(partition) === undefined) await this.#open(hosting, partition, replica)
     }
     for (let partition = 0; partition < partitionCount; partition++) {
       if (assigned.has(partition)) this.#cleared.delete(partition)
@@ -200,12 +200,12 @@ export class GroupCoordinator {
     }
   }
 
-  async #open({ topic, topicId }: Hosting, partition: number, source: Partition): Promise<void> {
+  async #open({ topic, topicId }: Hosting, partition: number, replica: Partition): Promise<void> {
     const { config, features, checkpointBytesMin, clock, logger, store, onFatal } = this.#options
-    const coordinator = await CoordinatorPartition.open({
+    const coordinator = await GroupCoordinatorPartition.open({
       topic,
       partition,
-      log: new PartitionReplicatedLog(source),
+      log: new PartitionReplicatedLog(replica),
       store: new GroupRecordStore(store, topicId, partition),
       config,
       features,
@@ -217,7 +217,7 @@ export class GroupCoordinator {
       onRebalance: () => this.rebalanceCount++,
       logger,
     })
-    this.#hosted.add(partition, source, coordinator)
+    this.#hosted.add(partition, replica, coordinator)
   }
 
   async #closeAll(partitions: readonly number[]): Promise<void> {
@@ -229,21 +229,21 @@ export class GroupCoordinator {
     return this.#hosted.actives()
   }
 
-  /** The coordinator of a group. Errors: those of CoordinatorPartitionBase.active. */
+  /** The coordinator of a group. Errors: those of CoordinatorPartition.active. */
   activeOf(groupId: string): ActiveCoordinator {
     const hosting = this.#hosting
-    if (hosting === null) throw this.#notHere(null)
+    if (hosting === null) throw this.#notCoordinator(null)
     return this.activeAt(partitionOfGroup(groupId, hosting.partitionCount))
   }
 
   /** The coordinator of one partition of the offsets topic. Errors: those of {@link activeOf}. */
   activeAt(partition: number): ActiveCoordinator {
-    const active = this.#hosted.get(partition)?.active ?? this.#notHere(partition)
+    const active = this.#hosted.get(partition)?.active ?? this.#notCoordinator(partition)
     if (active instanceof StratalogError) throw active
     return active
   }
 
-  #notHere(partition: number | null): StratalogError {
+  #notCoordinator(partition: number | null): StratalogError {
     const { topic } = this.#hosting ?? {}
     if (topic === undefined || partition === null) {
       return new StratalogError('NOT_COORDINATOR', 'this cluster has no groups yet: call FindCoordinator')

@@ -12,7 +12,7 @@ import type { AppliedRecord, GroupRecordStore } from './group-record-store.ts'
 
 /** Owned by the group coordinator's partition, whose LogFollower drives it. */
 export class GroupLogState implements ReplicatedState {
-  readonly gathersBatches = true
+  readonly appliesInBulk = true
   readonly #store: GroupRecordStore
   readonly #trimLog: (offset: number) => Promise<void>
   #position: AppliedPosition

@@ -33,7 +33,7 @@ import {
   positionKey,
   recordsPrefix,
   rowKey,
-  rowsEnded,
+  rowsDeletedBy,
 } from './group-rows.ts'
 
 /**
@@ -111,8 +111,8 @@ export class GroupRecordStore {
       const { key, value } = encoded
       if (record.type === 'delayed-job') this.#applyDelayed(record, encoded, rows)
       else if (value !== null) rows.set(rowKey(this.#prefix, record), encodeRow({ key, value }))
-      else if (record.type === 'group') await this.#endGroup(record.groupId, rows)
-      else for (const row of rowsEnded(this.#prefix, record)) rows.set(row, null)
+      else if (record.type === 'group') await this.#deleteGroup(record.groupId, rows)
+      else for (const row of rowsDeletedBy(this.#prefix, record)) rows.set(row, null)
     }
     const operations: StoreOperation[] = [...rows].map(([key, value]) =>
       value === null ? { kind: 'delete', key } : { kind: 'put', key, value },
@@ -234,7 +234,7 @@ export class GroupRecordStore {
     rows.set(delayedKey(this.#prefix, record), value === null ? null : encodeRow({ key, value }))
   }
 
-  async #endGroup(groupId: string, rows: Map<string, Buffer | null>): Promise<void> {
+  async #deleteGroup(groupId: string, rows: Map<string, Buffer | null>): Promise<void> {
     const prefix = groupPrefix(this.#prefix, groupId)
     for (const key of rows.keys()) if (key.startsWith(prefix)) rows.set(key, null)
     for await (const [key] of this.#store.iterate(keysWithPrefix(prefix))) rows.set(key, null)

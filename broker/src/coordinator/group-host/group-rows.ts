@@ -145,7 +145,7 @@ export function rowKey(prefix: string, record: Exclude<GroupRecord, { readonly t
 }
 
 /** The rows that a tombstone removes. A group tombstone removes all rows with {@link groupPrefix}. */
-export function rowsEnded(
+export function rowsDeletedBy(
   prefix: string,
   record: Exclude<GroupRecord, { readonly type: 'delayed-job' }>,
 ): readonly string[] {

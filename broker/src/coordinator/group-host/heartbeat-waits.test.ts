@@ -6,11 +6,11 @@ import {
   active,
   join,
   openReplica,
+  PendingHeartbeat,
   requestOf,
   silentMs,
   TOPIC_ID,
   TOPICS,
-  Waiting,
   withWaiting,
 } from '../../testing/offsets-partition.ts'
 import { topicsDelta, topicsOf } from '../consumer-groups/topic-catalog.ts'
@@ -21,8 +21,8 @@ test('a heartbeat without changes is parked for the interval, or for the shorter
   assert.equal(waiting.outcome, null)
   await clock.advance(300)
   assert.deepEqual(waiting.outcome, { memberEpoch, heartbeatIntervalMs: 3000, assignment: null, holdMs: 3000 })
-  const hasty = new Waiting(partition, request, 0)
-  const lessPatient = new Waiting(partition, request, 500)
+  const hasty = new PendingHeartbeat(partition, request, 0)
+  const lessPatient = new PendingHeartbeat(partition, request, 500)
   await settled()
   assert.notEqual(hasty.outcome, null)
   await clock.advance(800)
@@ -36,10 +36,13 @@ test('a parked heartbeat completes on a revocation, a freed partition or a topic
   assert.deepEqual(waiting.partitions, [0])
   const revokingEpoch = waiting.response!.memberEpoch
   assert.ok(revokingEpoch > memberEpoch)
-  const other = new Waiting(partition, requestOf('n', { memberEpoch: otherEpoch, owned: new Map() }))
+  const other = new PendingHeartbeat(partition, requestOf('n', { memberEpoch: otherEpoch, owned: new Map() }))
   await settled()
   assert.equal(other.outcome, null)
-  const next = new Waiting(partition, requestOf('m', { memberEpoch: revokingEpoch, owned: new Map([[TOPIC_ID, [0]]]) }))
+  const next = new PendingHeartbeat(
+    partition,
+    requestOf('m', { memberEpoch: revokingEpoch, owned: new Map([[TOPIC_ID, [0]]]) }),
+  )
   await settled()
   assert.deepEqual(other.partitions, [1])
   assert.equal(next.outcome, null)
@@ -64,11 +67,11 @@ test('a change that is not committed yet is not sent', async () => {
 
 test('a later heartbeat or a leave completes the parked heartbeat', async () => {
   const { partition, request, memberEpoch, waiting } = await withWaiting()
-  const next = new Waiting(partition, request)
+  const next = new PendingHeartbeat(partition, request)
   await settled()
   assert.equal(waiting.response?.memberEpoch, memberEpoch)
   assert.equal(next.outcome, null)
-  const leave = new Waiting(partition, requestOf('m', { memberEpoch: -1 }))
+  const leave = new PendingHeartbeat(partition, requestOf('m', { memberEpoch: -1 }))
   await settled()
   assert.equal(next.response?.memberEpoch, memberEpoch)
   assert.equal(leave.response?.memberEpoch, -1)
@@ -94,11 +97,11 @@ test('the time in which the coordinator was paused does not count against a memb
   const { clock, partition, waiting, request } = await withWaiting()
   waiting.leave()
   await clock.advance(2000)
-  clock.standStill(60_000)
+  clock.suspend(60_000)
   await clock.advance(100)
   assert.ok((await silentMs(partition, 'm'))! <= 2200, 'what it said meanwhile is still to be read')
   await clock.advance(42_000)
-  const beating = new Waiting(partition, request, 0)
+  const beating = new PendingHeartbeat(partition, request, 0)
   await settled()
   assert.notEqual(beating.response, null)
   await clock.advance(45_200)
@@ -112,14 +115,14 @@ test('a coordinator pause does not count against the rebalance timeout', async (
   const { memberEpoch } = waiting.response!
   const request = requestOf('m', { memberEpoch, owned: new Map([[TOPIC_ID, [0, 1]]]) })
   const isThere = async (): Promise<boolean> => (await silentMs(partition, 'm')) !== undefined
-  clock.standStill(120_000)
+  clock.suspend(120_000)
   for (let waitedMs = 0; waitedMs < 59_000; waitedMs += 1000) {
-    new Waiting(partition, request, 0)
+    new PendingHeartbeat(partition, request, 0)
     await clock.advance(1000)
     assert.ok(await isThere(), `after ${waitedMs} ms`)
   }
   for (let waitedMs = 0; (await isThere()) && waitedMs < 3000; waitedMs += 1000) {
-    new Waiting(partition, request, 0)
+    new PendingHeartbeat(partition, request, 0)
     await clock.advance(1000)
   }
   assert.equal(await isThere(), false)
@@ -140,11 +143,11 @@ test('a waiting heartbeat is answered when its member is removed, when leadershi
   await settled()
   const { memberEpoch } = removed.waiting.response!
   const request = requestOf('m', { memberEpoch, owned: new Map([[TOPIC_ID, [0, 1]]]) })
-  let waiting = new Waiting(removed.partition, request)
+  let waiting = new PendingHeartbeat(removed.partition, request)
   // It never releases what was revoked.
   for (let waitedMs = 0; waiting.outcome !== 'UNKNOWN_MEMBER_ID'; waitedMs += 100) {
     assert.ok(waitedMs <= 60_200, `after ${waitedMs} ms: ${JSON.stringify(waiting.outcome)}`)
-    if (waiting.outcome !== null) waiting = new Waiting(removed.partition, request)
+    if (waiting.outcome !== null) waiting = new PendingHeartbeat(removed.partition, request)
     await removed.clock.advance(100)
   }
 
@@ -153,7 +156,7 @@ test('a waiting heartbeat is answered when its member is removed, when leadershi
   deposed.cluster.elect(2)
   await settled()
   assert.equal(deposed.waiting.outcome, 'NOT_COORDINATOR')
-  const there = new Waiting(second.partition, deposed.request)
+  const there = new PendingHeartbeat(second.partition, deposed.request)
   await settled()
   assert.equal(there.outcome, null, 'it waits at the next coordinator')
 
@@ -161,8 +164,8 @@ test('a waiting heartbeat is answered when its member is removed, when leadershi
   active(stopping.partition).endParking(new StratalogError('SHUTTING_DOWN'))
   await settled()
   assert.equal(stopping.waiting.outcome, 'SHUTTING_DOWN')
-  const late = new Waiting(stopping.partition, stopping.request)
-  const hasty = new Waiting(stopping.partition, stopping.request, 0)
+  const late = new PendingHeartbeat(stopping.partition, stopping.request)
+  const hasty = new PendingHeartbeat(stopping.partition, stopping.request, 0)
   await settled()
   assert.equal(late.outcome, 'SHUTTING_DOWN')
   assert.equal(hasty.response?.memberEpoch, stopping.memberEpoch)

@@ -2,7 +2,7 @@
 export class AfterSave {
   #next: Array<() => void> = []
   /** The actions of each save in flight. */
-  readonly #underWay: Array<Array<() => void>> = []
+  readonly #inFlight: Array<Array<() => void>> = []
 
   add(step: () => void): void {
     this.#next.push(step)
@@ -10,13 +10,13 @@ export class AfterSave {
 
   /** Starts a save, which covers all changes made so far. */
   begin(): void {
-    this.#underWay.push(this.#next)
+    this.#inFlight.push(this.#next)
     this.#next = []
   }
 
   /** Completes the oldest save in flight and runs its actions. @returns whether it had any. */
   end(): boolean {
-    const steps = this.#underWay.shift() ?? []
+    const steps = this.#inFlight.shift() ?? []
     for (const step of steps) step()
     return steps.length > 0
   }

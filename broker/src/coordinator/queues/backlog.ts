@@ -9,9 +9,9 @@ import type { JobPolicy } from './job-policy.ts'
 import type { JobTransitions } from './job-transitions.ts'
 import { type NewJob, NewJobs } from './new-jobs.ts'
 import type { OpenJobs } from './open-jobs.ts'
-import type { JobPlace, LoadedJob, WorkerOptions } from './queue-types.ts'
+import type { JobPosition, LoadedJob, WorkerOptions } from './queue-types.ts'
 import type { StagedJobs } from './staged-jobs.ts'
-import type { KnownJob } from './waiting-workers.ts'
+import type { TrackedJob } from './waiting-workers.ts'
 
 export interface BacklogOptions {
   readonly open: OpenJobs
@@ -70,7 +70,7 @@ export class Backlog {
     const { open } = this.#options
     const ledger = open.ledgerOf(job)
     const isExpiring = this.#expiring.size > 0 && this.#expiring.delete(job)
-    if (!this.#isWanted(job)) ledger.pass(job.offset)
+    if (!this.#isWanted(job)) ledger.skipThrough(job.offset)
     else if (isExpiring) ledger.condemn(open.add(job, ledger.holdNew(job.offset)).job)
     else return false
     return true
@@ -86,7 +86,7 @@ export class Backlog {
   }
 
   /** Like {@link reject}, for a waiting job whose content is in memory. */
-  rejectOpen(known: KnownJob, nowMs: number, mayDeadLetter: WorkerOptions['mayDeadLetter']): boolean {
+  rejectOpen(known: TrackedJob, nowMs: number, mayDeadLetter: WorkerOptions['mayDeadLetter']): boolean {
     const { policy, transitions } = this.#options
     const content = known.content!
     if (!policy.accepts(content, known.options)) transitions.finish(known)
@@ -96,7 +96,7 @@ export class Backlog {
   }
 
   /** Called when the dead letter of a job that is not open has been written. */
-  deadLettered({ partition, offset }: JobPlace): void {
+  deadLettered({ partition, offset }: JobPosition): void {
     for (const job of this.#expiring) {
       if (job.partition !== partition || job.offset !== offset) continue
       this.#expiring.delete(job)
@@ -150,7 +150,7 @@ export class Backlog {
     }
   }
 
-  #expire(known: KnownJob, mayDeadLetter: WorkerOptions['mayDeadLetter']): void {
+  #expire(known: TrackedJob, mayDeadLetter: WorkerOptions['mayDeadLetter']): void {
     known.mayDeadLetter = mayDeadLetter
     const reason = known.lastError === null ? EXPIRED : `${EXPIRED}; its last attempt failed with: ${known.lastError}`
     this.#options.transitions.condemn(known, reason)

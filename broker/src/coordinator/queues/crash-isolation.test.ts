@@ -47,7 +47,7 @@ test('a job that was alone in flight when the broker crashed has used its attemp
 test('prefetched jobs of a lost worker use no attempt', () => {
   const queue = new OneQueue()
   const lost = queue.join(1)
-  queue.dispatch.want(lost.worker, 0, 2)
+  queue.dispatch.grantCredit(lost.worker, 0, 2)
   queue.put(3)
   queue.leave(lost)
   assert.deepEqual(
@@ -72,7 +72,7 @@ test('isolating a suspect withholds other jobs from a busy worker only for a lim
   queue.put(3)
   const busy = queue.join(1, { lockMs: 10 * ISOLATION_MS_MAX })
   queue.leave(queue.join(2))
-  queue.dispatch.want(busy.worker, 5)
+  queue.dispatch.grantCredit(busy.worker, 5)
   queue.put(1)
   assert.deepEqual([offsetsOf(busy.jobs), queue.dispatch.nextDeadlineMs], [[0], ISOLATION_MS_MAX])
   queue.advance(ISOLATION_MS_MAX)

@@ -10,7 +10,7 @@
 import type { OpenJobs } from './open-jobs.ts'
 import { Redeliveries } from './redeliveries.ts'
 import { countedAttempts, isCondemned, SUSPECT_CRASH_COUNT } from './stored-job.ts'
-import type { Claim, KnownJob, Worker } from './waiting-workers.ts'
+import type { Claim, TrackedJob, Worker } from './waiting-workers.ts'
 
 /** The decision for a job whose worker disconnected or whose lock expired. */
 export type CrashVerdict =
@@ -18,11 +18,11 @@ export type CrashVerdict =
   | { readonly isDead: false; readonly isCounted: boolean; readonly crashCount: number }
 
 interface Trial {
-  readonly known: KnownJob
+  readonly known: TrackedJob
   readonly attempt: number
   readonly claim: Claim
   /** The worker receives no other job until this time. */
-  readonly aloneUntilMs: number
+  readonly isolatedUntilMs: number
 }
 
 /**
@@ -31,7 +31,7 @@ interface Trial {
  */
 export const ISOLATION_MS_MAX = 30_000
 
-export function crashVerdict({ job, isPrefetched, hadNeighbours }: KnownJob, attemptsMax: number): CrashVerdict {
+export function crashVerdict({ job, isPrefetched, hadNeighbours }: TrackedJob, attemptsMax: number): CrashVerdict {
   const attempts = countedAttempts(job)
   const wasAlone = job.crashCount >= SUSPECT_CRASH_COUNT || !(hadNeighbours || isPrefetched)
   if (wasAlone && attempts >= attemptsMax) return { isDead: true }
@@ -61,7 +61,7 @@ export class CrashIsolation {
 
   /** The time at which the isolated or draining worker may receive jobs again; Infinity if there is none. */
   nextDeadlineMs(nowMs: number): number {
-    const atMs = this.#trial?.aloneUntilMs ?? this.#draining?.untilMs ?? 0
+    const atMs = this.#trial?.isolatedUntilMs ?? this.#draining?.untilMs ?? 0
     return atMs > nowMs ? atMs : Number.POSITIVE_INFINITY
   }
 
@@ -71,11 +71,11 @@ export class CrashIsolation {
     const trial = this.#trialInFlight()
     if (trial !== null) {
       const isOwn = trial.claim.isOnce ? trial.claim === claim : trial.claim.worker === worker
-      return isOwn && nowMs < trial.aloneUntilMs ? 'none' : 'ordinary'
+      return isOwn && nowMs < trial.isolatedUntilMs ? 'none' : 'ordinary'
     }
     if (!this.suspects.has(null)) this.#draining = null
     if (!this.suspects.has(claim.partitions)) return 'ordinary'
-    if (claim === worker.aheadClaim) return 'none'
+    if (claim === worker.prefetchClaim) return 'none'
     // A caller that requests jobs individually controls its own concurrency.
     if (claim.isOnce || worker.taken.size === 0) return 'suspect'
     this.#draining ??= { worker, untilMs: nowMs + ISOLATION_MS_MAX }
@@ -84,8 +84,8 @@ export class CrashIsolation {
   }
 
   /** Starts the trial of a suspect that was taken for the claim. */
-  begin(known: KnownJob, claim: Claim, nowMs: number): void {
-    this.#trial = { known, attempt: known.job.attempts, claim, aloneUntilMs: nowMs + ISOLATION_MS_MAX }
+  begin(known: TrackedJob, claim: Claim, nowMs: number): void {
+    this.#trial = { known, attempt: known.job.attempts, claim, isolatedUntilMs: nowMs + ISOLATION_MS_MAX }
     this.#draining = null
   }
 

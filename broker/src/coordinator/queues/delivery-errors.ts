@@ -1,11 +1,11 @@
 /** Errors for job results that a queue rejects. */
 import { StratalogError } from '@stratalog/proto'
-import type { DeliveryId, JobPlace } from './queue-types.ts'
+import type { DeliveryId, JobPosition } from './queue-types.ts'
 import type { Job } from './stored-job.ts'
 
-/** Whether this is the latest delivery of a waiting job. @param present the coordinator's current epoch. */
-export function isLatest({ attempts }: Job, { attempt, epoch }: DeliveryId, present: number): boolean {
-  return epoch === present ? attempt === attempts : attempt >= attempts
+/** Whether this is the latest delivery of a waiting job. @param currentEpoch the coordinator's current epoch. */
+export function isLatest({ attempts }: Job, { attempt, epoch }: DeliveryId, currentEpoch: number): boolean {
+  return epoch === currentEpoch ? attempt === attempts : attempt >= attempts
 }
 
 export function lockLost({ partition, offset, attempt }: DeliveryId): StratalogError {
@@ -13,7 +13,7 @@ export function lockLost({ partition, offset, attempt }: DeliveryId): StratalogE
   return new StratalogError('LOCK_LOST', text, { partition })
 }
 
-export function stagedElsewhere({ partition, offset }: JobPlace): StratalogError {
+export function stagedElsewhere({ partition, offset }: JobPosition): StratalogError {
   const text = `job ${partition}@${offset} is part of another transaction, whose outcome is not known yet`
   return new StratalogError('CONCURRENT_TRANSACTIONS', text, { partition })
 }

@@ -15,7 +15,7 @@ test('the next exclusive worker takes over when a lock of the first expires, and
   assert.deepEqual([offsetsOf(first.jobs), offsetsOf(second.jobs)], [[0], []])
   queue.advance(LOCK_MS)
   assert.deepEqual([offsetsOf(first.lost), offsetsOf(second.jobs)], [[0], [0]])
-  queue.dispatch.want(first.worker, 1)
+  queue.dispatch.grantCredit(first.worker, 1)
   queue.advance(LOCK_MS)
   assert.deepEqual(offsetsOf(first.jobs), [0, 0])
   assert.equal(queue.settle(first.jobs[1]!), null)
@@ -50,7 +50,7 @@ test('keys progress while one worker holds a job and others connect and disconne
     for (let job = stays.jobs.shift(); job !== undefined; job = stays.jobs.shift()) {
       assert.equal(queue.settle(job), null)
       done.push(job.offset)
-      queue.dispatch.want(stays.worker, 1)
+      queue.dispatch.grantCredit(stays.worker, 1)
       queue.run()
     }
     queue.leave(stays)

@@ -6,7 +6,7 @@
  *       redelivery (first) ──┴─► taken ─ worker ───┼─ retry, lock expired, worker lost ─► waits ─► redelivery
  *                                                  └─ failed, or out of attempts ─► dead
  * ```
- * This class receives the events and coordinates the components: Backlog (new and expired jobs), JobHandout (matching
+ * This class receives the events and coordinates the components: Backlog (new and expired jobs), JobAssigner (matching
  * jobs to workers), JobLocks (lock renewal and expiry), JobOutcomes (results), JobTransitions (state changes),
  * KeyedJobs (per-key ordering), CrashIsolation, StagedJobs (transactions) and RestoredJobs (failover).
  *
@@ -21,7 +21,7 @@ import { AfterSave } from './after-save.ts'
 import { Backlog } from './backlog.ts'
 import { CrashIsolation } from './crash-isolation.ts'
 import { isLatest, lockLost, unknownPartition } from './delivery-errors.ts'
-import { JobHandout } from './job-handout.ts'
+import { JobAssigner } from './job-assigner.ts'
 import type { JobLedger } from './job-ledger.ts'
 import { JobLocks } from './job-locks.ts'
 import { JobOutcomes } from './job-outcomes.ts'
@@ -35,7 +35,7 @@ import type {
   DispatchEffects,
   GroupControls,
   JobContent,
-  JobPlace,
+  JobPosition,
   JobResult,
   LoadedJob,
   OutcomeCounts,
@@ -47,7 +47,7 @@ import { RestoredJobs } from './restored-jobs.ts'
 import { StagedJobs } from './staged-jobs.ts'
 import { isCondemned } from './stored-job.ts'
 import { UnsentDeliveries } from './unsent-deliveries.ts'
-import type { Claim, KnownJob, Worker } from './waiting-workers.ts'
+import type { Claim, TrackedJob, Worker } from './waiting-workers.ts'
 
 export interface JobDispatchOptions {
   readonly groupId: string
@@ -85,7 +85,7 @@ export class JobDispatch {
   readonly #restored: RestoredJobs
   readonly #selection: KeyedSelection | null
   readonly #unsent: UnsentDeliveries | null
-  readonly #handout: JobHandout
+  readonly #assigner: JobAssigner
   readonly #locks: JobLocks
   readonly #outcomes: JobOutcomes
 
@@ -117,8 +117,8 @@ export class JobDispatch {
     for (const each of options.staged ?? []) staged.restore(each, open.known)
     const restored = new RestoredJobs({ ...parts, transitions, backlog })
     this.#restored = restored
-    this.#handout = new JobHandout({ ...parts, transitions, backlog, restored, selection, unsent })
-    this.#locks = new JobLocks(open, transitions, this.#handout.line)
+    this.#assigner = new JobAssigner({ ...parts, transitions, backlog, restored, selection, unsent })
+    this.#locks = new JobLocks(open, transitions, this.#assigner.waitingWorkers)
     this.#outcomes = new JobOutcomes({ ...parts, transitions, backlog, random: options.random })
   }
 
@@ -129,7 +129,7 @@ export class JobDispatch {
 
   /** The number of workers that are waiting for jobs. */
   get waitingCount(): number {
-    return this.#handout.line.count
+    return this.#assigner.waitingWorkers.count
   }
 
   get outcomes(): OutcomeCounts {
@@ -147,14 +147,14 @@ export class JobDispatch {
 
   /** Null if there is no deadline. */
   get nextDeadlineMs(): number | null {
-    let atMs = Math.min(this.#handout.nextDeadlineMs, this.#backlog.nextScanMs)
+    let atMs = Math.min(this.#assigner.nextDeadlineMs, this.#backlog.nextScanMs)
     for (const { nextDeadlineMs } of this.ledgers) if (nextDeadlineMs !== null) atMs = Math.min(atMs, nextDeadlineMs)
     return atMs === Number.POSITIVE_INFINITY ? null : atMs
   }
 
   /** Whether the rate limiter's window still contains deliveries. Recreating the dispatcher would lose them. */
   isLimiting(nowMs: number): boolean {
-    return this.#handout.isLimiting(nowMs)
+    return this.#assigner.isLimiting(nowMs)
   }
 
   /** Whether more new jobs of a partition should be read. */
@@ -163,13 +163,13 @@ export class JobDispatch {
   }
 
   /** Undefined for a job that is new or finished. */
-  openJob(place: JobPlace): Readonly<KnownJob> | undefined {
-    return this.#open.get(place)
+  openJob(position: JobPosition): Readonly<TrackedJob> | undefined {
+    return this.#open.get(position)
   }
 
   /** Null unless the content is in memory. */
-  contentOf(place: JobPlace): JobContent | null {
-    return (this.#open.get(place) ?? this.#backlog.fresh.find(place))?.content ?? null
+  contentOf(position: JobPosition): JobContent | null {
+    return (this.#open.get(position) ?? this.#backlog.fresh.find(position))?.content ?? null
   }
 
   /** Adds a partition. After construction, the ledger must have no open jobs. */
@@ -187,7 +187,7 @@ export class JobDispatch {
   /** New bindings apply to all jobs that are neither finished nor taken. */
   setControls(controls: GroupControls): void {
     this.policy.bind(controls.bindings)
-    this.#handout.setControls(controls)
+    this.#assigner.setControls(controls)
     for (const known of this.#open.all()) {
       const { job, content, options } = known
       if (job.isTaken || content === null || this.staged.has(known)) continue
@@ -203,15 +203,15 @@ export class JobDispatch {
   }
 
   /** Supplies content requested through {@link DispatchEffects.missing}; null if the log no longer has the job. */
-  addMissing(place: JobPlace, content: JobContent | null): void {
-    const known = this.#open.get(place)
+  addMissing(position: JobPosition, content: JobContent | null): void {
+    const known = this.#open.get(position)
     if (known === undefined) return
     known.isLoading = false
     if (content === null) this.#transitions.finish(known)
     else if (known.timestampMs === null) this.#restored.read(known, content)
     else if (!known.job.isTaken) {
-      this.#open.keep(known, content, true)
-      this.#transitions.repeat(known)
+      this.#open.cache(known, content, true)
+      this.#transitions.redeliver(known)
     }
   }
 
@@ -223,10 +223,10 @@ export class JobDispatch {
   /**
    * Grants credit to a worker.
    * @param count additional jobs that it can accept.
-   * @param aheadCount additional jobs to prefetch.
+   * @param prefetchCount additional jobs to prefetch.
    */
-  want(worker: Worker, count: number, aheadCount = 0): void {
-    this.#handout.want(worker, count, aheadCount)
+  grantCredit(worker: Worker, count: number, prefetchCount = 0): void {
+    this.#assigner.grantCredit(worker, count, prefetchCount)
   }
 
   /**
@@ -236,7 +236,7 @@ export class JobDispatch {
    */
   take(worker: Worker, count: number, deliver: Claim['deliver'], partitions: Claim['partitions'] = null): Claim {
     const claim = { worker, count, isOnce: true, partitions, deliver }
-    this.#handout.line.add(claim)
+    this.#assigner.waitingWorkers.add(claim)
     return claim
   }
 
@@ -247,11 +247,11 @@ export class JobDispatch {
 
   /** Cancels a claim and releases its unsent jobs. */
   withdraw(claim: Claim): void {
-    this.#handout.withdraw(claim)
+    this.#assigner.withdraw(claim)
   }
 
   remove(worker: Worker): void {
-    this.#handout.removeWorker(worker)
+    this.#assigner.removeWorker(worker)
     this.#locks.removeWorker(worker)
   }
 
@@ -314,8 +314,8 @@ export class JobDispatch {
    * Finishes a job without a dead letter; its worker loses the lock. There must be a record at that offset.
    * @returns false if it is already finished or being dead-lettered. Errors: see {@link JobLedger.remove}.
    */
-  removeJob(place: JobPlace): boolean {
-    return this.#outcomes.remove(place)
+  removeJob(position: JobPosition): boolean {
+    return this.#outcomes.remove(position)
   }
 
   /** Drops all jobs below `offset`. */
@@ -353,7 +353,7 @@ export class JobDispatch {
       this.#redeliveries.prune()
       this.#isolation.suspects.prune()
     }
-    this.#handout.run(nowMs)
+    this.#assigner.run(nowMs)
     const { dead, discarded } = this.#transitions.takeFailed()
     return { dead, discarded, missing: this.#open.takeMissing(), confirmation: this.#selection?.takeRequest() ?? null }
   }

@@ -40,7 +40,7 @@ test('a released job keeps its attempts and due time, and becomes ready once', (
   assert.equal(job?.attempts, 1)
   assert.deepEqual(next.takeDue(60_000).ready, [])
   next.take(job!, 90_000)
-  assert.deepEqual(next.takeDue(90_000).lapsed, [job])
+  assert.deepEqual(next.takeDue(90_000).expired, [job])
 })
 
 test('jobs stored without their end offset are dropped when they are skipped', () => {
@@ -163,5 +163,5 @@ test('property: after any log truncation, acknowledged results hold and all othe
 
 function skipTo(ledger: JobLedger, offset: number): void {
   for (const job of ledger.openJobs()) if (job.offset < offset) ledger.finish(job)
-  ledger.pass(offset - 1)
+  ledger.skipThrough(offset - 1)
 }

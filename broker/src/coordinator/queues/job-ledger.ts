@@ -23,7 +23,7 @@ import { type OpenJob, QUEUE_PAGE_OFFSETS, type QueueRecord } from '../consumer-
 import { tooManyRemoved } from './delivery-errors.ts'
 import { type DeliveryKind, finishedEarly, isFinishedEarly, type Job, restoredJob, storedJob } from './stored-job.ts'
 
-export interface LedgerPlace {
+export interface LedgerKey {
   readonly groupId: string
   readonly topicId: string
   readonly partition: number
@@ -33,7 +33,7 @@ type Entry = { -readonly [Field in keyof Job]: Job[Field] }
 
 export interface DueJobs {
   /** Jobs whose locks have expired. They are still marked as taken. */
-  readonly lapsed: readonly Job[]
+  readonly expired: readonly Job[]
   /** Jobs that became ready for redelivery, in enqueue order. Each is reported once. */
   readonly ready: readonly Job[]
 }
@@ -42,7 +42,7 @@ export interface DueJobs {
 const EARLY_COUNT_MAX = 100_000
 
 export class JobLedger {
-  readonly #place: LedgerPlace
+  readonly #key: LedgerKey
   readonly #jobs = new Map<number, Entry>()
   readonly #pages = new Map<number, Set<Entry>>()
   readonly #deadlines = new DeadlineQueue<Entry>()
@@ -59,8 +59,8 @@ export class JobLedger {
   readonly #changedPages = new Set<number>()
 
   /** @param progress null if the group is new to the partition and starts at `startOffset`. */
-  constructor(place: LedgerPlace, progress: QueueProgress | null, startOffset: number) {
-    this.#place = place
+  constructor(key: LedgerKey, progress: QueueProgress | null, startOffset: number) {
+    this.#key = key
     this.#end = progress?.endOffset ?? startOffset
     this.#nextOffset = this.#end
     this.#storedEnd = progress?.endOffset ?? -1
@@ -162,7 +162,7 @@ export class JobLedger {
   forgetDelivery(job: Job): void {
     const entry = this.#entryOf(job)
     entry.storedDelivery = null
-    entry.freeCount++
+    entry.uncountedAttempts++
   }
 
   /** Releases a taken job. @param crashCount see {@link Job.crashCount}. */
@@ -184,7 +184,7 @@ export class JobLedger {
 
   /** Releases a job for immediate redelivery. */
   interrupt(job: Job, isCounted: boolean, crashCount: number): void {
-    if (!isCounted) this.#entryOf(job).freeCount++
+    if (!isCounted) this.#entryOf(job).uncountedAttempts++
     this.release(job, 0, crashCount)
   }
 
@@ -209,7 +209,7 @@ export class JobLedger {
   }
 
   /** Finishes all new jobs up to and including `offset`. */
-  pass(offset: number): void {
+  skipThrough(offset: number): void {
     if (offset < this.#nextOffset) return
     this.#nextOffset = offset + 1
     this.#changed(offset)
@@ -239,14 +239,14 @@ export class JobLedger {
   /** Like {@link finishEarly}, at a user's request. Errors: INVALID_REQUEST if too many jobs are finished early. */
   remove(offset: number): boolean {
     const isFull = this.#earlyCount >= EARLY_COUNT_MAX && offset > this.#nextOffset
-    if (isFull) throw tooManyRemoved(this.#place.partition, EARLY_COUNT_MAX)
+    if (isFull) throw tooManyRemoved(this.#key.partition, EARLY_COUNT_MAX)
     return this.finishEarly(offset)
   }
 
   takeDue(nowMs: number): DueJobs {
     const due = this.#deadlines.takeDue(nowMs)
     if (due.length > 1) due.sort((a, b) => a.offset - b.offset)
-    return { lapsed: due.filter(({ isTaken }) => isTaken), ready: due.filter(({ isTaken }) => !isTaken) }
+    return { expired: due.filter(({ isTaken }) => isTaken), ready: due.filter(({ isTaken }) => !isTaken) }
   }
 
   get hasChanges(): boolean {
@@ -263,7 +263,7 @@ export class JobLedger {
   takeChanges(): QueueRecord[] {
     const records = this.#takePages()
     if (this.#end === this.#storedEnd) return records
-    records.push({ type: 'queue-end', ...this.#place, value: { endOffset: this.#end } })
+    records.push({ type: 'queue-end', ...this.#key, value: { endOffset: this.#end } })
     this.#storedEnd = this.#end
     if (this.#earlyCount === 0) return records
     // This must follow the end record, or a job that was finished early would be new again.
@@ -302,7 +302,7 @@ export class JobLedger {
       if (jobs.length > 0) this.#storedPages.add(page)
       else if (!this.#storedPages.delete(page)) continue
       jobs.sort((a, b) => a.offset - b.offset)
-      records.push({ type: 'queue-page', ...this.#place, page, value: jobs.length === 0 ? null : { jobs } })
+      records.push({ type: 'queue-page', ...this.#key, page, value: jobs.length === 0 ? null : { jobs } })
     }
     this.#changedPages.clear()
     return records
@@ -378,5 +378,5 @@ function pageOf(offset: number): number {
 }
 
 function newEntry(offset: number, deadlineMs: number): Entry {
-  return { offset, attempts: 0, freeCount: 0, isTaken: false, deadlineMs, crashCount: 0, storedDelivery: null }
+  return { offset, attempts: 0, uncountedAttempts: 0, isTaken: false, deadlineMs, crashCount: 0, storedDelivery: null }
 }

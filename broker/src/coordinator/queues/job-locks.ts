@@ -2,7 +2,7 @@
 import type { JobTransitions } from './job-transitions.ts'
 import type { OpenJobs } from './open-jobs.ts'
 import type { DeliveryId } from './queue-types.ts'
-import type { KnownJob, WaitingWorkers, Worker } from './waiting-workers.ts'
+import type { TrackedJob, WaitingWorkers, Worker } from './waiting-workers.ts'
 
 /** The error recorded for a job whose worker disconnected. */
 export const DISCONNECTED = 'the worker disconnected while it held the job'
@@ -50,19 +50,19 @@ export class JobLocks {
       const jobs = this.#open.known[partition]!
       for (;;) {
         // A job whose lock expires in this iteration becomes ready in the next.
-        const { lapsed, ready } = ledger.takeDue(nowMs)
-        if (lapsed.length + ready.length === 0) break
-        for (const { offset } of lapsed) this.#expire(jobs.get(offset)!, nowMs, lost)
-        for (const { offset } of ready) this.#transitions.repeat(jobs.get(offset)!)
+        const { expired, ready } = ledger.takeDue(nowMs)
+        if (expired.length + ready.length === 0) break
+        for (const { offset } of expired) this.#expire(jobs.get(offset)!, nowMs, lost)
+        for (const { offset } of ready) this.#transitions.redeliver(jobs.get(offset)!)
       }
     }
     for (const [worker, deliveries] of lost) {
-      this.#waiting.passOver(worker)
+      this.#waiting.demote(worker)
       worker.options.lost(deliveries)
     }
   }
 
-  #expire(taken: KnownJob, nowMs: number, lost: Map<Worker, DeliveryId[]>): void {
+  #expire(taken: TrackedJob, nowMs: number, lost: Map<Worker, DeliveryId[]>): void {
     const { worker } = taken
     if (taken.isUnsent) {
       this.#open.ledgerOf(taken).extend(taken.job, nowMs + taken.lockMs)

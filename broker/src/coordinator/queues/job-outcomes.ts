@@ -5,10 +5,10 @@ import { DISCONNECTED } from './job-locks.ts'
 import type { JobPolicy } from './job-policy.ts'
 import type { JobTransitions } from './job-transitions.ts'
 import type { OpenJobs } from './open-jobs.ts'
-import type { DeliveryId, JobPlace, Outcome, OutcomeCounts } from './queue-types.ts'
+import type { DeliveryId, JobPosition, Outcome, OutcomeCounts } from './queue-types.ts'
 import type { StagedJobs } from './staged-jobs.ts'
 import { countedAttempts, isCondemned } from './stored-job.ts'
-import type { KnownJob } from './waiting-workers.ts'
+import type { TrackedJob } from './waiting-workers.ts'
 
 export interface JobOutcomesOptions {
   readonly open: OpenJobs
@@ -48,7 +48,7 @@ export class JobOutcomes {
   }
 
   /** Applies a worker's result. The caller has checked that the worker holds the job's lock. */
-  apply(taken: KnownJob, outcome: Exclude<Outcome, { kind: 'stage' }>, nowMs: number): void {
+  apply(taken: TrackedJob, outcome: Exclude<Outcome, { kind: 'stage' }>, nowMs: number): void {
     if (outcome.kind === 'done') {
       this.#completedCount++
       this.#transitions.finish(taken)
@@ -86,7 +86,7 @@ export class JobOutcomes {
   }
 
   /** See {@link JobDispatch.removeJob}. */
-  remove(position: JobPlace): boolean {
+  remove(position: JobPosition): boolean {
     const known = this.#open.get(position)
     if (known === undefined) return this.#open.ledgerOf(position).remove(position.offset)
     if (isCondemned(known.job)) return false
@@ -96,11 +96,11 @@ export class JobOutcomes {
   }
 
   /** Drops the new jobs below `offset`, and the open jobs below it that `mayDrop` selects. */
-  dropBelow(partition: number, offset: number, mayDrop: (known: KnownJob) => boolean): void {
+  dropBelow(partition: number, offset: number, mayDrop: (known: TrackedJob) => boolean): void {
     for (const known of this.#open.known[partition]!.values()) {
       if (known.job.offset < offset && mayDrop(known)) this.#transitions.finish(known)
     }
-    this.#open.ledgers[partition]!.pass(offset - 1)
+    this.#open.ledgers[partition]!.skipThrough(offset - 1)
     this.#backlog.fresh.skipTo(partition, offset)
   }
 }

@@ -10,34 +10,34 @@ export interface JobSupply {
   next(claim: Claim): Delivery | null
 }
 
-/** Assigns the available jobs to the waiting claims. @param given receives the deliveries of each claim. */
-export function serve(line: WaitingWorkers, given: Map<Claim, Delivery[]>, supply: JobSupply): void {
-  let place = 0
-  for (let claim = line.at(place); claim !== null; claim = line.at(place)) {
-    if (!line.mayWork(claim.worker)) {
-      place++
+/** Assigns the available jobs to the waiting claims. @param assigned receives the deliveries of each claim. */
+export function serve(waitingWorkers: WaitingWorkers, assigned: Map<Claim, Delivery[]>, supply: JobSupply): void {
+  let index = 0
+  for (let claim = waitingWorkers.at(index); claim !== null; claim = waitingWorkers.at(index)) {
+    if (!waitingWorkers.mayWork(claim.worker)) {
+      index++
       continue
     }
     const { partitions } = claim
     const available = supply.availableCount(partitions)
     if (available === 0 && partitions === null) break
-    const share = supply.isCountExact ? Math.ceil(available / line.rivalCount(partitions)) : 1
-    const deliveries = nextOnes(claim, Math.min(claim.count, share), supply)
+    const share = supply.isCountExact ? Math.ceil(available / waitingWorkers.competingCount(partitions)) : 1
+    const deliveries = nextDeliveries(claim, Math.min(claim.count, share), supply)
     if (deliveries.length === 0) {
       // Later claims may still get jobs from other partitions.
-      place++
+      index++
       continue
     }
     claim.count -= deliveries.length
-    line.remove(claim)
-    if (claim.count > 0) line.add(claim)
-    const former = given.get(claim)
-    if (former === undefined) given.set(claim, deliveries)
+    waitingWorkers.remove(claim)
+    if (claim.count > 0) waitingWorkers.add(claim)
+    const former = assigned.get(claim)
+    if (former === undefined) assigned.set(claim, deliveries)
     else for (const delivery of deliveries) former.push(delivery)
   }
 }
 
-function nextOnes(claim: Claim, count: number, supply: JobSupply): Delivery[] {
+function nextDeliveries(claim: Claim, count: number, supply: JobSupply): Delivery[] {
   const deliveries: Delivery[] = []
   while (deliveries.length < count) {
     const delivery = supply.next(claim)

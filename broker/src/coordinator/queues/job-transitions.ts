@@ -10,11 +10,11 @@ import { type CrashIsolation, crashVerdict } from './crash-isolation.ts'
 import type { JobPolicy } from './job-policy.ts'
 import type { KeyedJobs } from './keyed-jobs.ts'
 import type { OpenJobs } from './open-jobs.ts'
-import type { DeadJob, JobError, JobPlace } from './queue-types.ts'
+import type { DeadJob, JobError, JobPosition } from './queue-types.ts'
 import type { Redeliveries } from './redeliveries.ts'
 import type { StagedJobs } from './staged-jobs.ts'
 import { countedAttempts, SUSPECT_CRASH_COUNT } from './stored-job.ts'
-import type { KnownJob } from './waiting-workers.ts'
+import type { TrackedJob } from './waiting-workers.ts'
 
 export interface JobTransitionsOptions {
   readonly open: OpenJobs
@@ -36,7 +36,7 @@ export class JobTransitions {
   readonly #options: JobTransitionsOptions
   /** By partition: the number of jobs that will be redelivered ahead of new ones once they are saved. */
   readonly #heldCounts: number[] = []
-  readonly #condemned = new Set<KnownJob>()
+  readonly #condemned = new Set<TrackedJob>()
   #dead: DeadJob[] = []
   #discarded: DeadJob[] = []
 
@@ -62,7 +62,7 @@ export class JobTransitions {
     return failed
   }
 
-  finish(known: KnownJob): void {
+  finish(known: TrackedJob): void {
     const { open, staged, keyed, afterSave } = this.#options
     this.#detach(known)
     staged.remove(known)
@@ -73,7 +73,7 @@ export class JobTransitions {
   }
 
   /** Releases a job that the worker has not started. The delivery does not count as an attempt. */
-  giveBack(taken: KnownJob): void {
+  giveBack(taken: TrackedJob): void {
     if (this.#postpone(taken, () => this.giveBack(taken))) return
     this.#detach(taken)
     this.#options.open.ledgerOf(taken).giveBack(taken.job)
@@ -81,7 +81,7 @@ export class JobTransitions {
   }
 
   /** Handles a failed attempt that the worker reported. */
-  retry(taken: KnownJob, notBeforeMs: number, error: JobError | undefined): void {
+  retry(taken: TrackedJob, notBeforeMs: number, error: JobError | undefined): void {
     if (this.#postpone(taken, () => this.retry(taken, notBeforeMs, error))) return
     const { open, policy } = this.#options
     if (countedAttempts(taken.job) >= policy.attemptsMax(taken.options)) {
@@ -96,7 +96,7 @@ export class JobTransitions {
   }
 
   /** Handles a job whose worker was lost or whose lock expired. */
-  interrupt(taken: KnownJob, reason: string): void {
+  interrupt(taken: TrackedJob, reason: string): void {
     if (this.#postpone(taken, () => this.interrupt(taken, reason))) return
     const { open, policy } = this.#options
     const verdict = crashVerdict(taken, policy.attemptsMax(taken.options))
@@ -112,7 +112,7 @@ export class JobTransitions {
   }
 
   /** Marks a job for dead-lettering. It counts as taken until {@link finish}. */
-  condemn(known: KnownJob, reason: string, error?: JobError): void {
+  condemn(known: TrackedJob, reason: string, error?: JobError): void {
     if (this.#postpone(known, () => this.condemn(known, reason, error))) return
     const { open, keyed, afterSave } = this.#options
     const dead = this.#deadJob(known, reason, error)
@@ -132,21 +132,21 @@ export class JobTransitions {
   }
 
   /** Resumes dead-lettering a job that the previous coordinator condemned. */
-  resumeCondemned(known: KnownJob): void {
+  resumeCondemned(known: TrackedJob): void {
     this.#condemned.add(known)
     this.#dead.push(this.#deadJob(known, 'the job failed; the reason was lost when its coordinator changed'))
   }
 
   /** Writes a dead letter for a job that is not open. */
-  condemnNew({ partition, offset }: JobPlace, content: DeadJob['content'], reason: string): void {
+  condemnNew({ partition, offset }: JobPosition, content: DeadJob['content'], reason: string): void {
     this.#dead.push({ delivery: { partition, offset, attempt: 0, epoch: this.#options.open.epoch }, content, reason })
   }
 
   /** Offers a waiting job that is due to the workers, as soon as it is saved and loaded. */
-  repeat(known: KnownJob): void {
+  redeliver(known: TrackedJob): void {
     const { open, keyed, isolation, redeliveries } = this.#options
     // The job becomes due again when its restored content is read, or when it becomes the first job of its key.
-    if (known.timestampMs === null || keyed?.mayRepeat(known) === false) return
+    if (known.timestampMs === null || keyed?.mayRedeliver(known) === false) return
     if (!known.isSaved) known.isDue = true
     else if (known.content === null) open.load(known)
     else if (known.job.crashCount >= SUSPECT_CRASH_COUNT) isolation.suspects.add(known)
@@ -154,33 +154,33 @@ export class JobTransitions {
   }
 
   /** Returns whether the job is staged. If so, the step is deferred and runs only if its transaction aborts. */
-  #postpone(taken: KnownJob, step: () => void): boolean {
+  #postpone(taken: TrackedJob, step: () => void): boolean {
     const isStaged = this.#options.staged.postpone(taken, step)
     if (isStaged) this.#detach(taken)
     return isStaged
   }
 
-  /** Delays the redelivery until the next save. @param comesFirst whether new jobs wait too; false for a retry. */
-  #holdUntilSaved(known: KnownJob, comesFirst: boolean): void {
+  /** Delays the redelivery until the next save. @param blocksNewJobs whether new jobs wait too; false for a retry. */
+  #holdUntilSaved(known: TrackedJob, blocksNewJobs: boolean): void {
     const { partition } = known
     known.isSaved = false
-    if (comesFirst) this.#heldCounts[partition] = (this.#heldCounts[partition] ?? 0) + 1
+    if (blocksNewJobs) this.#heldCounts[partition] = (this.#heldCounts[partition] ?? 0) + 1
     this.#options.afterSave.add(() => {
       known.isSaved = true
-      if (comesFirst) this.#heldCounts[partition]!--
-      if (known.isDue && this.#options.open.isWaiting(known)) this.repeat(known)
+      if (blocksNewJobs) this.#heldCounts[partition]!--
+      if (known.isDue && this.#options.open.isWaiting(known)) this.redeliver(known)
       known.isDue = false
     })
   }
 
-  #detach(known: KnownJob): void {
+  #detach(known: TrackedJob): void {
     known.worker?.taken.delete(known)
     known.worker = null
     known.isUnsent = false
     known.progress = null
   }
 
-  #deadJob(known: KnownJob, reason: string, error?: JobError): DeadJob {
+  #deadJob(known: TrackedJob, reason: string, error?: JobError): DeadJob {
     const delivery = { ...this.#options.open.idOf(known), attempt: countedAttempts(known.job) }
     return { delivery, content: known.content, reason, ...(error && { error }) }
   }

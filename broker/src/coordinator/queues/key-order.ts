@@ -5,10 +5,10 @@
  * the producer chose the partition; those are ordered by timestamp. A job that has been delivered is never overtaken.
  */
 import { partitionForKey } from '@stratalog/proto'
-import type { KnownJob } from './waiting-workers.ts'
+import type { TrackedJob } from './waiting-workers.ts'
 
 export interface KeyedJob {
-  readonly known: KnownJob
+  readonly known: TrackedJob
   /** The key's bytes as latin1; null for a job that is not ordered after any other. */
   readonly key: string | null
   readonly timestampMs: number
@@ -24,34 +24,34 @@ export interface KeyedJob {
 }
 
 export class KeyOrder {
-  readonly #lines = new Map<string, KeyedJob[]>()
+  readonly #jobsByKey = new Map<string, KeyedJob[]>()
 
   /** The first job with the same key. For a job without a key, that is the job itself. */
-  firstOf(member: KeyedJob): KeyedJob {
-    return (member.key === null ? undefined : this.#lines.get(member.key)?.[0]) ?? member
+  firstOf(job: KeyedJob): KeyedJob {
+    return (job.key === null ? undefined : this.#jobsByKey.get(job.key)?.[0]) ?? job
   }
 
   /** The jobs of a partition must be added in the order of their offsets. */
-  add(member: KeyedJob, partitionCount: number): void {
-    if (member.key === null) return
-    const line = this.#lines.get(member.key)
-    if (line === undefined) {
-      this.#lines.set(member.key, [member])
+  add(job: KeyedJob, partitionCount: number): void {
+    if (job.key === null) return
+    const jobs = this.#jobsByKey.get(job.key)
+    if (jobs === undefined) {
+      this.#jobsByKey.set(job.key, [job])
       return
     }
-    let position = line.length
-    while (position > 0 && overtakes(member, line[position - 1]!, partitionCount)) position--
-    line.splice(position, 0, member)
+    let position = jobs.length
+    while (position > 0 && overtakes(job, jobs[position - 1]!, partitionCount)) position--
+    jobs.splice(position, 0, job)
   }
 
   /** Removes a finished job. @returns the job that is now first for its key. */
-  end(member: KeyedJob): KeyedJob | null {
-    const line = member.key === null ? undefined : this.#lines.get(member.key)
-    const position = line?.indexOf(member) ?? -1
-    if (line === undefined || position < 0) return null
-    line.splice(position, 1)
-    if (line.length === 0) this.#lines.delete(member.key!)
-    return position === 0 ? (line[0] ?? null) : null
+  end(job: KeyedJob): KeyedJob | null {
+    const jobs = job.key === null ? undefined : this.#jobsByKey.get(job.key)
+    const position = jobs?.indexOf(job) ?? -1
+    if (jobs === undefined || position < 0) return null
+    jobs.splice(position, 1)
+    if (jobs.length === 0) this.#jobsByKey.delete(job.key!)
+    return position === 0 ? (jobs[0] ?? null) : null
   }
 }
 
@@ -61,7 +61,7 @@ function overtakes(added: KeyedJob, other: KeyedJob, partitionCount: number): bo
   if (added.timestampMs !== other.timestampMs) return added.timestampMs < other.timestampMs
   // On a timestamp tie, the key's current partition is the later one, because producers switch to it when they learn
   // of added partitions and never switch back.
-  const present = partitionForKey(Buffer.from(added.key!, 'latin1'), partitionCount)
-  if (added.known.partition === present) return false
-  return other.known.partition === present || added.known.partition < other.known.partition
+  const currentPartition = partitionForKey(Buffer.from(added.key!, 'latin1'), partitionCount)
+  if (added.known.partition === currentPartition) return false
+  return other.known.partition === currentPartition || added.known.partition < other.known.partition
 }

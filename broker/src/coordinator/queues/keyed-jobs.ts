@@ -14,7 +14,7 @@ import { PRIORITIES, PRIORITY_COUNT } from './priorities.ts'
 import type { JobContent } from './queue-types.ts'
 import { ReadyLanes } from './ready-lanes.ts'
 import type { StagedJobs } from './staged-jobs.ts'
-import type { KnownJob } from './waiting-workers.ts'
+import type { TrackedJob } from './waiting-workers.ts'
 
 export class KeyedJobs {
   readonly lanes: ReadyLanes = new ReadyLanes()
@@ -22,7 +22,7 @@ export class KeyedJobs {
   readonly #staged: StagedJobs
   readonly #hasPriorities: boolean
   readonly #order = new KeyOrder()
-  readonly #members = new Map<KnownJob, KeyedJob>()
+  readonly #jobs = new Map<TrackedJob, KeyedJob>()
   /** Restored jobs that are not ordered yet; null once the restore is complete. */
   #restored: KeyedJob[] | null = []
   #sequence = 0
@@ -44,8 +44,8 @@ export class KeyedJobs {
   }
 
   /** Adds a new job, which must already be open in its ledger. */
-  admit(known: KnownJob, content: JobContent): void {
-    const member = this.#memberOf(known, content, false)
+  admit(known: TrackedJob, content: JobContent): void {
+    const member = this.#keyedJobOf(known, content, false)
     const former = this.#order.firstOf(member)
     this.#add(member)
     if (this.#order.firstOf(member) !== member) return
@@ -54,10 +54,10 @@ export class KeyedJobs {
   }
 
   /** Adds a job that the previous coordinator left open. */
-  restore(known: KnownJob, content: JobContent): void {
+  restore(known: TrackedJob, content: JobContent): void {
     const { attempts, crashCount } = known.job
     const hasBegun = attempts > 0 || crashCount > 0 || this.#staged.has(known)
-    this.#restored?.push(this.#memberOf(known, content, hasBegun))
+    this.#restored?.push(this.#keyedJobOf(known, content, hasBegun))
   }
 
   /**
@@ -66,43 +66,43 @@ export class KeyedJobs {
    */
   endRestore(): boolean {
     if (this.#unsavedEndCount > 0) return false
-    const members = inPutOrder((this.#restored ?? []).filter(({ known }) => this.#open.isOpen(known)))
+    const members = inEnqueueOrder((this.#restored ?? []).filter(({ known }) => this.#open.isOpen(known)))
     this.#restored = null
     for (const member of members) this.#add(member)
     for (const member of members) {
       const { known } = member
       if (!this.#open.isWaiting(known)) continue
       const isFirst = this.#order.firstOf(member) === member
-      const mayRepeat = isFirst && member.hasBegun
-      this.#open.ledgerOf(known).wait(known.job, mayRepeat ? known.job.deadlineMs : Number.POSITIVE_INFINITY)
+      const mayRedeliver = isFirst && member.hasBegun
+      this.#open.ledgerOf(known).wait(known.job, mayRedeliver ? known.job.deadlineMs : Number.POSITIVE_INFINITY)
       if (isFirst && !member.hasBegun) this.lanes.add(member)
     }
     return true
   }
 
   /** Whether the job has been delivered before and is first for its key. */
-  mayRepeat(known: KnownJob): boolean {
-    const member = this.#members.get(known)
+  mayRedeliver(known: TrackedJob): boolean {
+    const member = this.#jobs.get(known)
     return member?.hasBegun === true && this.#order.firstOf(member) === member
   }
 
   /** Withdraws the job from delivery. It blocks its key until it is finished. */
-  withdraw(known: KnownJob): void {
-    const member = this.#members.get(known)
+  withdraw(known: TrackedJob): void {
+    const member = this.#jobs.get(known)
     if (member !== undefined) this.lanes.remove(member)
   }
 
   /** Unblocks the key once the job is saved as finished, so that it cannot be redelivered after the key's next job. */
-  finish(known: KnownJob, afterSave: AfterSave): void {
+  finish(known: TrackedJob, afterSave: AfterSave): void {
     this.withdraw(known)
     this.#unsavedEndCount++
-    afterSave.add(() => this.#endTurn(known))
+    afterSave.add(() => this.#unblockKey(known))
   }
 
-  #endTurn(known: KnownJob): void {
+  #unblockKey(known: TrackedJob): void {
     this.#unsavedEndCount--
-    const member = this.#members.get(known)
-    this.#members.delete(known)
+    const member = this.#jobs.get(known)
+    this.#jobs.delete(known)
     const next = member === undefined ? null : this.#order.end(member)
     // The next job may already be finished, condemned or staged.
     if (next === null || !this.#open.isWaiting(next.known) || this.#staged.has(next.known)) return
@@ -112,11 +112,11 @@ export class KeyedJobs {
 
   #add(member: KeyedJob): void {
     member.sequence = ++this.#sequence
-    this.#members.set(member.known, member)
+    this.#jobs.set(member.known, member)
     this.#order.add(member, this.#open.ledgers.length)
   }
 
-  #memberOf(known: KnownJob, content: JobContent, hasBegun: boolean): KeyedJob {
+  #keyedJobOf(known: TrackedJob, content: JobContent, hasBegun: boolean): KeyedJob {
     const ofPartition = known.partition < PRIORITY_COUNT ? known.partition : PRIORITIES.low
     return {
       known,
@@ -133,7 +133,7 @@ export class KeyedJobs {
 }
 
 /** Merges the partitions by timestamp, each in the order of its offsets. */
-function inPutOrder(members: KeyedJob[]): readonly KeyedJob[] {
+function inEnqueueOrder(members: KeyedJob[]): readonly KeyedJob[] {
   members.sort((a, b) => a.known.job.offset - b.known.job.offset)
   const latestMs = new Map<number, number>()
   const timed = members.map((member) => {

@@ -10,7 +10,7 @@ import type { KeyedJob } from './key-order.ts'
 import type { KeyedJobs } from './keyed-jobs.ts'
 import type { NewJob } from './new-jobs.ts'
 import type { OpenJobs } from './open-jobs.ts'
-import { type Claim, isIn, type KnownJob } from './waiting-workers.ts'
+import { type Claim, isIn, type TrackedJob } from './waiting-workers.ts'
 
 export interface KeyedSelectionOptions {
   readonly open: OpenJobs
@@ -52,7 +52,7 @@ export class KeyedSelection {
   }
 
   /** A waiting job whose content is in memory, or null. */
-  take(partitions: Claim['partitions']): KnownJob | null {
+  take(partitions: Claim['partitions']): TrackedJob | null {
     const { keyed } = this.#options
     const first = keyed.isRestored ? this.#first(partitions) : null
     if (first === null) return null

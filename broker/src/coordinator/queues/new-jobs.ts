@@ -2,8 +2,8 @@
 
 import { sizeOf } from './job-content.ts'
 import type { JobOptions } from './job-options.ts'
-import { HIGHEST_FIRST, PriorityTurns } from './priorities.ts'
-import type { JobPlace, LoadedJob } from './queue-types.ts'
+import { HIGHEST_FIRST, PriorityScheduler } from './priorities.ts'
+import type { JobPosition, LoadedJob } from './queue-types.ts'
 
 export interface NewJob extends LoadedJob {
   readonly options: JobOptions | null
@@ -16,7 +16,7 @@ const BYTES_MAX = 8 * 1024 * 1024
 
 export class NewJobs {
   readonly #partitions: NewJob[][] = []
-  readonly #priorities = new PriorityTurns()
+  readonly #priorities = new PriorityScheduler()
   #turn = 0
   #bytes = 0
 
@@ -46,7 +46,7 @@ export class NewJobs {
     return this.#partitions[partition]!
   }
 
-  find({ partition, offset }: JobPlace): NewJob | undefined {
+  find({ partition, offset }: JobPosition): NewJob | undefined {
     return this.#partitions[partition]!.find((job) => job.offset === offset)
   }
 
@@ -58,7 +58,7 @@ export class NewJobs {
   /** Takes the next job, round-robin across partitions, or by priority if the queue has priorities. */
   take(isWanted: (partition: number) => boolean, hasPriorities: boolean): NewJob | null {
     const isReady = (partition: number): boolean => this.#partitions[partition]!.length > 0 && isWanted(partition)
-    const partition = hasPriorities ? this.#urgent(isReady) : this.#nextInTurn(isReady)
+    const partition = hasPriorities ? this.#nextByPriority(isReady) : this.#nextRoundRobin(isReady)
     return partition === undefined ? null : this.shift(partition)
   }
 
@@ -69,7 +69,7 @@ export class NewJobs {
     return job
   }
 
-  #nextInTurn(isReady: (partition: number) => boolean): number | undefined {
+  #nextRoundRobin(isReady: (partition: number) => boolean): number | undefined {
     const count = this.#partitions.length
     for (let step = 0; step < count; step++) {
       const partition = (this.#turn + step) % count
@@ -80,7 +80,7 @@ export class NewJobs {
     return undefined
   }
 
-  #urgent(isReady: (partition: number) => boolean): number | undefined {
+  #nextByPriority(isReady: (partition: number) => boolean): number | undefined {
     const { length } = this.#partitions
     const others = [...this.#partitions.keys()].slice(HIGHEST_FIRST.length)
     const ready = [...HIGHEST_FIRST, ...others].filter((partition) => partition < length && isReady(partition))

@@ -3,9 +3,9 @@ import { invariant } from '@stratalog/proto'
 import { sizeOf } from './job-content.ts'
 import type { JobLedger } from './job-ledger.ts'
 import type { NewJob } from './new-jobs.ts'
-import type { DeliveryId, JobContent, JobPlace } from './queue-types.ts'
+import type { DeliveryId, JobContent, JobPosition } from './queue-types.ts'
 import type { Job } from './stored-job.ts'
-import { type KnownJob, placeOf } from './waiting-workers.ts'
+import { positionOf, type TrackedJob } from './waiting-workers.ts'
 
 /** Limit on open jobs per partition. Above it, no new job of that partition is opened. */
 const OPEN_COUNT_MAX = 10_000
@@ -15,18 +15,18 @@ const OPEN_COUNT_MAX = 10_000
  */
 const OPEN_BY_KEY_COUNT_MAX = 200_000
 /** Size limit of the content cache. Contents that do not fit are read from the log again when needed. */
-const KEPT_BYTES_MAX = 8 * 1024 * 1024
+const CACHE_BYTES_MAX = 8 * 1024 * 1024
 
 export class OpenJobs {
   /** By partition. */
   readonly ledgers: JobLedger[] = []
   /** By partition and offset. */
-  readonly known: Map<number, KnownJob>[] = []
+  readonly known: Map<number, TrackedJob>[] = []
   /** The coordinator's epoch. */
   readonly epoch: number
   readonly #countMax: number
-  #missing: JobPlace[] = []
-  #keptBytes = 0
+  #missing: JobPosition[] = []
+  #cachedBytes = 0
 
   constructor(epoch: number, isByKey: boolean) {
     this.epoch = epoch
@@ -36,7 +36,7 @@ export class OpenJobs {
   /** Adds a partition. The contents of the ledger's open jobs are not loaded yet. */
   addPartition(ledger: JobLedger): void {
     const partition = this.ledgers.push(ledger) - 1
-    this.known.push(new Map(Array.from(ledger.openJobs(), (job) => [job.offset, knownJob(partition, job, null)])))
+    this.known.push(new Map(Array.from(ledger.openJobs(), (job) => [job.offset, trackedJob(partition, job, null)])))
   }
 
   /** Whether another job of the partition may be opened. */
@@ -44,25 +44,25 @@ export class OpenJobs {
     return this.ledgers[partition]!.openCount < this.#countMax
   }
 
-  get({ partition, offset }: JobPlace): KnownJob | undefined {
+  get({ partition, offset }: JobPosition): TrackedJob | undefined {
     return this.known[partition]?.get(offset)
   }
 
-  *all(): Generator<KnownJob> {
+  *all(): Generator<TrackedJob> {
     for (const jobs of this.known) yield* jobs.values()
   }
 
   /** Starts tracking a new job. @param job its entry in the ledger. */
-  add(loaded: NewJob, job: Job): KnownJob {
-    const known = knownJob(loaded.partition, job, loaded)
+  add(loaded: NewJob, job: Job): TrackedJob {
+    const known = trackedJob(loaded.partition, job, loaded)
     this.known[loaded.partition]!.set(loaded.offset, known)
-    this.keep(known, loaded.content, false)
+    this.cache(known, loaded.content, false)
     return known
   }
 
-  delete(known: KnownJob): void {
+  delete(known: TrackedJob): void {
     this.known[known.partition]!.delete(known.job.offset)
-    if (known.content !== null) this.#keptBytes -= sizeOf(known.content)
+    if (known.content !== null) this.#cachedBytes -= sizeOf(known.content)
     known.content = null
   }
 
@@ -70,45 +70,45 @@ export class OpenJobs {
    * Caches the content if there is capacity. @param isNeeded the job is about to be delivered, so the limit does not
    * apply.
    */
-  keep(known: KnownJob, content: JobContent, isNeeded: boolean): void {
+  cache(known: TrackedJob, content: JobContent, isNeeded: boolean): void {
     const bytes = sizeOf(content)
-    if (known.content !== null || (this.#keptBytes + bytes > KEPT_BYTES_MAX && !isNeeded)) return
-    this.#keptBytes += bytes
+    if (known.content !== null || (this.#cachedBytes + bytes > CACHE_BYTES_MAX && !isNeeded)) return
+    this.#cachedBytes += bytes
     known.content = content
   }
 
   /** Requests the content from the log, unless that is in progress. */
-  load(known: KnownJob): void {
-    if (!known.isLoading) this.#missing.push(placeOf(known))
+  load(known: TrackedJob): void {
+    if (!known.isLoading) this.#missing.push(positionOf(known))
     known.isLoading = true
   }
 
   /** The requests of {@link load} since the last call. */
-  takeMissing(): readonly JobPlace[] {
+  takeMissing(): readonly JobPosition[] {
     const missing = this.#missing
     this.#missing = []
     return missing
   }
 
-  isOpen({ partition, job }: KnownJob): boolean {
+  isOpen({ partition, job }: TrackedJob): boolean {
     return this.ledgers[partition]!.find(job.offset) === job
   }
 
-  isWaiting(known: KnownJob): boolean {
+  isWaiting(known: TrackedJob): boolean {
     return !known.job.isTaken && this.isOpen(known)
   }
 
-  idOf({ partition, job }: KnownJob): DeliveryId {
+  idOf({ partition, job }: TrackedJob): DeliveryId {
     return { partition, offset: job.offset, attempt: job.attempts, epoch: this.epoch }
   }
 
-  ledgerOf({ partition }: Pick<JobPlace, 'partition'>): JobLedger {
+  ledgerOf({ partition }: Pick<JobPosition, 'partition'>): JobLedger {
     return this.ledgers[partition]!
   }
 
   /** Throws InvariantError when the state is malformed. */
   checkInvariants(): void {
-    let keptBytes = 0
+    let cachedBytes = 0
     for (const [partition, ledger] of this.ledgers.entries()) {
       ledger.checkInvariants()
       const known = this.known[partition]!
@@ -119,14 +119,17 @@ export class OpenJobs {
           () => `the job at ${job.offset} is tracked but not open in its ledger`,
         )
         invariant(worker === null || job.isTaken, () => `a worker has the job at ${job.offset}, which is not taken`)
-        if (content !== null) keptBytes += sizeOf(content)
+        if (content !== null) cachedBytes += sizeOf(content)
       }
     }
-    invariant(keptBytes === this.#keptBytes, () => `${keptBytes} bytes are cached, ${this.#keptBytes} are counted`)
+    invariant(
+      cachedBytes === this.#cachedBytes,
+      () => `${cachedBytes} bytes are cached, ${this.#cachedBytes} are counted`,
+    )
   }
 }
 
-function knownJob(partition: number, job: Job, loaded: NewJob | null): KnownJob {
+function trackedJob(partition: number, job: Job, loaded: NewJob | null): TrackedJob {
   return {
     partition,
     job,

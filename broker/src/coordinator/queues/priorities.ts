@@ -11,7 +11,7 @@ export const HIGHEST_FIRST: readonly number[] = [PRIORITIES.high, PRIORITIES.nor
 const PASSED_COUNT_MAX = 10
 
 /** Prefers higher priorities without starving lower ones. */
-export class PriorityTurns {
+export class PriorityScheduler {
   /** By priority: the number of jobs that overtook its waiting jobs since it was last served. */
   readonly #passedCounts: number[] = []
 

@@ -12,13 +12,13 @@ export interface JobContent {
   readonly headers: readonly RecordHeader[]
 }
 
-export interface JobPlace {
+export interface JobPosition {
   readonly partition: number
   readonly offset: number
 }
 
 /** A job whose content is in memory. */
-export interface LoadedJob extends JobPlace {
+export interface LoadedJob extends JobPosition {
   readonly content: JobContent
 }
 
@@ -87,7 +87,7 @@ export interface DispatchEffects {
   /** Failed jobs that were finished without a dead letter: see {@link WorkerOptions.mayDeadLetter}. */
   readonly discarded: readonly DeadJob[]
   /** Jobs that are due for redelivery and whose content must be read from the log again. */
-  readonly missing: readonly JobPlace[]
+  readonly missing: readonly JobPosition[]
   /**
    * If not null, the owner must query the end offsets of all partitions, which updates `isBehind`, and then pass this
    * ticket to `confirmOrder`.
@@ -168,14 +168,14 @@ export interface JobQuery {
   readonly state: JobState | null
   readonly count: number
   /** The `next` value of the previous page; null for the first page. */
-  readonly after: JobPlace | null
+  readonly after: JobPosition | null
 }
 
 export interface JobPage {
   /** Sorted by partition and offset. A page may be short or empty even if more pages follow. */
   readonly jobs: readonly JobStatus[]
   /** Null on the last page. */
-  readonly next: JobPlace | null
+  readonly next: JobPosition | null
 }
 
 export interface QueueRules {

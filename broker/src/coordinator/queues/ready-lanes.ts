@@ -4,7 +4,7 @@
  */
 import { Heap } from '../consumer-groups/heap.ts'
 import type { KeyedJob } from './key-order.ts'
-import { HIGHEST_FIRST, PRIORITY_COUNT, PriorityTurns } from './priorities.ts'
+import { HIGHEST_FIRST, PRIORITY_COUNT, PriorityScheduler } from './priorities.ts'
 import { type Claim, isIn } from './waiting-workers.ts'
 
 /** Removed jobs are deleted lazily: at the front of their lane, or when they outnumber the ready jobs by this many. */
@@ -13,7 +13,7 @@ const STALE_COUNT_MAX = 10_000
 export class ReadyLanes {
   /** By priority and partition. */
   readonly #lanes: Map<number, Heap<KeyedJob>>[] = Array.from({ length: PRIORITY_COUNT }, () => new Map())
-  readonly #priorities = new PriorityTurns()
+  readonly #priorities = new PriorityScheduler()
   #count = 0
   #staleCount = 0
 

@@ -1,10 +1,10 @@
 /** Jobs that are due for redelivery and whose contents are in memory, in the order in which they became due. */
 import type { OpenJobs } from './open-jobs.ts'
-import { type Claim, isIn, type KnownJob } from './waiting-workers.ts'
+import { type Claim, isIn, type TrackedJob } from './waiting-workers.ts'
 
 export class Redeliveries {
   readonly #open: OpenJobs
-  #jobs: KnownJob[] = []
+  #jobs: TrackedJob[] = []
 
   constructor(open: OpenJobs) {
     this.#open = open
@@ -16,7 +16,7 @@ export class Redeliveries {
     return this.#jobs.filter(({ partition }) => partitions.has(partition)).length
   }
 
-  add(known: KnownJob): void {
+  add(known: TrackedJob): void {
     if (!known.isQueued) this.#jobs.push(known)
     known.isQueued = true
   }
@@ -25,7 +25,7 @@ export class Redeliveries {
     return this.#positionOfFirst(partitions) >= 0
   }
 
-  take(partitions: Claim['partitions']): KnownJob | null {
+  take(partitions: Claim['partitions']): TrackedJob | null {
     const position = this.#positionOfFirst(partitions)
     if (position < 0) return null
     const known = this.#jobs.splice(position, 1)[0]!

@@ -11,7 +11,7 @@ import type { KeyedJobs } from './keyed-jobs.ts'
 import type { OpenJobs } from './open-jobs.ts'
 import type { JobContent } from './queue-types.ts'
 import type { StagedJobs } from './staged-jobs.ts'
-import type { KnownJob } from './waiting-workers.ts'
+import type { TrackedJob } from './waiting-workers.ts'
 
 export interface RestoredJobsOptions {
   readonly open: OpenJobs
@@ -25,10 +25,10 @@ export interface RestoredJobsOptions {
 export class RestoredJobs {
   readonly #options: RestoredJobsOptions
   /** By partition: unread jobs that must be delivered before new ones. */
-  readonly #urgent: readonly Set<KnownJob>[]
+  readonly #urgent: readonly Set<TrackedJob>[]
   /** By partition: jobs that are read after the urgent ones. */
-  readonly #later: readonly KnownJob[][]
-  #isOver = false
+  readonly #later: readonly TrackedJob[][]
+  #isComplete = false
 
   constructor(options: RestoredJobsOptions) {
     const { open, transitions, keyed } = options
@@ -52,21 +52,21 @@ export class RestoredJobs {
 
   /** Whether new jobs of any partition wait for a read. */
   get isReading(): boolean {
-    return !this.#isOver
+    return !this.#isComplete
   }
 
   /** Whether new jobs of the partition wait for a read. */
   holdsBack(partition: number): boolean {
-    return !this.#isOver && (this.#urgent[partition]?.size ?? 0) > 0
+    return !this.#isComplete && (this.#urgent[partition]?.size ?? 0) > 0
   }
 
   /** Adds the content of a restored job that is still open. */
-  read(known: KnownJob, content: JobContent): void {
+  read(known: TrackedJob, content: JobContent): void {
     const { open, policy, transitions, backlog, keyed, staged } = this.#options
     const { job } = known
     known.timestampMs = content.timestampMs
     known.options = policy.optionsOf(content)
-    open.keep(known, content, keyed === null && job.deadlineMs === 0)
+    open.cache(known, content, keyed === null && job.deadlineMs === 0)
     backlog.scanBy(policy.expiryMs(content.timestampMs, known.options))
     keyed?.restore(known, content)
     if (job.isTaken) return
@@ -81,7 +81,7 @@ export class RestoredJobs {
 
   /** Starts reading a partition's other jobs once its urgent ones are read or finished, and completes the restore. */
   advance(): void {
-    if (this.#isOver) return
+    if (this.#isComplete) return
     const { open, keyed } = this.#options
     for (const [partition, urgent] of this.#urgent.entries()) {
       for (const known of urgent) {
@@ -90,6 +90,6 @@ export class RestoredJobs {
       }
       if (urgent.size === 0) for (const known of this.#later[partition]!.splice(0)) open.load(known)
     }
-    this.#isOver = this.#urgent.every(({ size }) => size === 0) && (keyed?.endRestore() ?? true)
+    this.#isComplete = this.#urgent.every(({ size }) => size === 0) && (keyed?.endRestore() ?? true)
   }
 }

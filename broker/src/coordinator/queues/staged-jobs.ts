@@ -15,18 +15,18 @@ import { isSameTransaction, type Outcome, type TransactionId } from '../transact
 import type { AfterSave } from './after-save.ts'
 import { stagedElsewhere } from './delivery-errors.ts'
 import type { JobLedger } from './job-ledger.ts'
-import { type KnownJob, placeOf } from './waiting-workers.ts'
+import { positionOf, type TrackedJob } from './waiting-workers.ts'
 
 interface Stage {
   readonly transaction: TransactionId
   /** Each job with the action to run if the transaction aborts; null = its worker still holds it. */
-  readonly jobs: Map<KnownJob, (() => void) | null>
+  readonly jobs: Map<TrackedJob, (() => void) | null>
   /** The jobs that are not in the log yet. */
-  unsaved: KnownJob[]
+  unsaved: TrackedJob[]
 }
 
 export interface UnstagedJob {
-  readonly known: KnownJob
+  readonly known: TrackedJob
   readonly isDone: boolean
   /** See {@link StagedJobs.postpone}. */
   readonly postponed: (() => void) | null
@@ -35,7 +35,7 @@ export interface UnstagedJob {
 export class StagedJobs {
   readonly #ledgers: readonly JobLedger[]
   readonly #afterSave: AfterSave
-  readonly #stageOf = new Map<KnownJob, Stage>()
+  readonly #stageOf = new Map<TrackedJob, Stage>()
   readonly #byProducer = new Map<number, readonly Stage[]>()
   #abandoned: TransactionId[] = []
 
@@ -45,23 +45,23 @@ export class StagedJobs {
     this.#afterSave = afterSave
   }
 
-  has(known: KnownJob): boolean {
+  has(known: TrackedJob): boolean {
     return this.#stageOf.has(known)
   }
 
-  isIn(transaction: TransactionId, known: KnownJob): boolean {
+  isIn(transaction: TransactionId, known: TrackedJob): boolean {
     return isSameTransaction(this.#stageOf.get(known)?.transaction ?? null, transaction)
   }
 
   /** Whether the worker no longer holds the job, and an action is deferred until its transaction aborts. */
-  isPostponed(known: KnownJob): boolean {
+  isPostponed(known: TrackedJob): boolean {
     return (this.#stageOf.get(known)?.jobs.get(known) ?? null) !== null
   }
 
   /** Stages a taken job. Errors: CONCURRENT_TRANSACTIONS while another transaction with this job may still commit. */
-  add(taken: KnownJob, transaction: TransactionId): StratalogError | null {
+  add(taken: TrackedJob, transaction: TransactionId): StratalogError | null {
     if (this.isIn(transaction, taken)) return null
-    if (this.#stageOf.has(taken)) return stagedElsewhere(placeOf(taken))
+    if (this.#stageOf.has(taken)) return stagedElsewhere(positionOf(taken))
     this.#add(taken, transaction).unsaved.push(taken)
     // The next coordinator must know the job in order to withhold it.
     this.#save(taken)
@@ -72,7 +72,7 @@ export class StagedJobs {
    * Restores jobs staged under a previous coordinator; their workers are unknown.
    * @param open the open jobs by partition and offset.
    */
-  restore({ transaction, jobs }: JobStaging, open: ReadonlyArray<ReadonlyMap<number, KnownJob>>): void {
+  restore({ transaction, jobs }: JobStaging, open: ReadonlyArray<ReadonlyMap<number, TrackedJob>>): void {
     for (const { partition, offsets } of jobs) {
       for (const offset of offsets) {
         const known = open[partition]?.get(offset)
@@ -87,7 +87,7 @@ export class StagedJobs {
    * Defers an action for a job that its worker no longer holds. @returns false if the job is not staged.
    * @param step runs if the transaction aborts, unless an earlier action is already deferred.
    */
-  postpone(taken: KnownJob, step: () => void): boolean {
+  postpone(taken: TrackedJob, step: () => void): boolean {
     const stage = this.#stageOf.get(taken)
     if (stage === undefined) return false
     if (this.isPostponed(taken)) return true
@@ -106,7 +106,7 @@ export class StagedJobs {
   }
 
   /** Removes a job that is done or permanently dropped. */
-  remove(known: KnownJob): void {
+  remove(known: TrackedJob): void {
     const stage = this.#stageOf.get(known)
     if (stage === undefined) return
     this.#stageOf.delete(known)
@@ -139,7 +139,7 @@ export class StagedJobs {
     })
   }
 
-  #add(known: KnownJob, { producerId, producerEpoch }: TransactionId): Stage {
+  #add(known: TrackedJob, { producerId, producerEpoch }: TransactionId): Stage {
     const others = this.#byProducer.get(producerId) ?? []
     let stage = others.find(({ transaction }) => transaction.producerEpoch === producerEpoch)
     if (stage === undefined) {
@@ -151,12 +151,12 @@ export class StagedJobs {
     return stage
   }
 
-  #save({ partition, job }: KnownJob): void {
+  #save({ partition, job }: TrackedJob): void {
     this.#ledgers[partition]!.save(job)
   }
 }
 
-function recordsOf(jobs: readonly KnownJob[], topicId: string, stagedAtMs: number): readonly StagedRecords[] {
+function recordsOf(jobs: readonly TrackedJob[], topicId: string, stagedAtMs: number): readonly StagedRecords[] {
   const byPartition = new Map<number, Set<number>>()
   for (const { partition, job } of jobs) {
     byPartition.set(partition, (byPartition.get(partition) ?? new Set()).add(job.offset))

@@ -15,7 +15,7 @@ export interface Job {
   /** Deliveries, including the one in flight. */
   readonly attempts: number
   /** The number of `attempts` that do not count against the limit. */
-  readonly freeCount: number
+  readonly uncountedAttempts: number
   readonly isTaken: boolean
   /** The lock expiry if the job is taken, else the earliest redelivery time; ms since 1970. */
   readonly deadlineMs: number
@@ -68,7 +68,7 @@ export function restoredJob({ offset, attempts, notBeforeMs }: OpenJob): Job {
   return {
     offset,
     attempts,
-    freeCount: 0,
+    uncountedAttempts: 0,
     isTaken,
     deadlineMs: isTaken ? Number.POSITIVE_INFINITY : notBeforeMs - flags,
     crashCount: flags & CRASH_COUNT_MASK,
@@ -94,6 +94,6 @@ export function isCondemned({ isTaken, deadlineMs }: Job): boolean {
   return isTaken && deadlineMs === Number.POSITIVE_INFINITY
 }
 
-export function countedAttempts({ attempts, freeCount }: Job): number {
-  return attempts - freeCount
+export function countedAttempts({ attempts, uncountedAttempts }: Job): number {
+  return attempts - uncountedAttempts
 }

@@ -4,7 +4,7 @@
 import type { AfterSave } from './after-save.ts'
 import type { OpenJobs } from './open-jobs.ts'
 import type { Delivery } from './queue-types.ts'
-import type { Claim, KnownJob } from './waiting-workers.ts'
+import type { Claim, TrackedJob } from './waiting-workers.ts'
 
 interface Batch {
   readonly claim: Claim
@@ -39,7 +39,7 @@ export class UnsentDeliveries {
   }
 
   /** Cancels the deliveries of some claims. @returns their jobs. */
-  cancel(isCancelled: (claim: Claim) => boolean): readonly KnownJob[] {
+  cancel(isCancelled: (claim: Claim) => boolean): readonly TrackedJob[] {
     const batches = [...this.#batches].filter(({ claim }) => isCancelled(claim))
     for (const batch of batches) this.#batches.delete(batch)
     return batches.flatMap(({ deliveries }) => deliveries.flatMap((delivery) => this.#unsent(delivery) ?? []))
@@ -65,7 +65,7 @@ export class UnsentDeliveries {
     }
   }
 
-  #unsent(delivery: Delivery): KnownJob | null {
+  #unsent(delivery: Delivery): TrackedJob | null {
     const known = this.#open.get(delivery)
     return known?.isUnsent === true && known.job.attempts === delivery.attempt ? known : null
   }

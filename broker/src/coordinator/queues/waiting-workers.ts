@@ -1,10 +1,10 @@
 /** The workers of a queue, and the order in which they wait for jobs. */
 import type { JobOptions } from './job-options.ts'
-import type { Delivery, JobContent, JobPlace, WorkerOptions } from './queue-types.ts'
+import type { Delivery, JobContent, JobPosition, WorkerOptions } from './queue-types.ts'
 import type { Job } from './stored-job.ts'
 
 /** The in-memory state of an open job: one that was delivered, or that waits for earlier jobs of its key. */
-export interface KnownJob {
+export interface TrackedJob {
   readonly partition: number
   readonly job: Job
   /** Null until a restored job has been read. */
@@ -57,34 +57,34 @@ export class Worker {
   /** The claim for the worker's credit, served one job at a time. */
   readonly claim: Claim
   /** The claim for prefetched jobs, which is served only when no other claim waits. */
-  readonly aheadClaim: Claim
+  readonly prefetchClaim: Claim
   /** The jobs that it holds. */
-  readonly taken: Set<KnownJob> = new Set()
+  readonly taken: Set<TrackedJob> = new Set()
 
   constructor(options: WorkerOptions) {
     this.options = options
     const { deliver, deliverAhead = deliver } = options
     this.claim = { worker: this, count: 0, isOnce: false, partitions: null, deliver }
-    this.aheadClaim = { ...this.claim, deliver: deliverAhead }
+    this.prefetchClaim = { ...this.claim, deliver: deliverAhead }
   }
 }
 
 export class WaitingWorkers {
-  readonly #line: Claim[] = []
+  readonly #claims: Claim[] = []
   /** The exclusive worker that currently receives jobs. */
-  #onlyWorker: Worker | null = null
+  #activeExclusive: Worker | null = null
 
   get count(): number {
-    return this.#line.length
+    return this.#claims.length
   }
 
   /** The claim at a position in the waiting list; null beyond the end. */
-  at(place: number): Claim | null {
-    return this.#line[place] ?? null
+  at(index: number): Claim | null {
+    return this.#claims[index] ?? null
   }
 
   add(claim: Claim): void {
-    this.#line.push(claim)
+    this.#claims.push(claim)
   }
 
   /** @param count the number of jobs to add to the claim. */
@@ -94,14 +94,14 @@ export class WaitingWorkers {
   }
 
   remove(claim: Claim): void {
-    const place = this.#line.indexOf(claim)
-    if (place >= 0) this.#line.splice(place, 1)
+    const index = this.#claims.indexOf(claim)
+    if (index >= 0) this.#claims.splice(index, 1)
   }
 
   /** Removes a worker that has left. @returns its claims. */
   leave(worker: Worker): readonly Claim[] {
-    if (worker === this.#onlyWorker) this.#onlyWorker = null
-    const claims = this.#line.filter((claim) => claim.worker === worker)
+    if (worker === this.#activeExclusive) this.#activeExclusive = null
+    const claims = this.#claims.filter((claim) => claim.worker === worker)
     for (const claim of claims) this.remove(claim)
     return claims
   }
@@ -110,27 +110,27 @@ export class WaitingWorkers {
    * Called when a worker's lock has expired. If it is the active exclusive worker, it loses that role and moves to the
    * back of the waiting list.
    */
-  passOver(worker: Worker): void {
-    if (worker !== this.#onlyWorker) return
+  demote(worker: Worker): void {
+    if (worker !== this.#activeExclusive) return
     for (const claim of this.leave(worker)) this.add(claim)
   }
 
   /** Whether the worker may receive jobs. Of the exclusive workers, only the active one may. */
   mayWork(worker: Worker): boolean {
     if (!worker.options.isExclusive) return true
-    this.#onlyWorker ??= worker
-    return worker === this.#onlyWorker
+    this.#activeExclusive ??= worker
+    return worker === this.#activeExclusive
   }
 
   /** The number of claims that compete for jobs of these partitions. */
-  rivalCount(partitions: Claim['partitions']): number {
-    if (partitions === null) return this.#line.length
+  competingCount(partitions: Claim['partitions']): number {
+    if (partitions === null) return this.#claims.length
     const wanted = [...partitions]
-    return this.#line.filter((claim) => wanted.some((partition) => isIn(claim.partitions, partition))).length
+    return this.#claims.filter((claim) => wanted.some((partition) => isIn(claim.partitions, partition))).length
   }
 }
 
-export function placeOf({ partition, job }: KnownJob): JobPlace {
+export function positionOf({ partition, job }: TrackedJob): JobPosition {
   return { partition, offset: job.offset }
 }
 

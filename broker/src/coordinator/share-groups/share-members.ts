@@ -95,7 +95,9 @@ export class ShareMembers {
     if (error !== null) return error
     const known = memberEpoch === JOIN_EPOCH ? undefined : former
     const member: Member = {
-      ...{ memberId, clientId: request.clientId, address: request.address },
+      memberId,
+      clientId: request.clientId,
+      address: request.address,
       rack: request.rack ?? known?.rack ?? null,
       topics: topics ?? known?.topics ?? [],
       epoch: former?.epoch ?? 0,

@@ -54,7 +54,7 @@ const PENDING_BYTES_MAX = 8 * 1024 * 1024
 const FRESH_ID_COUNT = 200
 /** Maximum log size, as a multiple of the live state. */
 const GROWTH_MAX = 4
-const REWRITTEN_AT_ONCE = 500
+const REWRITE_BATCH_COUNT = 500
 
 export class ActiveTransactions {
   /** The leader epoch of this term. */
@@ -78,7 +78,7 @@ export class ActiveTransactions {
     this.#time = new MonotonicTime(clock)
     this.#appender = new RecordAppender(log, encodeTransactionRecord, clock, onFailed)
     this.#stopTicking = clock.every(TICK_MS, () => this.#tick())
-    const markers = shard.takeLead(this.#time.nowMs())
+    const markers = shard.becomeLeader(this.#time.nowMs())
     if (markers.length > 0) options.send(markers, this)
     void this.#refillIds()
   }
@@ -110,13 +110,13 @@ export class ActiveTransactions {
       throw result
     }
     await this.#appender.append(result.records)
-    if (result.needsLead === true && result.records.length === 0) await this.#confirmLead()
+    if (result.needsLeadershipCheck === true && result.records.length === 0) await this.#confirmLeadership()
     if (result.markers.length > 0) this.#options.send(result.markers, this)
     return result.response
   }
 
   /** Runs `work`, and commits all commands that it issues synchronously in one batch. */
-  together<Answer>(work: () => Answer): Answer {
+  batched<Value>(work: () => Value): Value {
     const flush = this.#appender.gather()
     try {
       return work()
@@ -135,7 +135,7 @@ export class ActiveTransactions {
   }
 
   /** Resolves when leadership has been confirmed after the call. Errors: those of {@link end}. */
-  async #confirmLead(): Promise<void> {
+  async #confirmLeadership(): Promise<void> {
     if (this.#ended !== null) throw this.#ended
     const { promise, resolve, reject } = withResolvers<void>()
     this.#confirmations.add(reject)
@@ -180,8 +180,8 @@ export class ActiveTransactions {
     try {
       const beginOffset = log.logEndOffset
       const producerIds = shard.producerIds()
-      for (let at = 0; at < producerIds.length; at += REWRITTEN_AT_ONCE) {
-        const records = producerIds.slice(at, at + REWRITTEN_AT_ONCE).flatMap((id) => shard.recordsOf(id))
+      for (let at = 0; at < producerIds.length; at += REWRITE_BATCH_COUNT) {
+        const records = producerIds.slice(at, at + REWRITE_BATCH_COUNT).flatMap((id) => shard.recordsOf(id))
         await this.#appender.append(records)
       }
       await storage.deleteBelow(beginOffset)

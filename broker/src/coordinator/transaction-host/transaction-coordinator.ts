@@ -59,17 +59,17 @@ export class TransactionCoordinator {
     if (this.#isClosed) return
     this.#partitionCount = partitionCount
     for (const partition of this.#hosted.stalePartitions(open)) void this.#hosted.close(partition)
-    for (const [partition, source] of open) {
-      if (this.#hosted.get(partition) === undefined) this.#open(topic, partition, source)
+    for (const [partition, replica] of open) {
+      if (this.#hosted.get(partition) === undefined) this.#open(topic, partition, replica)
     }
   }
 
-  /** Errors: those of CoordinatorPartitionBase.active. */
+  /** Errors: those of CoordinatorPartition.active. */
   activeOf(producerId: number): ActiveTransactions {
     return this.#activeIn(this.#partitionCount === 0 ? null : partitionOfProducer(producerId, this.#partitionCount))
   }
 
-  /** Errors: those of CoordinatorPartitionBase.active. */
+  /** Errors: those of CoordinatorPartition.active. */
   activeOfId(transactionalId: string): ActiveTransactions {
     const count = this.#partitionCount
     return this.#activeIn(count === 0 ? null : partitionOfTransactionalId(transactionalId, count))
@@ -78,8 +78,8 @@ export class TransactionCoordinator {
   #activeIn(partition: number | null): ActiveTransactions {
     const active = this.#hosted.get(partition ?? -1)?.active
     if (active === undefined) {
-      const place = partition === null ? {} : { topic: TRANSACTIONS_TOPIC, partition }
-      throw new StratalogError('NOT_COORDINATOR', undefined, place)
+      const details = partition === null ? {} : { topic: TRANSACTIONS_TOPIC, partition }
+      throw new StratalogError('NOT_COORDINATOR', undefined, details)
     }
     if (active instanceof StratalogError) throw active
     return active
@@ -101,24 +101,24 @@ export class TransactionCoordinator {
     for (const partition of this.#hosted.partitions()) void this.#hosted.close(partition)
   }
 
-  #open(topic: string, partition: number, source: Partition): void {
+  #open(topic: string, partition: number, replica: Partition): void {
     const coordinator = new TransactionPartition({
       ...this.#options,
       topic,
       partition,
-      log: new PartitionReplicatedLog(source),
+      log: new PartitionReplicatedLog(replica),
       storage: {
         get logBytes() {
-          return source.logBytes
+          return replica.logBytes
         },
         deleteBelow: async (offset) => {
-          await source.deleteRecords(Math.min(offset, source.bounds().visibleEnd))
+          await replica.deleteRecords(Math.min(offset, replica.bounds().visibleEnd))
         },
       },
       newProducerIds: (count) => this.#newProducerIds(partition, count),
       send: (markers, from) => this.#send(markers, from),
     })
-    this.#hosted.add(partition, source, coordinator)
+    this.#hosted.add(partition, replica, coordinator)
   }
 
   async #newProducerIds(partition: number, count: number): Promise<readonly number[]> {
@@ -126,9 +126,9 @@ export class TransactionCoordinator {
     this.#spareIds.set(partition, own)
     while (own.length < count) {
       const { producerId } = await this.#options.newProducerId()
-      const of = partitionOfProducer(producerId, this.#partitionCount)
-      const ids = this.#spareIds.get(of) ?? []
-      this.#spareIds.set(of, ids)
+      const owner = partitionOfProducer(producerId, this.#partitionCount)
+      const ids = this.#spareIds.get(owner) ?? []
+      this.#spareIds.set(owner, ids)
       if (ids.length < SPARE_ID_COUNT_MAX) ids.push(producerId)
     }
     return own.splice(0, count)

@@ -11,7 +11,12 @@ function open(log: MemoryReplicatedLog, clock: ManualClock, warnings: string[]):
   const tell = (_: object, text: string): number => warnings.push(text)
   let producerCount = 0
   return new TransactionPartition({
-    ...{ topic: '__transaction_state', partition: 0, config: CONFIG, log, clock, logBytesMin: 1e9 },
+    topic: '__transaction_state',
+    partition: 0,
+    config: CONFIG,
+    log,
+    clock,
+    logBytesMin: 1e9,
     storage: { logBytes: 0, deleteBelow: async () => undefined },
     newProducerIds: async (count) => Array.from({ length: count }, () => ++producerCount),
     send: () => undefined,

@@ -8,19 +8,19 @@
 import { StratalogError } from '@stratalog/proto'
 import { type DecodedBatch, LogFollower, type ReplicatedState } from '../../replication/log-follower.ts'
 import { IN_PROCESS_USER } from '../../runtime/in-process-client.ts'
-import { CoordinatorPartitionBase, type Load, type PartitionOptions } from '../coordinator-partition.ts'
+import { CoordinatorPartition, type CoordinatorPartitionOptions, type Load } from '../coordinator-partition.ts'
 import { decodeTransactionRecord } from '../transactions/transaction-codec.ts'
 import type { TransactionConfig } from '../transactions/transaction-requests.ts'
 import { TransactionShard } from '../transactions/transaction-shard.ts'
 import { ActiveTransactions, type ActiveTransactionsOptions } from './active-transactions.ts'
 
 export interface TransactionPartitionOptions
-  extends PartitionOptions,
+  extends CoordinatorPartitionOptions,
     Omit<ActiveTransactionsOptions, 'shard' | 'onFailed'> {
   readonly config: TransactionConfig
 }
 
-export class TransactionPartition extends CoordinatorPartitionBase<ActiveTransactions> {
+export class TransactionPartition extends CoordinatorPartition<ActiveTransactions> {
   readonly #options: TransactionPartitionOptions
   readonly #stopListening: () => void
 
@@ -71,7 +71,7 @@ export class TransactionPartition extends CoordinatorPartitionBase<ActiveTransac
 
 /** The state that results from replaying the log. */
 class LoadedTransactions implements ReplicatedState {
-  readonly gathersBatches = true
+  readonly appliesInBulk = true
   readonly #config: TransactionConfig
   shard: TransactionShard
   appliedEnd: number

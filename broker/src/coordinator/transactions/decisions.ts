@@ -5,9 +5,9 @@
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { Producer } from './producer.ts'
 import type { ProducerTable } from './producer-table.ts'
-import { concurrent, fenced } from './refusals.ts'
+import { concurrent, fenced } from './transaction-errors.ts'
 import type { ProducerValue, Registration, TransactionRecord } from './transaction-records.ts'
-import type { Change, EndAnswer, EndRequest, Result, TransactionConfig } from './transaction-requests.ts'
+import type { Change, EndRequest, EndResponse, Result, TransactionConfig } from './transaction-requests.ts'
 import { distinctParticipants, markersOf, type Participant, type TransactionId } from './transaction-types.ts'
 
 /** A change without a response. */
@@ -23,7 +23,7 @@ export class Decisions {
   }
 
   /** Whether the producer has exhausted its epochs and can begin no more transactions. */
-  isUsedUp({ value }: Producer): boolean {
+  isExhausted({ value }: Producer): boolean {
     return value.producerEpoch > this.#config.producerEpochMax
   }
 
@@ -35,15 +35,15 @@ export class Decisions {
   /**
    * Ends the open transaction and responds with the producer's next transaction id. Errors: those of {@link decide}.
    */
-  end(producer: Producer, ending: Omit<EndRequest, 'principal'>, nowMs: number): Result<EndAnswer> {
-    const decision = this.decide(producer, ending, nowMs)
-    return isStratalogError(decision) ? decision : this.answer(producer, { ...decision, error: null }, nowMs)
+  end(producer: Producer, request: Omit<EndRequest, 'principal'>, nowMs: number): Result<EndResponse> {
+    const decision = this.decide(producer, request, nowMs)
+    return isStratalogError(decision) ? decision : this.respond(producer, { ...decision, error: null }, nowMs)
   }
 
   /**
    * Ends the open transaction with the outcome that its producer requests. Errors: CONCURRENT_TRANSACTIONS while a
    * participant has not confirmed an earlier commit.
-   * @param ending lists each participant once, and identifies the transaction as the client does.
+   * @param request lists each participant once, and identifies the transaction as the client does.
    */
   decide(
     producer: Producer,
@@ -81,11 +81,11 @@ export class Decisions {
    * Repeats the response for an ended transaction. The cluster may have aborted it without knowing the participants, so
    * they are notified now.
    */
-  answerAgain(
+  respondToRetry(
     producer: Producer,
     { transaction, outcome, participants }: Omit<EndRequest, 'principal'>,
     nowMs: number,
-  ): Result<EndAnswer> {
+  ): Result<EndResponse> {
     const { producerEpoch } = transaction
     const { committedEpoch, abandonedEpoch, producerEpoch: nextEpoch } = producer.value
     const isLast = producerEpoch === nextEpoch - 1
@@ -97,19 +97,19 @@ export class Decisions {
     const markers = isCommitted ? [] : producer.abortMarkers(producerEpoch, distinctParticipants(participants))
     // This retry is stale: the client has already received its next epoch in an earlier response.
     if (!isLast) return { records: [], response: { error, next: null }, markers }
-    return this.answer(producer, { records: [], markers, error }, nowMs)
+    return this.respond(producer, { records: [], markers, error }, nowMs)
   }
 
   /** Adds the producer's next transaction id to the response. */
-  answer(
+  respond(
     producer: Producer,
-    { records, markers, error }: Decision & Pick<EndAnswer, 'error'>,
+    { records, markers, error }: Decision & Pick<EndResponse, 'error'>,
     nowMs: number,
-  ): Change<EndAnswer> {
+  ): Change<EndResponse> {
     const { successorId } = producer.value
-    if (!this.isUsedUp(producer)) return { records, response: { error, next: producer.transaction }, markers }
+    if (!this.isExhausted(producer)) return { records, response: { error, next: producer.transaction }, markers }
     if (successorId === null && this.#table.freshIdCount > 0) {
-      const succeeded = this.succeed(producer, nowMs)
+      const succeeded = this.createSuccessor(producer, nowMs)
       const next = succeeded.successor.transaction
       return { records: [...records, ...succeeded.records], response: { error, next }, markers }
     }
@@ -120,16 +120,16 @@ export class Decisions {
   }
 
   /** Replaces a producer that has exhausted its epochs. Requires an unused producer id. */
-  succeed(
+  createSuccessor(
     { producerId, value }: Producer,
     nowMs: number,
   ): { readonly successor: Producer; readonly records: readonly TransactionRecord[] } {
     const registration = value.registration && { ...value.registration, firstEpoch: 0 }
     const successor = this.#table.create({ ...value, registration }, nowMs)
-    const named = this.#table.set(producerId, { ...value, successorId: successor.producerId })
+    const retired = this.#table.set(producerId, { ...value, successorId: successor.producerId })
     const created = this.#table.unchanged(successor.producerId)
     // Retire the predecessor first. Otherwise a partial write could leave two producers with the same transactional id.
-    return { successor, records: [named, created] }
+    return { successor, records: [retired, created] }
   }
 
   /**

@@ -2,7 +2,7 @@
 import type { StratalogError } from '@stratalog/proto'
 import type { Producer } from './producer.ts'
 import type { ProducerTable } from './producer-table.ts'
-import { concurrent } from './refusals.ts'
+import { concurrent } from './transaction-errors.ts'
 import { checkParticipants } from './transaction-limits.ts'
 import type { Alias, Registration } from './transaction-records.ts'
 import type { Change } from './transaction-requests.ts'
@@ -14,7 +14,7 @@ export type RegisteredProducer = Producer & { readonly value: { readonly registr
  * Checks whether the participants can join now. Errors: INVALID_REQUEST, INVALID_GROUP_ID, CONCURRENT_TRANSACTIONS;
  * else null.
  */
-export function joiningFault(
+export function checkJoinable(
   producer: RegisteredProducer,
   participants: readonly Participant[],
 ): StratalogError | null {
@@ -24,7 +24,7 @@ export function joiningFault(
   return producer.mustWaitFor(joined) ? concurrent(producer.transaction) : null
 }
 
-/** Requires that {@link joiningFault} returned null. @param alias the id and epoch that the client uses from now on. */
+/** Requires that {@link checkJoinable} returned null. @param alias the id and epoch that the client uses from now on. */
 export function join(
   table: ProducerTable,
   producer: RegisteredProducer,

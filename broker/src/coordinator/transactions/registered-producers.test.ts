@@ -3,18 +3,18 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type ErrorName, isStratalogError, type StratalogError } from '@stratalog/proto'
 import { answered, group, outcomeOf, partition, refused, TestCoordinator } from './test/shard-fixture.ts'
-import type { EndAnswer, Registering, Result } from './transaction-requests.ts'
+import type { EndResponse, RegisterRequest, Result } from './transaction-requests.ts'
 import type { Outcome, Participant, TransactionId } from './transaction-types.ts'
 
 const NAME = 'ledger'
 
 class Ledger extends TestCoordinator {
-  tryRegister(known: TransactionId | null = null, more: Partial<Registering> = {}): TransactionId | StratalogError {
+  tryRegister(known: TransactionId | null = null, more: Partial<RegisterRequest> = {}): TransactionId | StratalogError {
     const request = { transactionalId: NAME, principal: '', timeoutMs: 60_000, known, ...more }
     return this.take(this.shard.registered.register(request, this.nowMs))
   }
 
-  register(known: TransactionId | null = null, more: Partial<Registering> = {}): TransactionId {
+  register(known: TransactionId | null = null, more: Partial<RegisterRequest> = {}): TransactionId {
     const answer = this.tryRegister(known, more)
     assert.ok(!isStratalogError(answer))
     return answer
@@ -30,7 +30,7 @@ class Ledger extends TestCoordinator {
     assert.equal(this.tryJoin(transaction, ...participants), null)
   }
 
-  tryFinish(transaction: TransactionId, outcome: Outcome): Result<EndAnswer> {
+  tryFinish(transaction: TransactionId, outcome: Outcome): Result<EndResponse> {
     return this.shard.registered.end({ transactionalId: NAME, transaction, outcome }, this.nowMs)
   }
 
@@ -241,7 +241,7 @@ test('producers are used only under their own transactional id', () => {
   const others = ledger.init()
   assert.equal(ledger.tryJoin(others, partition(0)), 'UNKNOWN_PRODUCER_ID')
   refused(ledger.tryEnd(first, 'abort', []), 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED')
-  const register = (more: Partial<Registering>) =>
+  const register = (more: Partial<RegisterRequest>) =>
     ledger.shard.registered.register(
       { transactionalId: NAME, principal: '', timeoutMs: 1, known: null, ...more },
       ledger.nowMs,

@@ -10,18 +10,18 @@
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { Decisions } from './decisions.ts'
-import { join, joiningFault, type RegisteredProducer } from './joining.ts'
+import { checkJoinable, join, type RegisteredProducer } from './joining.ts'
 import type { Producer } from './producer.ts'
 import type { ProducerTable } from './producer-table.ts'
-import { fenced, notOpen, takenOver, unknownTransaction } from './refusals.ts'
-import { checkRegistering, checkRoom, checkTransaction } from './transaction-limits.ts'
+import { fenced, fencedByNewClient, notOpen, unknownTransaction } from './transaction-errors.ts'
+import { checkProducerLimit, checkRegisterRequest, checkTransaction } from './transaction-limits.ts'
 import type {
+  AddParticipantsRequest,
   Change,
-  EndAnswer,
-  Joining,
-  RegisteredEnding,
+  EndResponse,
+  RegisteredEndRequest,
   RegisteredSummary,
-  Registering,
+  RegisterRequest,
   Result,
   TransactionConfig,
 } from './transaction-requests.ts'
@@ -47,9 +47,9 @@ export class RegisteredProducers {
    * Errors: INVALID_REQUEST, INVALID_TRANSACTION_TIMEOUT, OVERLOADED, COORDINATOR_LOAD_IN_PROGRESS; in the response
    * PRODUCER_FENCED.
    */
-  register(request: Registering, nowMs: number): Result<TransactionId | Refusal> {
+  register(request: RegisterRequest, nowMs: number): Result<TransactionId | Refusal> {
     const { transactionalId, principal, timeoutMs, known } = request
-    const error = checkRegistering(request, this.#config) ?? checkRoom(this.#table, 1, this.#config)
+    const error = checkRegisterRequest(request, this.#config) ?? checkProducerLimit(this.#table, 1, this.#config)
     if (error !== null) return error
     const producer = this.#table.registered(transactionalId)
     if (producer === undefined) {
@@ -57,15 +57,15 @@ export class RegisteredProducers {
       const created = this.#table.create({ principal, timeoutMs, registration }, nowMs)
       return { records: [this.#table.unchanged(created.producerId)], response: created.transaction, markers: [] }
     }
-    const stand = known === null ? 'new' : this.#standOf(known, producer, transactionalId)
-    if (stand === 'fenced') return this.#decisions.refuse(known!, takenOver(known!, transactionalId))
+    const status = known === null ? 'new' : this.#statusOf(known, producer, transactionalId)
+    if (status === 'fenced') return this.#decisions.refuse(known!, fencedByNewClient(known!, transactionalId))
     this.#table.use(producer, nowMs)
     const ended =
-      stand === 'behind'
+      status === 'behind'
         ? { records: [this.#table.unchanged(producer.producerId)], markers: [] }
-        : this.#renew(producer, request, stand === 'new')
-    const { records, response, markers } = this.#decisions.answer(producer, { ...ended, error: null }, nowMs)
-    return { records, response: response.next ?? takenOver(producer.transaction, transactionalId), markers }
+        : this.#renew(producer, request, status === 'new')
+    const { records, response, markers } = this.#decisions.respond(producer, { ...ended, error: null }, nowMs)
+    return { records, response: response.next ?? fencedByNewClient(producer.transaction, transactionalId), markers }
   }
 
   /**
@@ -74,7 +74,7 @@ export class RegisteredProducers {
    * Errors: INVALID_REQUEST, INVALID_GROUP_ID, CONCURRENT_TRANSACTIONS while a participant has not confirmed an earlier
    * commit; in the response PRODUCER_FENCED, UNKNOWN_PRODUCER_ID.
    */
-  join({ transactionalId, transaction, participants }: Joining, nowMs: number): Result<Refusal | null> {
+  join({ transactionalId, transaction, participants }: AddParticipantsRequest, nowMs: number): Result<Refusal | null> {
     const error = checkTransaction(transaction)
     if (error !== null) return error
     const producer = this.#find(transactionalId, transaction)
@@ -84,7 +84,7 @@ export class RegisteredProducers {
       return this.#decisions.refuse(transaction, fenced(transaction, producerEpoch))
     }
     this.#table.use(producer, nowMs)
-    return joiningFault(producer, participants) ?? join(this.#table, producer, participants, null, nowMs)
+    return checkJoinable(producer, participants) ?? join(this.#table, producer, participants, null, nowMs)
   }
 
   /**
@@ -93,10 +93,10 @@ export class RegisteredProducers {
    * Errors: INVALID_REQUEST, PRODUCER_FENCED, CONCURRENT_TRANSACTIONS; in the response TRANSACTION_ABORTED,
    * UNKNOWN_PRODUCER_ID, and INVALID_TXN_STATE for committing an empty or aborted transaction.
    */
-  end({ transactionalId, transaction, outcome }: RegisteredEnding, nowMs: number): Result<EndAnswer> {
+  end({ transactionalId, transaction, outcome }: RegisteredEndRequest, nowMs: number): Result<EndResponse> {
     const error = checkTransaction(transaction)
     if (error !== null) return error
-    const refuse = (refusal: Refusal): Change<EndAnswer> => {
+    const refuse = (refusal: Refusal): Change<EndResponse> => {
       return { ...this.#decisions.refuse(transaction, refusal), response: { error: refusal, next: null } }
     }
     const producer = this.#find(transactionalId, transaction)
@@ -104,10 +104,10 @@ export class RegisteredProducers {
     this.#table.use(producer, nowMs)
     const { producerEpoch, registration } = producer.value
     if (transaction.producerEpoch < producerEpoch) {
-      const answer = this.#decisions.answerAgain(producer, { transaction, outcome, participants: [] }, nowMs)
+      const result = this.#decisions.respondToRetry(producer, { transaction, outcome, participants: [] }, nowMs)
       const isLast = transaction.producerEpoch === producerEpoch - 1
-      const hasEndedOtherwise = isLast && isStratalogError(answer, 'PRODUCER_FENCED')
-      return hasEndedOtherwise ? refuse(notOpen(transaction, 'ended with the other outcome')) : answer
+      const hasEndedOtherwise = isLast && isStratalogError(result, 'PRODUCER_FENCED')
+      return hasEndedOtherwise ? refuse(notOpen(transaction, 'ended with the other outcome')) : result
     }
     const { joined: participants } = registration
     if (outcome === 'commit' && participants.length === 0) return refuse(notOpen(transaction, 'has not begun'))
@@ -134,8 +134,8 @@ export class RegisteredProducers {
     if (producer === undefined) return unknownTransaction(transaction)
     const { registration } = producer.value
     if (registration?.transactionalId !== transactionalId) return unknownTransaction(transaction)
-    if (this.#decisions.isAhead(transaction, producer)) return takenOver(transaction, transactionalId)
-    if (transaction.producerEpoch < registration.firstEpoch) return takenOver(transaction, transactionalId)
+    if (this.#decisions.isAhead(transaction, producer)) return fencedByNewClient(transaction, transactionalId)
+    if (transaction.producerEpoch < registration.firstEpoch) return fencedByNewClient(transaction, transactionalId)
     return producer as RegisteredProducer
   }
 
@@ -143,33 +143,33 @@ export class RegisteredProducers {
    * Classifies the id and epoch that a client reports. The client is `behind` if it has not received its next id, because
    * the coordinator aborted its last transaction or because this request is a retry.
    */
-  #standOf(known: TransactionId, producer: Producer, transactionalId: string): 'current' | 'behind' | 'fenced' {
+  #statusOf(known: TransactionId, producer: Producer, transactionalId: string): 'current' | 'behind' | 'fenced' {
     const { alias, renewedFrom } = producer.value.registration!
     if (isSame(known, alias)) return 'current'
     if (isSame(known, renewedFrom)) return 'behind'
-    const named = this.#find(transactionalId, known)
-    if (named instanceof StratalogError) return 'fenced'
-    const { producerEpoch, successorId } = named.value
-    if (named === producer && known.producerEpoch === producerEpoch) return 'current'
+    const reported = this.#find(transactionalId, known)
+    if (reported instanceof StratalogError) return 'fenced'
+    const { producerEpoch, successorId } = reported.value
+    if (reported === producer && known.producerEpoch === producerEpoch) return 'current'
     const isSucceeded = successorId === producer.producerId && producer.value.producerEpoch === 0
-    return known.producerEpoch === producerEpoch - 1 && (named === producer || isSucceeded) ? 'behind' : 'fenced'
+    return known.producerEpoch === producerEpoch - 1 && (reported === producer || isSucceeded) ? 'behind' : 'fenced'
   }
 
   /** Aborts the open transaction. @param isTakenOver whether all earlier epochs belong to another client. */
   #renew(
     producer: Producer,
-    { transactionalId, principal, timeoutMs, known }: Registering,
+    { transactionalId, principal, timeoutMs, known }: RegisterRequest,
     isTakenOver: boolean,
   ): Omit<Change<null>, 'response'> {
     const { producerId, value } = producer
-    const isUsedUp = this.#decisions.isUsedUp(producer)
-    const nextEpoch = isUsedUp ? value.producerEpoch : value.producerEpoch + 1
+    const isExhausted = this.#decisions.isExhausted(producer)
+    const nextEpoch = isExhausted ? value.producerEpoch : value.producerEpoch + 1
     const firstEpoch = isTakenOver ? nextEpoch : value.registration!.firstEpoch
     const renewedFrom = known !== null && isSame(known, value.registration!.alias) ? known : null
     const registration = { transactionalId, firstEpoch, joined: [], alias: null, renewedFrom }
     // Clear `abandonedEpoch`. No participant will query the transaction that ends here, and the next one is not aborted.
     const change = { principal, timeoutMs, registration, abandonedEpoch: null }
-    if (!isUsedUp) return this.#decisions.abandon(producer, change)
+    if (!isExhausted) return this.#decisions.abandon(producer, change)
     return { records: [this.#table.set(producerId, { ...value, ...change })], markers: [] }
   }
 }
@@ -185,7 +185,9 @@ function summaryOf(producer: RegisteredProducer, nowMs: number): RegisteredSumma
   const unconfirmed = producer.unconfirmedCommits().flatMap(({ participants }) => participants)
   const isOpen = joined.length > 0
   return {
-    ...{ transactionalId, transaction, timeoutMs },
+    transactionalId,
+    transaction,
+    timeoutMs,
     state: isOpen ? 'open' : unconfirmed.length > 0 ? 'committing' : lastStateOf(producer),
     ageMs: isOpen && reports !== null ? nowMs - reports.sinceMs : null,
     participants: isOpen ? joined : unconfirmed,

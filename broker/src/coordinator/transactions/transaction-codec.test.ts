@@ -46,7 +46,8 @@ const record: fc.Arbitrary<TransactionRecord> = object({
           joined: fc.uniqueArray(participant, { maxLength: 8, selector: participantKey }),
           alias: fc.option(
             object<Alias>({
-              ...{ producerId: fc.maxSafeNat(), producerEpoch: epoch },
+              producerId: fc.maxSafeNat(),
+              producerEpoch: epoch,
               sequences: fc.dictionary(fc.constantFrom('partition a-0', 'partition b-1'), fc.nat(), {
                 noNullPrototype: true,
               }),

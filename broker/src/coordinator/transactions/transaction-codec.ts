@@ -69,8 +69,11 @@ const alias: v.Type<Alias> = v.object({ ...transaction, sequences: v.record(whol
 
 const registrationSchema: v.Type<Registration> = v
   .object({
-    ...{ transactionalId: v.string(), firstEpoch: epoch, ...stored },
-    ...{ alias: alias.optional(), renewedFrom: v.object(transaction).optional() },
+    transactionalId: v.string(),
+    firstEpoch: epoch,
+    ...stored,
+    alias: alias.optional(),
+    renewedFrom: v.object(transaction).optional(),
   })
   .map(({ transactionalId, firstEpoch, partitions, groups, alias = null, renewedFrom = null }) => {
     return { transactionalId, firstEpoch, joined: participantsOf({ partitions, groups }), alias, renewedFrom }
@@ -108,14 +111,22 @@ function storedValue(value: ProducerValue): object {
     return { producerEpoch: commit.producerEpoch, decidedAtMs: commit.decidedAtMs, ...storedParticipants(participants) }
   })
   return {
-    ...{ principal, timeoutMs, producerEpoch, committedEpoch, abandonedEpoch, commits, successorId },
+    principal,
+    timeoutMs,
+    producerEpoch,
+    committedEpoch,
+    abandonedEpoch,
+    commits,
+    successorId,
     ...(registration === null ? {} : { registration: storedRegistration(registration) }),
   }
 }
 
 function storedRegistration({ transactionalId, firstEpoch, joined, alias, renewedFrom }: Registration): object {
   return {
-    ...{ transactionalId, firstEpoch, ...storedParticipants(joined) },
+    transactionalId,
+    firstEpoch,
+    ...storedParticipants(joined),
     ...(alias === null ? {} : { alias: { ...idOf(alias), sequences: alias.sequences } }),
     ...(renewedFrom === null ? {} : { renewedFrom: idOf(renewedFrom) }),
   }

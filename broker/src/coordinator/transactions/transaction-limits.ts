@@ -2,7 +2,7 @@
 import { StratalogError } from '@stratalog/proto'
 import { TRANSACTION_EPOCH_MAX } from '@stratalog/proto/records'
 import { checkGroupId } from '../consumer-groups/group-limits.ts'
-import type { InitRequest, Registering, TransactionConfig } from './transaction-requests.ts'
+import type { InitRequest, RegisterRequest, TransactionConfig } from './transaction-requests.ts'
 import type { Participant, TransactionId } from './transaction-types.ts'
 
 /** The maximum number of producer ids in one request. */
@@ -29,7 +29,7 @@ export function checkInit(
 }
 
 /** Checks the limit on producers before more are added. */
-export function checkRoom(
+export function checkProducerLimit(
   { size, freshIdCount }: { readonly size: number; readonly freshIdCount: number },
   count: number,
   { producerCountMax }: TransactionConfig,
@@ -43,8 +43,8 @@ export function checkRoom(
 }
 
 /** Errors: INVALID_REQUEST, INVALID_TRANSACTION_TIMEOUT. */
-export function checkRegistering(
-  { transactionalId, timeoutMs, known }: Registering,
+export function checkRegisterRequest(
+  { transactionalId, timeoutMs, known }: RegisterRequest,
   { timeoutMaxMs }: TransactionConfig,
 ): StratalogError | null {
   const { length } = transactionalId

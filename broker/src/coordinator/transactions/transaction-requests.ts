@@ -35,7 +35,7 @@ export interface Change<Response> {
    * Whether the response could be wrong if another broker has become the leader. If so, it must wait until leadership
    * is confirmed, for example by committing a record. Default: false.
    */
-  readonly needsLead?: boolean
+  readonly needsLeadershipCheck?: boolean
 }
 
 /**
@@ -52,7 +52,7 @@ export interface InitRequest {
 }
 
 /** The request of a client that starts with a `transactional.id`, or that recovers from an error. */
-export interface Registering {
+export interface RegisterRequest {
   readonly transactionalId: string
   readonly principal: string
   readonly timeoutMs: number
@@ -63,19 +63,19 @@ export interface Registering {
 }
 
 /** A request to add participants to a transaction before they receive its data. */
-export interface Joining {
+export interface AddParticipantsRequest {
   readonly transactionalId: string
   readonly transaction: TransactionId
   readonly participants: readonly Participant[]
 }
 
 /** A request to end a transaction at the participants that have joined it. */
-export interface RegisteredEnding extends Omit<Joining, 'participants'> {
+export interface RegisteredEndRequest extends Omit<AddParticipantsRequest, 'participants'> {
   readonly outcome: Outcome
 }
 
 /** A request to translate a write from a client that keeps one epoch for all its transactions. */
-export interface Translating extends Omit<Joining, 'participants'> {
+export interface TranslateRequest extends Omit<AddParticipantsRequest, 'participants'> {
   readonly participant: Participant
   /** The batch's first sequence number; 0 for a group. */
   readonly baseSequence: number
@@ -98,7 +98,7 @@ export interface EndRequest {
   readonly participants: readonly Participant[]
 }
 
-export interface EndAnswer {
+export interface EndResponse {
   /**
    * Null = the transaction ended as requested. TRANSACTION_ABORTED: the commit came too late. UNKNOWN_PRODUCER_ID: it
    * can no longer commit, but may have committed before the producer expired.
@@ -109,7 +109,7 @@ export interface EndAnswer {
 }
 
 /** A participant's query for the outcome of one of its open transactions. */
-export interface Question {
+export interface OutcomeQuery {
   readonly transaction: TransactionId
   readonly participant: Participant
   /** Time since the transaction began at the participant. */

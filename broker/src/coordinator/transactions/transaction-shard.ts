@@ -16,16 +16,16 @@
 import { invariant } from '@stratalog/proto'
 import { Decisions } from './decisions.ts'
 import { ProducerTable } from './producer-table.ts'
-import { notOpen, ownedByAnother, unknownTransaction } from './refusals.ts'
 import { RegisteredProducers } from './registered-producers.ts'
-import { checkInit, checkParticipants, checkRoom, checkTransaction } from './transaction-limits.ts'
+import { notOpen, ownedByAnother, unknownTransaction } from './transaction-errors.ts'
+import { checkInit, checkParticipants, checkProducerLimit, checkTransaction } from './transaction-limits.ts'
 import type { TransactionRecord } from './transaction-records.ts'
 import type {
   Change,
-  EndAnswer,
   EndRequest,
+  EndResponse,
   InitRequest,
-  Question,
+  OutcomeQuery,
   Result,
   TransactionConfig,
   TransactionSummary,
@@ -45,7 +45,7 @@ export class TransactionShard {
   /** The producers with a `transactional.id`. */
   readonly registered: RegisteredProducers
   /** The registered producers whose clients keep one epoch for all transactions. */
-  readonly older: TransactionV1Clients
+  readonly v1Clients: TransactionV1Clients
   readonly #config: TransactionConfig
   readonly #table: ProducerTable
   readonly #decisions: Decisions
@@ -56,7 +56,7 @@ export class TransactionShard {
     this.#table = new ProducerTable(config)
     this.#decisions = new Decisions(config, this.#table)
     this.registered = new RegisteredProducers(config, this.#table, this.#decisions)
-    this.older = new TransactionV1Clients(this.#table, this.#decisions)
+    this.v1Clients = new TransactionV1Clients(this.#table, this.#decisions)
   }
 
   /** Estimated size of all live records in bytes. */
@@ -83,7 +83,7 @@ export class TransactionShard {
    * Starts serving requests, after all committed records are applied.
    * @returns the unconfirmed markers, to be sent immediately.
    */
-  takeLead(nowMs: number): readonly Marker[] {
+  becomeLeader(nowMs: number): readonly Marker[] {
     invariant(!this.#isLeading, 'the shard is already the leader')
     this.#isLeading = true
     const markers: Marker[] = []
@@ -124,7 +124,7 @@ export class TransactionShard {
    */
   init(request: InitRequest, nowMs: number): Result<readonly TransactionId[]> {
     const { principal, count } = request
-    const error = checkInit(request, this.#config) ?? checkRoom(this.#table, count, this.#config)
+    const error = checkInit(request, this.#config) ?? checkProducerLimit(this.#table, count, this.#config)
     if (error !== null) return error
     const timeoutMs = request.timeoutMs || this.#config.timeoutDefaultMs
     const producers = Array.from({ length: count }, () => this.#table.create({ principal, timeoutMs }, nowMs))
@@ -142,9 +142,9 @@ export class TransactionShard {
    * CONCURRENT_TRANSACTIONS while a participant has not confirmed an earlier commit. Errors that accompany a state
    * change are returned in the response.
    */
-  end(ending: EndRequest, nowMs: number): Result<EndAnswer> {
-    const { transaction, principal } = ending
-    const error = checkTransaction(transaction) ?? checkParticipants(ending.participants)
+  end(request: EndRequest, nowMs: number): Result<EndResponse> {
+    const { transaction, principal } = request
+    const error = checkTransaction(transaction) ?? checkParticipants(request.participants)
     if (error !== null) return error
     const producer = this.#table.get(transaction.producerId)
     if (producer !== undefined && (producer.value.principal !== principal || producer.value.registration !== null)) {
@@ -156,17 +156,17 @@ export class TransactionShard {
     }
     this.#table.use(producer, nowMs)
     if (transaction.producerEpoch < producer.value.producerEpoch) {
-      return this.#decisions.answerAgain(producer, ending, nowMs)
+      return this.#decisions.respondToRetry(producer, request, nowMs)
     }
-    const participants = distinctParticipants(ending.participants)
-    return this.#decisions.end(producer, { ...ending, participants }, nowMs)
+    const participants = distinctParticipants(request.participants)
+    return this.#decisions.end(producer, { ...request, participants }, nowMs)
   }
 
   /**
    * Handles a participant's query about a transaction, and aborts the transaction if it has timed out or its producer is
    * gone. The response may concern an earlier transaction of the producer whose commit the participant has not confirmed.
    */
-  ask({ transaction, participant, ageMs, isAbandoned }: Question, nowMs: number): Change<Verdict> {
+  queryOutcome({ transaction, participant, ageMs, isAbandoned }: OutcomeQuery, nowMs: number): Change<Verdict> {
     const { producerId, producerEpoch } = transaction
     const producer = this.#table.get(producerId)
     const unconfirmedEpoch = producer?.unconfirmedBy(participant) ?? null

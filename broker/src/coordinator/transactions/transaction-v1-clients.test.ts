@@ -26,18 +26,18 @@ class Ledger extends TestCoordinator {
   }
 
   join(participants: readonly Participant[], transaction = this.client): ErrorName | null {
-    return this.#refusal(this.shard.older.join({ transactionalId, transaction, participants }, this.nowMs))
+    return this.#refusal(this.shard.v1Clients.join({ transactionalId, transaction, participants }, this.nowMs))
   }
 
   /** Epoch and first sequence, or the error. */
   write(participant: Participant, baseSequence: number, transaction = this.client): readonly number[] | ErrorName {
     const request = { transactionalId, transaction, participant, baseSequence }
-    const answer = this.take(this.shard.older.translate(request, this.nowMs))
+    const answer = this.take(this.shard.v1Clients.translate(request, this.nowMs))
     return isStratalogError(answer) ? answer.code : [answer.transaction.producerEpoch, answer.firstSequence]
   }
 
   finish(outcome: Outcome, transaction = this.client): ErrorName | null {
-    return this.#refusal(this.shard.older.end({ transactionalId, transaction, outcome }, this.nowMs))
+    return this.#refusal(this.shard.v1Clients.end({ transactionalId, transaction, outcome }, this.nowMs))
   }
 }
 

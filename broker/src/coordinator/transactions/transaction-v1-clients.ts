@@ -11,11 +11,17 @@
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { Decisions } from './decisions.ts'
-import { join, joiningFault, type RegisteredProducer } from './joining.ts'
+import { checkJoinable, join, type RegisteredProducer } from './joining.ts'
 import type { ProducerTable } from './producer-table.ts'
-import { fenced, notOpen, takenOver, unknownTransaction } from './refusals.ts'
+import { fenced, fencedByNewClient, notOpen, unknownTransaction } from './transaction-errors.ts'
 import { checkTransaction } from './transaction-limits.ts'
-import type { Joining, RegisteredEnding, Result, Translating, Translation } from './transaction-requests.ts'
+import type {
+  AddParticipantsRequest,
+  RegisteredEndRequest,
+  Result,
+  TranslateRequest,
+  Translation,
+} from './transaction-requests.ts'
 import { participantKey, type TransactionId } from './transaction-types.ts'
 
 export class TransactionV1Clients {
@@ -28,19 +34,22 @@ export class TransactionV1Clients {
   }
 
   /** Errors: those of RegisteredProducers.join, COORDINATOR_LOAD_IN_PROGRESS. */
-  join({ transactionalId, transaction, participants }: Joining, nowMs: number): Result<StratalogError | null> {
+  join(
+    { transactionalId, transaction, participants }: AddParticipantsRequest,
+    nowMs: number,
+  ): Result<StratalogError | null> {
     const error = checkTransaction(transaction)
     if (error !== null) return error
     const found = this.#find(transactionalId, transaction)
     if (found instanceof StratalogError) return this.#decisions.refuse(transaction, found)
-    const fault = joiningFault(found, participants)
-    if (fault !== null) return fault
+    const joinError = checkJoinable(found, participants)
+    if (joinError !== null) return joinError
     const alias = found.value.registration.alias ?? { ...transaction, sequences: {} }
-    if (!this.#decisions.isUsedUp(found)) {
-      return { ...join(this.#table, found, participants, alias, nowMs), needsLead: true }
+    if (!this.#decisions.isExhausted(found)) {
+      return { ...join(this.#table, found, participants, alias, nowMs), needsLeadershipCheck: true }
     }
     if (this.#table.freshIdCount === 0) return new StratalogError('COORDINATOR_LOAD_IN_PROGRESS')
-    const { successor, records } = this.#decisions.succeed(found, nowMs)
+    const { successor, records } = this.#decisions.createSuccessor(found, nowMs)
     const joined = join(this.#table, successor as RegisteredProducer, participants, alias, nowMs)
     return { ...joined, records: [...records, ...joined.records] }
   }
@@ -53,7 +62,7 @@ export class TransactionV1Clients {
    * joined.
    */
   translate(
-    { transactionalId, transaction, participant, baseSequence }: Translating,
+    { transactionalId, transaction, participant, baseSequence }: TranslateRequest,
     nowMs: number,
   ): Result<Translation | StratalogError> {
     const error = checkTransaction(transaction)
@@ -70,7 +79,7 @@ export class TransactionV1Clients {
     const firstSequence = alias.sequences[key]
     const known = { transaction: found.transaction, firstSequence: firstSequence ?? baseSequence }
     if (firstSequence !== undefined || participant.kind === 'group') {
-      return { records: [], response: known, markers: [], needsLead: true }
+      return { records: [], response: known, markers: [], needsLeadershipCheck: true }
     }
     const registration = {
       ...value.registration,
@@ -84,7 +93,7 @@ export class TransactionV1Clients {
    *
    * Errors: CONCURRENT_TRANSACTIONS; in the response PRODUCER_FENCED, UNKNOWN_PRODUCER_ID, INVALID_TXN_STATE.
    */
-  end({ transactionalId, transaction, outcome }: RegisteredEnding, nowMs: number): Result<StratalogError | null> {
+  end({ transactionalId, transaction, outcome }: RegisteredEndRequest, nowMs: number): Result<StratalogError | null> {
     const error = checkTransaction(transaction)
     if (error !== null) return error
     const found = this.#find(transactionalId, transaction)
@@ -94,7 +103,8 @@ export class TransactionV1Clients {
     const { joined, alias } = registration
     if (joined.length === 0) {
       const last = producerEpoch - 1 === committedEpoch ? 'commit' : 'abort'
-      if (alias !== null && outcome === last) return { records: [], response: null, markers: [], needsLead: true }
+      if (alias !== null && outcome === last)
+        return { records: [], response: null, markers: [], needsLeadershipCheck: true }
       return this.#decisions.refuse(transaction, notOpen(transaction, 'has not begun, or ended with the other outcome'))
     }
     const decision = this.#decisions.decide(found, { transaction, outcome, participants: joined }, nowMs)
@@ -114,7 +124,7 @@ export class TransactionV1Clients {
       // The transactional id may have had that producer id before its epochs were used up.
       const owner = this.#table.get(transaction.producerId)?.value.registration?.transactionalId
       const isOwn = transaction.producerId === producerId || owner === transactionalId
-      return isOwn ? takenOver(transaction, transactionalId) : unknownTransaction(transaction)
+      return isOwn ? fencedByNewClient(transaction, transactionalId) : unknownTransaction(transaction)
     }
     const isAbandoned = registration.alias !== null && abandonedEpoch === producerEpoch - 1
     return isAbandoned ? fenced(transaction, producerEpoch) : producer

@@ -29,7 +29,7 @@ async function layout(subject: CompactedLog): Promise<string> {
 
 function transaction(subject: CompactedLog, producerEpoch: number, key: string, isCommit = true): void {
   const firstOffset = subject.log.logEndOffset
-  subject.pushOfTransaction(7, producerEpoch, [{ key, value: `${producerEpoch}` }])
+  subject.pushTransactional(7, producerEpoch, [{ key, value: `${producerEpoch}` }])
   subject.pushMarker({ producerId: 7, producerEpoch: producerEpoch + 1, isCommit, firstOffset })
 }
 
@@ -93,7 +93,7 @@ test('after any producer history the log has all records, a marker for each tran
         open.delete(producerId)
       } else {
         if (firstOffset === undefined) open.set(producerId, subject.log.logEndOffset)
-        subject.pushOfTransaction(producerId, epochs[producerId]!, records, epoch)
+        subject.pushTransactional(producerId, epochs[producerId]!, records, epoch)
       }
       if (random() > 0.05) continue
       await subject.log.flush()

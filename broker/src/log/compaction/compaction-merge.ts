@@ -72,7 +72,7 @@ export class BatchMerger {
     }
     const ended = this.finish(bytes)
     if (isRemovable) this.#run = begin(bytes, at)
-    else if (isTransactional(bytes, at)) this.#follow(bytes, at)
+    else if (isTransactional(bytes, at)) this.#trackTransaction(bytes, at)
     return ended
   }
 
@@ -93,7 +93,7 @@ export class BatchMerger {
   }
 
   /** Updates the open transactions for a transactional batch that is kept. */
-  #follow(bytes: Buffer, at: number): void {
+  #trackTransaction(bytes: Buffer, at: number): void {
     const producerId = producerIdOf(bytes, at)
     if (producerId === null) return
     if (isControl(bytes, at)) this.#open.delete(producerId)

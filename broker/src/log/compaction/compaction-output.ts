@@ -102,8 +102,8 @@ export async function replaceSegment(
   old: Segment,
   { fresh, path }: CompactionOutput,
 ): Promise<void> {
-  const place = core.segments.indexOf(old)
-  invariant(place !== -1 && old.sealedAtMs !== null, 'a segment to be replaced is sealed and in the log')
+  const index = core.segments.indexOf(old)
+  invariant(index !== -1 && old.sealedAtMs !== null, 'a segment to be replaced is sealed and in the log')
   invariant(
     fresh.baseOffset === old.baseOffset && fresh.endOffset === old.endOffset,
     'a compacted segment keeps its offsets',

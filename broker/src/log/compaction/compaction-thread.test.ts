@@ -53,7 +53,7 @@ test('the thread removes aborted records, keeps earlier records of their keys, a
   const subject = await CompactedLog.open(new FakeFileSystem(), undefined, { segmentBytesMax: 200_000 })
   const { log } = subject
   subject.push([{ key: 'k', value: 'committed' }])
-  subject.pushOfTransaction(7, 0, [{ key: 'k', value: 'aborted' }])
+  subject.pushTransactional(7, 0, [{ key: 'k', value: 'aborted' }])
   subject.pushMarker({ producerId: 7, producerEpoch: 1, isCommit: false, firstOffset: 1 })
   subject.push([{ key: 'l', value: 'last' }])
   for (const batchCount of [4, 3]) {

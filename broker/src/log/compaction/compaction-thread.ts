@@ -34,12 +34,12 @@ export class CompactionThread implements CompactionEngine {
 
   async begin(start: RoundStart): Promise<void> {
     clearTimeout(this.#idleTimer)
-    await this.#ask({ kind: 'begin', start }, [])
+    await this.#request({ kind: 'begin', start }, [])
   }
 
   async map(chunk: CompactionChunk): Promise<MappedChunk> {
     const sent = sentChunk(chunk)
-    const reply = await this.#ask({ kind: 'map', chunk: sent }, [sent.bytes.buffer as ArrayBuffer])
+    const reply = await this.#request({ kind: 'map', chunk: sent }, [sent.bytes.buffer as ArrayBuffer])
     invariant(reply.kind === 'mapped', () => `a request to map got the reply ${reply.kind}`)
     return reply.mapped
   }
@@ -48,7 +48,7 @@ export class CompactionThread implements CompactionEngine {
     const { end, tombstonesEnd, mergeEnd } = request
     const sent = sentChunk(request)
     const ends = { end, tombstonesEnd, mergeEnd }
-    const reply = await this.#ask({ kind: 'filter', chunk: sent, ends }, [sent.bytes.buffer as ArrayBuffer])
+    const reply = await this.#request({ kind: 'filter', chunk: sent, ends }, [sent.bytes.buffer as ArrayBuffer])
     invariant(reply.kind === 'filtered', () => `a request to filter got the reply ${reply.kind}`)
     const { bytes, filtered } = reply
     return { ...filtered, bytes: bytes === null ? null : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength) }
@@ -56,7 +56,7 @@ export class CompactionThread implements CompactionEngine {
 
   async end(): Promise<void> {
     // Without a thread there is no map to free.
-    if (this.#worker !== null) await this.#ask({ kind: 'end' }, [])
+    if (this.#worker !== null) await this.#request({ kind: 'end' }, [])
     this.#idleTimer = setTimeout(() => void this.close(), IDLE_MS)
     this.#idleTimer.unref()
   }
@@ -69,7 +69,7 @@ export class CompactionThread implements CompactionEngine {
     await worker?.terminate()
   }
 
-  async #ask(request: CompactionRequest, transfer: ArrayBuffer[]): Promise<CompactionReply> {
+  async #request(request: CompactionRequest, transfer: ArrayBuffer[]): Promise<CompactionReply> {
     invariant(this.#pending === null, 'one request at a time')
     this.#worker ??= this.#start()
     const worker = this.#worker
@@ -114,6 +114,6 @@ function workerEntry(): URL | null {
 }
 
 /** Copies the chunk into memory that can be transferred. */
-function sentChunk({ bytes, baseOffset, leastEpoch, aborted = [] }: CompactionChunk): SentChunk {
-  return { bytes: new Uint8Array(bytes), baseOffset, leastEpoch, aborted }
+function sentChunk({ bytes, baseOffset, minEpoch, aborted = [] }: CompactionChunk): SentChunk {
+  return { bytes: new Uint8Array(bytes), baseOffset, minEpoch: minEpoch, aborted }
 }

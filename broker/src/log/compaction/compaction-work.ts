@@ -33,7 +33,7 @@ export interface CompactionChunk {
   /** Base offset of the first batch. */
   readonly baseOffset: number
   /** The first batch has this leader epoch or a later one; 0 if unknown. */
-  readonly leastEpoch: number
+  readonly minEpoch: number
   /** Aborted transactions, whose records are removed and supersede no others. Default none. */
   readonly aborted?: readonly AbortedTransaction[]
 }
@@ -114,7 +114,7 @@ export class InlineCompactionEngine implements CompactionEngine {
     for (const at of checkedBatches(chunk)) {
       const hasRecords = !isControl(chunk.bytes, at) && !aborted.has(chunk.bytes, at)
       const keyed = hasRecords ? keyedRecords(chunk.bytes, at) : []
-      if (!this.#hasRoomFor(keyed.length)) return { mappedEnd, isFull: true }
+      if (!this.#ensureCapacity(keyed.length)) return { mappedEnd, isFull: true }
       for (const { key, offset } of keyed) this.#map!.put(key, offset)
       mappedEnd = lastOffsetOf(chunk.bytes, at) + 1
     }
@@ -150,7 +150,7 @@ export class InlineCompactionEngine implements CompactionEngine {
   }
 
   /** Whether the map can hold `keyCount` more keys. An empty map is enlarged if a single batch needs it. */
-  #hasRoomFor(keyCount: number): boolean {
+  #ensureCapacity(keyCount: number): boolean {
     const map = this.#map!
     if (map.keyCount + keyCount <= map.keyCountMax) return true
     if (map.keyCount > 0) return false
@@ -203,9 +203,9 @@ const NONE: ReadonlySet<number> = new Set()
 const UNREADABLE = Symbol('a batch whose records cannot be read')
 
 /** Checks the batches in order and yields the position of each. */
-function* checkedBatches({ bytes, baseOffset, leastEpoch }: CompactionChunk): Generator<number, void, undefined> {
+function* checkedBatches({ bytes, baseOffset, minEpoch }: CompactionChunk): Generator<number, void, undefined> {
   let expected = baseOffset
-  let epoch = leastEpoch
+  let epoch = minEpoch
   for (let at = 0; at < bytes.length; at += sizeOf(bytes, at)) {
     const fault = batchFault(bytes, at, sizeOf(bytes, at), expected, epoch)
     if (fault !== null) throw new ChunkFault(expected, at, fault)

@@ -32,7 +32,7 @@ export type CompactionReply =
 
 const rounds = new InlineCompactionEngine()
 
-function answer(request: CompactionRequest): CompactionReply {
+function handle(request: CompactionRequest): CompactionReply {
   switch (request.kind) {
     case 'begin':
       rounds.begin(request.start)
@@ -65,7 +65,7 @@ invariant(port !== null, 'compaction-worker.ts is the main file of a thread')
 port.on('message', (request: CompactionRequest) => {
   let reply: CompactionReply
   try {
-    reply = answer(request)
+    reply = handle(request)
   } catch (error) {
     reply = failure(error)
   }

@@ -280,7 +280,7 @@ test('reads, searches by time and scrubbing run while segments are replaced', as
   }
   isDone = true
   for (const count of await Promise.all(running)) assert.ok(count > 20, `only ${count} calls`)
-  assert.deepEqual(reopened.damages, [])
+  assert.deepEqual(reopened.corruptions, [])
   await reopened.check()
   for (let at = 1_000; at < 1_000 + log.logEndOffset; at += 17) {
     const hit = await log.offsetForTimestamp(at, log.logEndOffset)
@@ -297,7 +297,7 @@ test('a corrupt batch is reported and not rewritten; after a transient read erro
   disk.flipBit(FIRST, 100)
   const reopened = await CompactedLog.open(disk, subject.model)
   await assert.rejects(reopened.compact(), { code: 'LOG_SEGMENT_CORRUPT' })
-  assert.equal(reopened.damages.length, 1)
+  assert.equal(reopened.corruptions.length, 1)
   disk.flipBit(FIRST, 100)
   await reopened.compact()
   await reopened.check()

@@ -90,7 +90,7 @@ export class Compaction {
   readonly #resetCount: number
   /** Remaining tombstones by base offset of their segment. */
   readonly #tombstoneCounts = new Map<Offset, number>()
-  readonly #abortion = withResolvers<void>()
+  readonly #abortSignal = withResolvers<void>()
   #isAborted = false
   readonly #totals = { replacedCount: 0, bytesBefore: 0, bytesAfter: 0, removedCount: 0 }
 
@@ -107,7 +107,7 @@ export class Compaction {
   /** Makes {@link run} fail with LOG_CLOSED. */
   abort(): void {
     this.#isAborted = true
-    this.#abortion.resolve()
+    this.#abortSignal.resolve()
   }
 
   /**
@@ -138,7 +138,7 @@ export class Compaction {
     for (const segment of this.#core.segments) {
       if (segment.endOffset <= cleanedEnd) continue
       if (segment.baseOffset >= end) break
-      const isFull = await this.#reading(segment, async (file) => {
+      const isFull = await this.#withFile(segment, async (file) => {
         for await (const chunk of this.#chunks(file, segment)) {
           const at = chunk.starts.find((start) => lastOffsetOf(chunk.buffer, start) >= cleanedEnd)
           if (at === undefined) continue
@@ -165,7 +165,7 @@ export class Compaction {
       const isDue = tombstonesAreDue(segment, config, nowMs)
       const isDirty = end > cleanedEnd
       if (!isDirty && !(isDue && cleaned!.tombstoneCount > 0)) continue
-      await this.#reading(segment, (file) => this.#filterSegment(segment, file, { mappedEnd, isDue, isDirty }))
+      await this.#withFile(segment, (file) => this.#filterSegment(segment, file, { mappedEnd, isDue, isDirty }))
     }
   }
 
@@ -258,7 +258,7 @@ export class Compaction {
   }
 
   /** Calls `use` with the segment's file. Returns null if retention has deleted the segment. */
-  async #reading<T>(segment: Segment, use: (file: FileHandle) => Promise<T>): Promise<T | null> {
+  async #withFile<T>(segment: Segment, use: (file: FileHandle) => Promise<T>): Promise<T | null> {
     if (!this.#core.segments.includes(segment)) return null
     try {
       return await this.#core.openFiles.using(segment.logPath, use)
@@ -307,11 +307,11 @@ export class Compaction {
   ): Promise<T> {
     const before = starts[starts.indexOf(at) - 1]
     const baseOffset = before === undefined ? chunkBase : lastOffsetOf(buffer, before) + 1
-    const leastEpoch = this.#core.epochs.epochAt(toOffset(baseOffset))
+    const minEpoch = this.#core.epochs.epochAt(toOffset(baseOffset))
     const end = lastOffsetOf(buffer, starts.at(-1)!) + 1
     const aborted = await this.#transactions.aborted(toOffset(baseOffset), toOffset(end))
     try {
-      return await work({ bytes: buffer.subarray(at, wholeBytes), baseOffset, leastEpoch, aborted })
+      return await work({ bytes: buffer.subarray(at, wholeBytes), baseOffset, minEpoch: minEpoch, aborted })
     } catch (error) {
       if (!(error instanceof ChunkFault)) throw error
       return await this.#fault(segment, error.offset, error.reason)
@@ -327,7 +327,7 @@ export class Compaction {
   }
 
   async #throttle(bytes: number): Promise<void> {
-    await Promise.race([this.#round.throttle(bytes), this.#abortion.promise])
+    await Promise.race([this.#round.throttle(bytes), this.#abortSignal.promise])
     this.#assertRunning()
   }
 

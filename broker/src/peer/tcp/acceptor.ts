@@ -12,7 +12,7 @@ import { createServer, type Server, type Socket } from 'node:net'
 import { StartupError } from '../../runtime/startup-error.ts'
 import type { Rejection } from '../handshake.ts'
 import type { PeerCertificate } from '../peer-certificate.ts'
-import type { PeerAddress, PeerIdentity } from '../peer-port.ts'
+import type { PeerAddress, PeerIdentity } from '../peer-network.ts'
 import { IncomingConnection, STOPPING } from './incoming-connection.ts'
 import type { PeerContext } from './peer-context.ts'
 import type { PeerLimits } from './peer-limits.ts'
@@ -116,29 +116,29 @@ export class Acceptor {
       onHello: ({ identity, address }, channel) => {
         if (channel === 'control') this.#listener?.onPeerSeen(identity.brokerId, address)
       },
-      onFirstFrame: (newcomer) => this.#replaceOlder(newcomer),
+      onFirstFrame: (candidate) => this.#replaceOlder(candidate),
       onPause: (brokerId, forMs) => this.#listener?.onPause(brokerId, forMs),
       onClosed: (closed) => this.#connections.delete(closed),
     })
     this.#connections.add(connection)
   }
 
-  #replaceOlder(newcomer: IncomingConnection): void {
-    if (newcomer.channel === 'request') return
+  #replaceOlder(candidate: IncomingConnection): void {
+    if (candidate.channel === 'request') return
     for (const other of this.#connections) {
-      if (other === newcomer || other.channel !== newcomer.channel) continue
-      if (other.peer?.brokerId === newcomer.peer?.brokerId) other.close('a newer connection replaces it')
+      if (other === candidate || other.channel !== candidate.channel) continue
+      if (other.peer?.brokerId === candidate.peer?.brokerId) other.close('a newer connection replaces it')
     }
   }
 
   /** Rejects the peer if its id is in use by another live process that takes precedence. */
-  #secondProcess({ listener, limits }: PeerContext, newcomer: PeerIdentity): Rejection | null {
-    const { brokerId } = newcomer
-    const others = this.#processesOf(brokerId, limits).filter((each) => !isSameProcess(each, newcomer))
+  #secondProcess({ listener, limits }: PeerContext, candidate: PeerIdentity): Rejection | null {
+    const { brokerId } = candidate
+    const others = this.#processesOf(brokerId, limits).filter((each) => !isSameProcess(each, candidate))
     const [other] = others
     const isKnown = (each: PeerIdentity): boolean => listener.mayReplicate(each)
-    if (other === undefined || (isKnown(newcomer) && !others.some(isKnown))) return null
-    const reason = `two brokers have the id ${brokerId}: one with ${nameOf(other)} is connected, this one has ${nameOf(newcomer)}`
+    if (other === undefined || (isKnown(candidate) && !others.some(isKnown))) return null
+    const reason = `two brokers have the id ${brokerId}: one with ${nameOf(other)} is connected, this one has ${nameOf(candidate)}`
     return { reason, code: 'BROKER_NOT_AVAILABLE' }
   }
 

@@ -25,7 +25,7 @@ const JOINED_BYTES_MAX = 8 * 1024
  * Read buffer for data that is not read directly into its frame. All connections share it, as it is drained after each
  * read.
  */
-const shared: Buffer = Buffer.allocUnsafeSlow(32 * 1024)
+const sharedReadBuffer: Buffer = Buffer.allocUnsafeSlow(32 * 1024)
 
 export class FrameConnection {
   readonly #socket: Socket
@@ -38,8 +38,8 @@ export class FrameConnection {
   #closeReason: string | null = null
   #protocolVersion: number | null = null
   #receivedBytes = 0
-  /** The region of a frame's buffer that the socket reads into; null if it reads into `shared`. */
-  #framePlace: Buffer | null = null
+  /** The region of a frame's buffer that the socket reads into; null if it reads into `sharedReadBuffer`. */
+  #readTarget: Buffer | null = null
 
   /** @param socket open or connecting. */
   constructor(socket: Socket, limits: PeerLimits, stats: PeerStats, listener: FrameConnectionListener) {
@@ -50,7 +50,7 @@ export class FrameConnection {
     this.remote = `${socket.remoteAddress ?? '?'}:${socket.remotePort ?? '?'}`
     this.#reader = new FrameReader(limits.helloFrames, (header, payload) => this.#onFrame(header, payload))
     readSocket(socket, {
-      place: () => this.#place(),
+      nextReadBuffer: () => this.#nextReadBuffer(),
       onRead: (count) => this.#onRead(count),
       onData: (chunk) => this.#onData(chunk),
     })
@@ -132,16 +132,16 @@ export class FrameConnection {
     this.#socket.destroy()
   }
 
-  #place(): Buffer {
-    this.#framePlace = this.#reader.place()
-    return this.#framePlace ?? shared
+  #nextReadBuffer(): Buffer {
+    this.#readTarget = this.#reader.readTarget()
+    return this.#readTarget ?? sharedReadBuffer
   }
 
   #onRead(count: number): void {
-    if (this.#framePlace === null) this.#onData(shared.subarray(0, count))
+    if (this.#readTarget === null) this.#onData(sharedReadBuffer.subarray(0, count))
     else if (this.#closeReason === null) {
       this.#count(count)
-      this.#reader.placed(count)
+      this.#reader.commitRead(count)
     }
   }
 

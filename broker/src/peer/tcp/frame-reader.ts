@@ -21,7 +21,7 @@ const HEADER_LENGTH_BYTES = 4
 /** First byte of a TLS connection. No valid frame is long enough for its length prefix to begin with this byte. */
 export const TLS_HANDSHAKE = 0x16
 /** A smaller remainder is read together with the data that follows it. */
-const PLACE_BYTES_MIN = 16 * 1024
+const DIRECT_READ_BYTES_MIN = 16 * 1024
 
 export class FrameReader {
   #limits: FrameLimits
@@ -44,18 +44,18 @@ export class FrameReader {
   }
 
   /**
-   * Returns the buffer to read the next bytes into, after which the caller calls {@link placed}; null to use {@link
+   * Returns the buffer to read the next bytes into, after which the caller calls {@link commitRead}; null to use {@link
    * push}.
    */
-  place(): Buffer | null {
-    if (this.#frame === null || this.#frame.length - this.#frameFilled < PLACE_BYTES_MIN) return null
+  readTarget(): Buffer | null {
+    if (this.#frame === null || this.#frame.length - this.#frameFilled < DIRECT_READ_BYTES_MIN) return null
     return this.#frame.subarray(this.#frameFilled)
   }
 
-  /** Reports that `count` bytes were read into {@link place}. */
-  placed(count: number): void {
+  /** Reports that `count` bytes were read into {@link readTarget}. */
+  commitRead(count: number): void {
     this.#frameFilled += count
-    this.#handOnIfWhole()
+    this.#emitIfComplete()
   }
 
   /** Takes the next bytes; the chunk may be reused afterwards. @returns why the stream must end, or null. */
@@ -72,7 +72,7 @@ export class FrameReader {
         this.#frameFilled = 0
       }
       position = this.#fill(this.#frame, chunk, position)
-      if (!this.#handOnIfWhole()) return null
+      if (!this.#emitIfComplete()) return null
     }
     return null
   }
@@ -112,7 +112,7 @@ export class FrameReader {
   }
 
   /** @returns false if the sink asked to stop. */
-  #handOnIfWhole(): boolean {
+  #emitIfComplete(): boolean {
     const frame = this.#frame
     if (frame === null || this.#frameFilled < frame.length) return true
     this.#frame = null

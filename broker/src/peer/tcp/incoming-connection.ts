@@ -15,7 +15,7 @@ import {
   revocationRejection,
 } from '../handshake.ts'
 import type { PeerCertificate } from '../peer-certificate.ts'
-import type { PeerIdentity } from '../peer-port.ts'
+import type { PeerIdentity } from '../peer-network.ts'
 import { errorToSend } from '../request-errors.ts'
 import { FrameConnection } from './frame-connection.ts'
 import { PAUSE, PAUSE_BYTES } from './pause-announcement.ts'
@@ -116,7 +116,7 @@ export class IncomingConnection {
         break
       case 'request':
         // An invariant violation is not caught: it terminates the process.
-        void this.#answer(frame, peer)
+        void this.#serveRequest(frame, peer)
         break
       default:
         this.close(`unexpected frame of kind ${frame.kind}`)
@@ -161,8 +161,8 @@ export class IncomingConnection {
       return isSame ? null : unavailable(`broker ${peer.brokerId} changed its directory within a connection`)
     }
     if (hello.channel === null) return unavailable('the hello specifies no channel')
-    const unwelcome = this.#listener.admit(hello.channel, peer)
-    if (unwelcome !== null) return unwelcome
+    const rejection = this.#listener.admit(hello.channel, peer)
+    if (rejection !== null) return rejection
     this.#channel = hello.channel
     this.#cancelTimeout()
     this.#connection.trust(hello.versions)
@@ -189,7 +189,10 @@ export class IncomingConnection {
     }
   }
 
-  async #answer({ id, request, body }: Extract<PeerFrame, { kind: 'request' }>, peer: PeerIdentity): Promise<void> {
+  async #serveRequest(
+    { id, request, body }: Extract<PeerFrame, { kind: 'request' }>,
+    peer: PeerIdentity,
+  ): Promise<void> {
     const { limits } = this.#context
     if (this.#requestCount >= limits.requestsMax) {
       const error = new StratalogError('OVERLOADED', `${this.#requestCount} requests of this peer are in flight`)
@@ -197,12 +200,12 @@ export class IncomingConnection {
     }
     this.#requestCount++
     try {
-      const answer = await this.#context.listener.onRequest(request, body, peer)
+      const response = await this.#context.listener.onRequest(request, body, peer)
       // The peer may have lost its access while the request waited.
       const rejection = this.#currentRejection(peer)
       if (rejection !== null) return this.#refuse(rejection, peer)
-      if (answer.length > limits.bodyBytesMax) throw tooLarge(request, answer.length, limits.bodyBytesMax)
-      this.#connection.send([encodeFrame({ kind: 'answer', id, body: answer })])
+      if (response.length > limits.bodyBytesMax) throw tooLarge(request, response.length, limits.bodyBytesMax)
+      this.#connection.send([encodeFrame({ kind: 'answer', id, body: response })])
     } catch (error) {
       this.#connection.sendFrame({ kind: 'error', id, error: this.#errorFor(error, request, peer) })
     } finally {

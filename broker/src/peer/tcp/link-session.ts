@@ -6,9 +6,9 @@ import { StratalogError } from '@stratalog/proto'
 import type { Message } from 'raft-ts'
 import type { Rejection } from '../handshake.ts'
 import { isBulk } from '../message-codec.ts'
-import type { PeerAddress, PeerIdentity } from '../peer-port.ts'
+import type { PeerAddress, PeerIdentity } from '../peer-network.ts'
 import { PendingRequests } from '../pending-requests.ts'
-import { LostAnswer, unreachable } from '../request-errors.ts'
+import { ResponseLostError, unreachable } from '../request-errors.ts'
 import { type DialListener, OutgoingConnection } from './outgoing-connection.ts'
 import type { PeerContext } from './peer-context.ts'
 import { SendQueue } from './send-queue.ts'
@@ -52,7 +52,7 @@ export class LinkSession {
     this.#requests = new PendingRequests(context.clock)
     const events: DialListener = {
       onReady: () => this.#onReady(),
-      onAnswer: (frame) => this.#requests.settle(frame.id, frame.kind === 'error' ? frame.error : frame.body),
+      onResponse: (frame) => this.#requests.settle(frame.id, frame.kind === 'error' ? frame.error : frame.body),
       onClosed: (refusal) => this.#end(refusal),
     }
     const { limits, stats } = context
@@ -120,7 +120,7 @@ export class LinkSession {
     if (this.#control.silentTicks === 0) {
       this.#busyMs = expectedMs < BUSY_MS_MIN ? 0 : Math.min(expectedMs, BUSY_MS_MAX)
     }
-    this.#control.tick(Math.ceil((this.#control.silenceMaxMs + this.#busyMs) / pingIntervalMs))
+    this.#control.tick(Math.ceil((this.#control.pingTimeoutMs + this.#busyMs) / pingIntervalMs))
     const bulkMs = bulkTimeoutMs + Math.min(BULK_DELAY_MS_MAX, BULK_DELAY_FACTOR * expectedMs)
     this.#bulk.tick(Math.ceil(bulkMs / pingIntervalMs))
   }
@@ -157,7 +157,7 @@ export class LinkSession {
     this.#state = 'down'
     this.#control.close(refusal.reason)
     this.#bulk.close(refusal.reason)
-    this.#requests.failAll(() => new LostAnswer(this.#peerName, refusal, this.#address))
+    this.#requests.failAll(() => new ResponseLostError(this.#peerName, refusal, this.#address))
     this.#listener.onDown(refusal, [...this.#controlQueue.takeUnsent(), ...this.#bulkQueue.takeUnsent()])
   }
 

@@ -6,10 +6,10 @@ import { LineRate, type UnderWay } from '@stratalog/proto'
 import type { ChannelKind, EncodedFrame, Hello, PeerFrame } from '../frame-codec.ts'
 import { asLocalRejection, type Rejection, rejectionOf, rejectionOfDialled, revocationRejection } from '../handshake.ts'
 import type { PeerCertificate } from '../peer-certificate.ts'
-import type { PeerAddress, PeerIdentity } from '../peer-port.ts'
+import type { PeerAddress, PeerIdentity } from '../peer-network.ts'
+import { AdaptivePingTimeout } from './adaptive-ping-timeout.ts'
 import { FrameConnection } from './frame-connection.ts'
 import { helloFrame, type PeerContext, refusalIn } from './peer-context.ts'
-import { SilenceLimit } from './silence-limit.ts'
 
 export interface DialTarget {
   readonly address: PeerAddress
@@ -20,7 +20,7 @@ export interface DialTarget {
 
 export interface DialListener {
   onReady(peer: PeerIdentity): void
-  onAnswer(frame: Extract<PeerFrame, { kind: 'answer' | 'error' }>): void
+  onResponse(frame: Extract<PeerFrame, { kind: 'answer' | 'error' }>): void
   /** Called once when the connection closes, even if it was never ready. */
   onClosed(refusal: Rejection): void
 }
@@ -38,11 +38,11 @@ export class OutgoingConnection {
   #receivedBytes = 0
   #silentTicks = 0
   /** Whether the ping was skipped in the last interval. */
-  #hasRested = false
+  #skippedPing = false
   /** Estimates the link rate. A pong acknowledges everything sent before its ping. */
-  readonly #line = new LineRate()
+  readonly #linkRate = new LineRate()
   readonly #pings: UnderWay[] = []
-  readonly #silence: SilenceLimit
+  readonly #pingTimeout: AdaptivePingTimeout
   #bytesSincePing = 0
 
   constructor(context: PeerContext, target: DialTarget, listener: DialListener) {
@@ -50,7 +50,7 @@ export class OutgoingConnection {
     this.#target = target
     this.#listener = listener
     const { handshakeTimeoutMs, peerTimeoutMs } = context.limits
-    this.#silence = new SilenceLimit(peerTimeoutMs)
+    this.#pingTimeout = new AdaptivePingTimeout(peerTimeoutMs)
     const socket = context.sockets.connect(target.address, target.brokerId, (certificate) => {
       this.#certificate = certificate
       if (!this.#closeIfRevoked()) this.#connection.sendFrame(helloFrame(context, target.channel))
@@ -83,18 +83,18 @@ export class OutgoingConnection {
   }
 
   /** Time for which the peer may leave a ping unanswered, ms, unless bulk data delays its responses. */
-  get silenceMaxMs(): number {
-    return this.#silence.ms
+  get pingTimeoutMs(): number {
+    return this.#pingTimeout.ms
   }
 
   /** Expects the peer to pause for up to `forMs` from now. */
   expectPause(forMs: number): void {
-    this.#silence.pauses(forMs, this.#context.clock.monotonicMs())
+    this.#pingTimeout.recordPause(forMs, this.#context.clock.monotonicMs())
   }
 
   /** Expected time to transfer the data that is sent but not yet acknowledged, ms. */
   get expectedMs(): number {
-    return this.#line.expectedMs
+    return this.#linkRate.expectedMs
   }
 
   send(frames: readonly EncodedFrame[], onWritten?: () => void): void {
@@ -122,8 +122,8 @@ export class OutgoingConnection {
       this.close(`it was silent for ${this.#silentTicks * this.#context.limits.pingIntervalMs} ms`)
       return
     }
-    this.#hasRested = !this.#hasRested && !isAwaited && this.#bytesSincePing === 0
-    if (!this.#hasRested) this.#ping()
+    this.#skippedPing = !this.#skippedPing && !isAwaited && this.#bytesSincePing === 0
+    if (!this.#skippedPing) this.#ping()
   }
 
   close(reason: string): void {
@@ -131,7 +131,7 @@ export class OutgoingConnection {
   }
 
   #ping(): void {
-    this.#pings.push(this.#line.sent(this.#bytesSincePing, this.#context.clock.monotonicMs()))
+    this.#pings.push(this.#linkRate.sent(this.#bytesSincePing, this.#context.clock.monotonicMs()))
     this.#bytesSincePing = 0
     this.#connection.sendFrame({ kind: 'ping' })
   }
@@ -140,8 +140,8 @@ export class OutgoingConnection {
     const ping = this.#pings.shift()
     if (ping === undefined) return
     const nowMs = this.#context.clock.monotonicMs()
-    this.#line.delivered(ping, nowMs)
-    this.#silence.answered(nowMs - ping.sentMs, nowMs)
+    this.#linkRate.delivered(ping, nowMs)
+    this.#pingTimeout.recordResponse(nowMs - ping.sentMs, nowMs)
   }
 
   /** Nothing is sent to or accepted from a peer whose certificate is revoked, not even a refusal. */
@@ -158,7 +158,7 @@ export class OutgoingConnection {
     } else if (frame.kind === 'refusal') {
       this.#refuse(refusalIn(frame))
     } else if (this.#peer !== null && (frame.kind === 'answer' || frame.kind === 'error')) {
-      this.#listener.onAnswer(frame)
+      this.#listener.onResponse(frame)
     } else if (frame.kind === 'pong') {
       this.#onPong()
     } else {

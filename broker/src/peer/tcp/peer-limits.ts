@@ -26,7 +26,7 @@ export interface PeerLimits {
   readonly connectionsMax: number
   /** Time between pings; doubled on an idle connection. */
   readonly pingIntervalMs: number
-  /** Longest wait for a pong on the control connection before the peer is considered down; see SilenceLimit. */
+  /** Longest wait for a pong on the control connection before the peer is considered down; see AdaptivePingTimeout. */
   readonly peerTimeoutMs: number
   /** The same for a bulk connection, where a pong is delayed by data. */
   readonly bulkTimeoutMs: number

@@ -7,7 +7,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Message } from 'raft-ts'
 import { isFoundingRejection, type Rejection } from '../handshake.ts'
-import { addressesOf, isReachable, type PeerAddress, type PeerIdentity, type PeerRoute } from '../peer-port.ts'
+import { addressesOf, isReachable, type PeerAddress, type PeerIdentity, type PeerRoute } from '../peer-network.ts'
 import { LinkSession } from './link-session.ts'
 import type { PeerContext } from './peer-context.ts'
 
@@ -64,7 +64,7 @@ export class PeerLink {
   }
 
   /** Dials immediately, because the peer has connected. @param address the address in its hello. */
-  appeared(address: PeerAddress | null): void {
+  onPeerSeen(address: PeerAddress | null): void {
     if (address !== null && isReachable(address)) {
       this.#announced = address
       if (this.#session === null) this.#address = address

@@ -37,7 +37,7 @@ async function start(t: TestContext): Promise<Subject> {
 
 async function dialAs(subject: Subject, versions: ProtocolVersions): Promise<RawPeer> {
   const raw = await RawPeer.dial(subject.peers.address)
-  raw.say(rawHello(rawIdentity(2), 'control', versions))
+  raw.send(rawHello(rawIdentity(2), 'control', versions))
   return raw
 }
 
@@ -54,9 +54,9 @@ function unknownFrame(): Buffer {
 test('a broker of the first release gets the version that it expects and can communicate', async (t) => {
   const subject = await start(t)
   const raw = await dialAs(subject, FIRST_RELEASE)
-  const { hello } = await raw.heard('hello')
+  const { hello } = await raw.waitForFrame('hello')
   assert.equal(hello.versions.lowest, 1, 'it refuses any other number in this field')
-  raw.say({ kind: 'raft', messages: [heartbeat(GROUP, { from: 2, to: 1 })] })
+  raw.send({ kind: 'raft', messages: [heartbeat(GROUP, { from: 2, to: 1 })] })
   await waitFor(() => subject.listener.messages.length === 1, 'the heartbeat')
   raw.socket.write(unknownFrame())
   await raw.closed()
@@ -65,13 +65,13 @@ test('a broker of the first release gets the version that it expects and can com
 test('unknown frames from a newer broker do not close the connection', async (t) => {
   const subject = await start(t)
   const raw = await dialAs(subject, NEWER)
-  await raw.heard('hello')
+  await raw.waitForFrame('hello')
   raw.socket.write(unknownFrame())
-  raw.say({ kind: 'announcement', announcement: 'of a later release', body: Buffer.from('x') })
-  raw.say({ kind: 'request', id: 1, request: 'of a later release', body: Buffer.alloc(0) })
-  raw.say({ kind: 'request', id: 2, request: 'echo', body: Buffer.from('still here') })
-  assert.equal((await raw.heard('error')).error.code, 'INVALID_REQUEST')
-  assert.equal((await raw.heard('answer')).body.toString(), 'still here')
+  raw.send({ kind: 'announcement', announcement: 'of a later release', body: Buffer.from('x') })
+  raw.send({ kind: 'request', id: 1, request: 'of a later release', body: Buffer.alloc(0) })
+  raw.send({ kind: 'request', id: 2, request: 'echo', body: Buffer.from('still here') })
+  assert.equal((await raw.waitForFrame('error')).error.code, 'INVALID_REQUEST')
+  assert.equal((await raw.waitForFrame('answer')).body.toString(), 'still here')
   assert.equal(raw.isClosed, false)
   assert.equal(subject.peers.stats.framesIgnored, 1)
 })
@@ -82,7 +82,7 @@ test('the dialling broker negotiates the same version and also ignores unknown f
     [NEWER, PROTOCOL_VERSIONS.highest],
   ] as const) {
     const subject = await start(t)
-    const broker = await RawListener.start((peer) => peer.say(rawHello(rawIdentity(2), null, versions)))
+    const broker = await RawListener.start((peer) => peer.send(rawHello(rawIdentity(2), null, versions)))
     t.after(() => broker.close())
     subject.peers.setPeers(new Map([[2, broker.address]]))
     await waitFor(() => subject.peers.isUp(2), 'up')
@@ -104,9 +104,9 @@ test('without a common version both sides reject the connection and report which
       'upgrade broker 1 \\(release 0\\.1\\.0\\) first',
   )
   const raw = await dialAs(subject, TOO_NEW)
-  assert.match((await raw.heard('refusal')).reason, expected)
+  assert.match((await raw.waitForFrame('refusal')).reason, expected)
   await raw.closed()
-  const broker = await RawListener.start((peer) => peer.say(rawHello(rawIdentity(2), null, TOO_NEW)))
+  const broker = await RawListener.start((peer) => peer.send(rawHello(rawIdentity(2), null, TOO_NEW)))
   t.after(() => broker.close())
   await assert.rejects(subject.peers.requestAt(broker.address, 'echo', Buffer.alloc(0), 5_000), (error) => {
     assert.ok(isStratalogError(error, 'BROKER_NOT_AVAILABLE'))

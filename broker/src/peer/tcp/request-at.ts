@@ -1,7 +1,7 @@
 /** Sends one request to the broker at an address, on a dedicated connection that closes after the response. */
 import { StratalogError } from '@stratalog/proto'
 import { encodeFrame } from '../frame-codec.ts'
-import type { PeerAddress, PeerAnswer } from '../peer-port.ts'
+import type { PeerAddress, PeerResponse } from '../peer-network.ts'
 import { timedOut, unreachable } from '../request-errors.ts'
 import { OutgoingConnection } from './outgoing-connection.ts'
 import type { PeerContext } from './peer-context.ts'
@@ -14,7 +14,7 @@ export function requestAt(
   body: Buffer,
   timeoutMs: number,
   onBegun: (abort: () => void) => void,
-): Promise<PeerAnswer> {
+): Promise<PeerResponse> {
   const peerName = `the broker at ${address.host}:${address.port}`
   const { pingIntervalMs } = context.limits
   return new Promise((resolve, reject) => {
@@ -29,7 +29,7 @@ export function requestAt(
           // Keeps the connection open while waiting for a slow response.
           cancelPings = context.clock.every(pingIntervalMs, () => connection.tick(Number.POSITIVE_INFINITY))
         },
-        onAnswer: (frame) => {
+        onResponse: (frame) => {
           const peer = connection.peer
           if (frame.kind === 'error') error = frame.error
           else if (peer !== null) resolve({ body: frame.body, peer })

@@ -30,7 +30,7 @@ export class SendQueue {
   /** @returns false if the queue is full and the message was not added. */
   addMessage(message: Message<Buffer>): boolean {
     const sizeBytes = messageSizeBytes(message)
-    if (!this.#hasRoom(sizeBytes)) return false
+    if (!this.#hasCapacity(sizeBytes)) return false
     this.#messages.push(message)
     this.#bytes += sizeBytes
     return true
@@ -39,7 +39,7 @@ export class SendQueue {
   /** @returns false if the queue is full and the frame was not added. */
   addFrame(frame: PeerFrame): boolean {
     const encoded = encodeFrame(frame)
-    if (!this.#hasRoom(encoded.sizeBytes)) return false
+    if (!this.#hasCapacity(encoded.sizeBytes)) return false
     this.#frames.push(encoded)
     this.#bytes += encoded.sizeBytes
     return true
@@ -71,7 +71,7 @@ export class SendQueue {
     return unsent
   }
 
-  #hasRoom(sizeBytes: number): boolean {
+  #hasCapacity(sizeBytes: number): boolean {
     const waitingBytes = this.#bytes + this.#connection.queuedBytes
     return waitingBytes === 0 || waitingBytes + sizeBytes <= this.#limits.queuedBytesMax
   }

@@ -1,7 +1,7 @@
 /** Makes the sockets of the peer network ready for frames: plain TCP here, TLS in tls-sockets.ts. */
 import { connect, type Socket } from 'node:net'
 import type { PeerCertificate } from '../peer-certificate.ts'
-import type { PeerAddress } from '../peer-port.ts'
+import type { PeerAddress } from '../peer-network.ts'
 
 export interface AcceptedSockets {
   /** Frames may be read and written from now on. @param certificate null without TLS. */

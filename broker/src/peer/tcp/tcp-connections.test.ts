@@ -16,7 +16,7 @@ import { RawListener, RawPeer, rawHello, rawIdentity } from '../../testing/netwo
 import { RecordingPeerListener } from '../../testing/network/recording-peer-listener.ts'
 import { appendMessage, groupOf, heartbeat } from '../../testing/raft-messages.ts'
 import { encodeFrame } from '../frame-codec.ts'
-import type { ForeignPeer } from '../peer-port.ts'
+import type { ForeignPeer } from '../peer-network.ts'
 import { encodePause, PAUSE } from './pause-announcement.ts'
 import type { PeerLimits } from './peer-limits.ts'
 import { TcpPeers } from './tcp-peers.ts'
@@ -54,15 +54,15 @@ async function start(
 
 async function shaken(subject: Subject, brokerId: number, channel: 'control' | 'bulk' = 'control'): Promise<RawPeer> {
   const raw = await RawPeer.dial(subject.peers.address)
-  raw.say(rawHello(rawIdentity(brokerId), channel))
-  await raw.heard('hello')
+  raw.send(rawHello(rawIdentity(brokerId), channel))
+  await raw.waitForFrame('hello')
   return raw
 }
 
 /** A broker 2 that completes the handshake; the test controls what it does next. */
 async function rawBroker(t: TestContext, onPing: (peer: RawPeer) => void): Promise<RawListener> {
   const listener = await RawListener.start((peer) => {
-    peer.say(rawHello(rawIdentity(2), null))
+    peer.send(rawHello(rawIdentity(2), null))
     let answered = 0
     peer.socket.on('data', () => {
       const pings = peer.frames.filter(({ kind }) => kind === 'ping').length
@@ -77,12 +77,12 @@ test('an open connection carries nothing more once this broker learns that it be
   let foundingId: string | null = null
   const subject = await start(t, 2, {}, () => rawIdentity(2, { foundingId }))
   const raw = await RawPeer.dial(subject.peers.address)
-  raw.say(rawHello(rawIdentity(1, { foundingId: 'first' }), 'control'))
-  await raw.heard('hello')
+  raw.send(rawHello(rawIdentity(1, { foundingId: 'first' }), 'control'))
+  await raw.waitForFrame('hello')
   foundingId = 'second'
-  raw.say({ kind: 'raft', messages: [heartbeat(GROUP, ROUTE)] })
-  raw.say({ kind: 'announcement', announcement: 'leaders', body: Buffer.alloc(0) })
-  assert.match((await raw.heard('refusal')).reason, /founded twice/)
+  raw.send({ kind: 'raft', messages: [heartbeat(GROUP, ROUTE)] })
+  raw.send({ kind: 'announcement', announcement: 'leaders', body: Buffer.alloc(0) })
+  assert.match((await raw.waitForFrame('refusal')).reason, /founded twice/)
   await raw.closed()
   assert.deepEqual([subject.listener.messages, subject.listener.announcements], [[], []])
 })
@@ -138,8 +138,8 @@ test('invalid connections are rejected and logged, and brokers can still connect
 test('a refused broker gets the reason', async (t) => {
   const subject = await start(t, 1)
   const raw = await RawPeer.dial(subject.peers.address)
-  raw.say(rawHello(rawIdentity(2, { clusterId: 'z' }), 'control'))
-  const refusal = await raw.heard('refusal')
+  raw.send(rawHello(rawIdentity(2, { clusterId: 'z' }), 'control'))
+  const refusal = await raw.waitForFrame('refusal')
   assert.match(refusal.reason, /broker 2 belongs to cluster z, broker 1 to c/)
   assert.equal(refusal.code, 'INCONSISTENT_CLUSTER_ID')
 })
@@ -151,12 +151,12 @@ test('a broker of another cluster is reported, whatever its id and whenever the 
   Object.assign(subject.listener, { onForeignPeer: ({ brokerId }: ForeignPeer) => reported.push(brokerId) })
   const early = await shaken(subject, 2)
   clusterId = 'z'
-  early.say({ kind: 'ping' })
-  assert.equal((await early.heard('refusal')).code, 'INCONSISTENT_CLUSTER_ID')
+  early.send({ kind: 'ping' })
+  assert.equal((await early.waitForFrame('refusal')).code, 'INCONSISTENT_CLUSTER_ID')
   for (const brokerId of [3, 1]) {
     const raw = await RawPeer.dial(subject.peers.address)
-    raw.say(rawHello(rawIdentity(brokerId), 'request'))
-    assert.equal((await raw.heard('refusal')).code, 'INCONSISTENT_CLUSTER_ID')
+    raw.send(rawHello(rawIdentity(brokerId), 'request'))
+    assert.equal((await raw.waitForFrame('refusal')).code, 'INCONSISTENT_CLUSTER_ID')
   }
   assert.deepEqual(reported, [2, 3, 1])
 })
@@ -170,13 +170,13 @@ test('a peer that is refused after its handshake gets no further response on an 
     return slow
   }
   const [waiting, idle] = [await shaken(subject, 2), await shaken(subject, 3)]
-  waiting.say({ kind: 'request', id: 1, request: 'before', body: Buffer.alloc(0) })
+  waiting.send({ kind: 'request', id: 1, request: 'before', body: Buffer.alloc(0) })
   await waitFor(() => kinds.length === 1, 'the first request')
   subject.listener.refuse = () => 'it was removed'
   resolve(Buffer.from('records'))
-  idle.say({ kind: 'request', id: 1, request: 'after', body: Buffer.alloc(0) })
+  idle.send({ kind: 'request', id: 1, request: 'after', body: Buffer.alloc(0) })
   for (const raw of [waiting, idle]) {
-    assert.equal((await raw.heard('refusal')).reason, 'it was removed')
+    assert.equal((await raw.waitForFrame('refusal')).reason, 'it was removed')
     await raw.closed()
     assert.ok(raw.frames.every(({ kind }) => kind !== 'answer'))
   }
@@ -196,8 +196,8 @@ test('random bytes after a good handshake close the connection and nothing else'
     await raw.closed()
   }
   const raw = await shaken(subject, 2)
-  raw.say({ kind: 'request', id: 7, request: 'echo', body: Buffer.from('still here') })
-  assert.equal((await raw.heard('answer')).body.toString(), 'still here')
+  raw.send({ kind: 'request', id: 7, request: 'echo', body: Buffer.from('still here') })
+  assert.equal((await raw.waitForFrame('answer')).body.toString(), 'still here')
 })
 
 test('messages from or to a node of the wrong broker are rejected', async (t) => {
@@ -207,7 +207,7 @@ test('messages from or to a node of the wrong broker are rejected', async (t) =>
     { from: 2, to: 3 },
   ]) {
     const raw = await shaken(subject, 2)
-    raw.say({ kind: 'raft', messages: [heartbeat(GROUP, route)] })
+    raw.send({ kind: 'raft', messages: [heartbeat(GROUP, route)] })
     await raw.closed()
   }
   assert.deepEqual(subject.listener.messages, [])
@@ -217,12 +217,12 @@ test('a second broker under an id that is connected is refused; a newer connecti
   const subject = await start(t, 1)
   const first = await shaken(subject, 2)
   const twin = await RawPeer.dial(subject.peers.address)
-  twin.say(rawHello(rawIdentity(2, { directoryId: 'another' }), 'control'))
-  assert.match((await twin.heard('refusal')).reason, /two brokers have the id 2/)
+  twin.send(rawHello(rawIdentity(2, { directoryId: 'another' }), 'control'))
+  assert.match((await twin.waitForFrame('refusal')).reason, /two brokers have the id 2/)
   await twin.closed()
   assert.equal(first.isClosed, false)
   const second = await shaken(subject, 2)
-  second.say({ kind: 'ping' })
+  second.send({ kind: 'ping' })
   await first.closed()
   assert.equal(second.isClosed, false)
 })
@@ -272,19 +272,19 @@ test('of two processes with one id, the one registered in the metadata is used',
   const subject = await start(t, 1)
   subject.listener.knows = ({ directoryId }) => directoryId === 'directory-2'
   const stranger = await RawPeer.dial(subject.peers.address)
-  stranger.say(rawHello(rawIdentity(2, { directoryId: 'another' }), 'control'))
-  await stranger.heard('hello')
+  stranger.send(rawHello(rawIdentity(2, { directoryId: 'another' }), 'control'))
+  await stranger.waitForFrame('hello')
   const known = await shaken(subject, 2)
-  known.say({ kind: 'ping' })
+  known.send({ kind: 'ping' })
   await stranger.closed()
   const duplicate = await RawPeer.dial(subject.peers.address)
-  duplicate.say(rawHello(rawIdentity(2, { runs: ['first', 'second'] }), 'control'))
+  duplicate.send(rawHello(rawIdentity(2, { runs: ['first', 'second'] }), 'control'))
   assert.match(
-    (await duplicate.heard('refusal')).reason,
+    (await duplicate.waitForFrame('refusal')).reason,
     /two brokers have the id 2: .* run first is connected.* run second/,
   )
   assert.equal(known.isClosed, false)
-  const elsewhere = await RawListener.start((peer) => peer.say(rawHello(rawIdentity(3, { directoryId: 'old' }), null)))
+  const elsewhere = await RawListener.start((peer) => peer.send(rawHello(rawIdentity(3, { directoryId: 'old' }), null)))
   t.after(() => elsewhere.close())
   subject.peers.setPeers(new Map([[3, elsewhere.address]]))
   await waitFor(() => subject.reasons.some((reason) => /is not the one that is registered/.test(reason)), 'a refusal')
@@ -299,7 +299,7 @@ test('connections beyond the limit are closed until another one ends', async (t)
   first.socket.destroy()
   await waitFor(async () => {
     const again = await RawPeer.dial(subject.peers.address)
-    again.say(rawHello(rawIdentity(4), 'control'))
+    again.send(rawHello(rawIdentity(4), 'control'))
     await waitFor(() => again.isClosed || again.frames.length > 0, 'an answer')
     return !again.isClosed
   }, 'room')
@@ -311,14 +311,14 @@ test('connections accepted before begin() wait for it', async (t) => {
   const peers = await TcpPeers.start(options)
   t.after(() => peers.close())
   const raw = await RawPeer.dial(peers.address)
-  raw.say(rawHello(rawIdentity(2), 'control'))
+  raw.send(rawHello(rawIdentity(2), 'control'))
   peers.begin(new RecordingPeerListener())
-  assert.equal((await raw.heard('hello')).hello.identity.brokerId, 1)
+  assert.equal((await raw.waitForFrame('hello')).hello.identity.brokerId, 1)
 })
 
 test('a peer whose sockets break is down without waiting for the peer timeout', async (t) => {
   const subject = await start(t, 1, { pingIntervalMs: 20, peerTimeoutMs: NEVER_MS })
-  const broker = await rawBroker(t, (peer) => peer.say({ kind: 'pong' }))
+  const broker = await rawBroker(t, (peer) => peer.send({ kind: 'pong' }))
   subject.peers.setPeers(new Map([[2, broker.address]]))
   await waitFor(() => subject.peers.isUp(2), 'up')
   for (const { socket } of broker.peers) socket.destroy()
@@ -329,7 +329,7 @@ test('a peer is down when its sockets break or it falls silent, and up again aft
   const subject = await start(t, 1, { pingIntervalMs: 20, peerTimeoutMs: 100 })
   let isSilent = false
   const broker = await rawBroker(t, (peer) => {
-    if (!isSilent) peer.say({ kind: 'pong' })
+    if (!isSilent) peer.send({ kind: 'pong' })
   })
   subject.peers.setPeers(new Map([[2, broker.address]]))
   await waitFor(() => subject.peers.isUp(2), 'up')
@@ -349,16 +349,16 @@ test('an announced pause extends the timeout of a peer', async (t) => {
   const subject = await start(t, 1, { pingIntervalMs: 20, peerTimeoutMs: 100 })
   let isSilent = false
   const broker = await rawBroker(t, (peer) => {
-    if (!isSilent) peer.say({ kind: 'pong' })
+    if (!isSilent) peer.send({ kind: 'pong' })
   })
   subject.peers.setPeers(new Map([[2, broker.address]]))
   await waitFor(() => subject.peers.isUp(2), 'up')
   const own = await RawPeer.dial(subject.peers.address)
-  own.say(rawHello(rawIdentity(2), 'control'))
-  await own.heard('hello')
-  own.say({ kind: 'announcement', announcement: PAUSE, body: encodePause(pauseMs) })
-  own.say({ kind: 'ping' })
-  await own.heard('pong')
+  own.send(rawHello(rawIdentity(2), 'control'))
+  await own.waitForFrame('hello')
+  own.send({ kind: 'announcement', announcement: PAUSE, body: encodePause(pauseMs) })
+  own.send({ kind: 'ping' })
+  await own.waitForFrame('pong')
   isSilent = true
   const silentSinceMs = performance.now()
   await waitFor(() => !subject.peers.isUp(2), 'down')
@@ -367,7 +367,7 @@ test('an announced pause extends the timeout of a peer', async (t) => {
 
 test('if a peer reads nothing, appends beyond the limit are reported as dropped and heartbeats are still sent', async (t) => {
   const subject = await start(t, 1, { queuedBytesMax: 4 * MIB })
-  const broker = await rawBroker(t, (peer) => peer.say({ kind: 'pong' }))
+  const broker = await rawBroker(t, (peer) => peer.send({ kind: 'pong' }))
   subject.peers.setPeers(new Map([[2, broker.address]]))
   await waitFor(() => subject.peers.isUp(2), 'up')
   const isBulk = (peer: RawPeer) =>
@@ -396,7 +396,7 @@ test('if a peer reads nothing, appends beyond the limit are reported as dropped 
 
 test('an announcement that does not fit the queue closes the connection instead of being lost', async (t) => {
   const subject = await start(t, 1, { queuedBytesMax: MIB, peerTimeoutMs: 60_000 })
-  const broker = await rawBroker(t, (peer) => peer.say({ kind: 'pong' }))
+  const broker = await rawBroker(t, (peer) => peer.send({ kind: 'pong' }))
   subject.peers.setPeers(new Map([[2, broker.address]]))
   await waitFor(() => subject.peers.isUp(2), 'up')
   for (const { socket } of broker.peers) socket.pause()

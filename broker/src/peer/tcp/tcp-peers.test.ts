@@ -4,7 +4,7 @@ import { createLogger } from '../../runtime/logger.ts'
 import { createClusterAuthority, issueBrokerCertificate } from '../../security/certificates/identities.ts'
 import { waitFor } from '../../testing/clients/wire-client.ts'
 import { peersConformance } from '../../testing/network/peers-conformance.ts'
-import type { PeerIdentity } from '../peer-port.ts'
+import type { PeerIdentity } from '../peer-network.ts'
 import type { SocketFactory } from './socket-factory.ts'
 import { TcpPeers } from './tcp-peers.ts'
 import { TlsSockets } from './tls-sockets.ts'
@@ -32,8 +32,8 @@ function suite(name: string, sockets?: (identity: () => PeerIdentity) => SocketF
       return TcpPeers.start({ ...address, identity, logger, random: random.fraction, ...given })
     },
     until: (what, holds) => waitFor(holds, what),
-    passing: (promise) => promise,
-    nowhere: { host: '127.0.0.1', port: 1 },
+    runUntilSettled: (promise) => promise,
+    unusedAddress: { host: '127.0.0.1', port: 1 },
     cleanUp: async () => undefined,
   }))
 }

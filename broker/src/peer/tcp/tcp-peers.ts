@@ -16,7 +16,7 @@ import type { Message } from 'raft-ts'
 import { brokerOfNode } from '../../replication/raft-ids.ts'
 import { type Clock, SYSTEM_CLOCK } from '../../runtime/clock.ts'
 import type { Logger } from '../../runtime/logger.ts'
-import type { PeerAddress, PeerAnswer, PeerIdentity, PeerListener, PeerNetwork, PeerRoute } from '../peer-port.ts'
+import type { PeerAddress, PeerIdentity, PeerListener, PeerNetwork, PeerResponse, PeerRoute } from '../peer-network.ts'
 import { PeerStats } from '../peer-stats.ts'
 import { Acceptor } from './acceptor.ts'
 import { STOPPING } from './incoming-connection.ts'
@@ -82,7 +82,7 @@ export class TcpPeers implements PeerNetwork {
     this.#context = context
     this.#acceptor.begin(context, {
       dialledAs: (brokerId) => this.#links.get(brokerId)?.session?.peer ?? null,
-      onPeerSeen: (brokerId, address) => this.#links.get(brokerId)?.appeared(address),
+      onPeerSeen: (brokerId, address) => this.#links.get(brokerId)?.onPeerSeen(address),
       onPause: (brokerId, forMs) => this.#links.get(brokerId)?.session?.expectPause(forMs),
     })
     this.#cancelTicks = context.clock.every(context.limits.pingIntervalMs, () => this.#tick())
@@ -122,23 +122,23 @@ export class TcpPeers implements PeerNetwork {
     }
     const problem = this.#bodyProblem(kind, body)
     if (problem !== null) return Promise.reject(problem)
-    const answer = session.request(kind, body, timeoutMs)
+    const response = session.request(kind, body, timeoutMs)
     this.#flushLater()
-    return answer
+    return response
   }
 
-  requestAt(address: PeerAddress, kind: string, body: Buffer, timeoutMs: number): Promise<PeerAnswer> {
+  requestAt(address: PeerAddress, kind: string, body: Buffer, timeoutMs: number): Promise<PeerResponse> {
     const context = this.#context
     invariant(context !== null, 'the peer network has begun')
     if (this.#isClosed) return Promise.reject(new StratalogError('SHUTTING_DOWN'))
     const problem = this.#bodyProblem(kind, body)
     if (problem !== null) return Promise.reject(problem)
     let forget = (): void => undefined
-    const answer = requestAt(context, address, kind, body, timeoutMs, (abort) => {
+    const response = requestAt(context, address, kind, body, timeoutMs, (abort) => {
       this.#aborts.add(abort)
       forget = () => this.#aborts.delete(abort)
     })
-    return answer.finally(() => forget())
+    return response.finally(() => forget())
   }
 
   broadcast(kind: string, body: Buffer, to?: number): void {

@@ -15,7 +15,7 @@ import { waitFor } from '../../testing/clients/wire-client.ts'
 import { RawPeer, rawHello, rawIdentity } from '../../testing/network/raw-peer.ts'
 import { RecordingPeerListener } from '../../testing/network/recording-peer-listener.ts'
 import { appendMessage, groupOf, heartbeat } from '../../testing/raft-messages.ts'
-import type { PeerIdentity } from '../peer-port.ts'
+import type { PeerIdentity } from '../peer-network.ts'
 import type { PeerLimits } from './peer-limits.ts'
 import { PLAIN_SOCKETS } from './socket-factory.ts'
 import { TcpPeers } from './tcp-peers.ts'
@@ -146,12 +146,12 @@ test('a peer that cannot prove the identity in its hello is rejected, and both s
     const { port } = subject.peers.address
     const own = keyed === null ? {} : { cert: keyed.certificate, key: keyed.key }
     const raw = new RawPeer(connect({ host: '127.0.0.1', port, rejectUnauthorized: false, ...own }))
-    raw.say(rawHello(rawIdentity(2), 'control'))
-    assert.match((await raw.heard('refusal')).reason, reason)
+    raw.send(rawHello(rawIdentity(2), 'control'))
+    assert.match((await raw.waitForFrame('refusal')).reason, reason)
     await raw.closed()
     await logged(subject, reason)
   }
-  assert.deepEqual(subject.listener.askedBy, [])
+  assert.deepEqual(subject.listener.checkedPeers, [])
   assert.deepEqual(subject.listener.events, [])
 })
 

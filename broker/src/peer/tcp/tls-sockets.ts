@@ -20,8 +20,8 @@ import { peerName } from '../../config/peer-name.ts'
 import type { RevokedCertificates } from '../../config/revoked-certificates.ts'
 import { TrustedSockets } from '../../runtime/trusted-sockets.ts'
 import { encodeFrame } from '../frame-codec.ts'
-import { isOfSomeBroker, type PeerCertificate, peerCertificate } from '../peer-certificate.ts'
-import type { PeerAddress } from '../peer-port.ts'
+import { identifiesAnyBroker, type PeerCertificate, peerCertificate } from '../peer-certificate.ts'
+import type { PeerAddress } from '../peer-network.ts'
 import { TLS_HANDSHAKE } from './frame-reader.ts'
 import { type AcceptedSockets, PLAIN_SOCKETS, type SocketFactory } from './socket-factory.ts'
 
@@ -110,7 +110,7 @@ export class TlsSockets implements SocketFactory {
     }
     // The broker id comes from the hello, and is then compared with the certificate.
     const checkServerIdentity: ConnectionOptions['checkServerIdentity'] = (_host, { raw }) =>
-      isOfSomeBroker(new X509Certificate(raw), clusterId)
+      identifiesAnyBroker(new X509Certificate(raw), clusterId)
         ? undefined
         : new Error(`its certificate is not that of a broker${clusterId === null ? '' : ` of cluster ${clusterId}`}`)
     return { host, port, checkServerIdentity }
@@ -144,14 +144,14 @@ export class TlsSockets implements SocketFactory {
  * Peeks at the first byte. Calls `listener` synchronously after pushing it back, so the socket can be passed on unread.
  */
 function onFirstByte(socket: Socket, listener: (first: number | undefined) => void): void {
-  const look = (): void => {
+  const peek = (): void => {
     const head = socket.read() as Buffer | null
     if (head === null) return
-    socket.off('readable', look)
+    socket.off('readable', peek)
     socket.unshift(head)
     listener(head[0])
   }
-  socket.on('readable', look)
+  socket.on('readable', peek)
 }
 
 function refuse(socket: Socket, reason: string, listener: AcceptedSockets): void {

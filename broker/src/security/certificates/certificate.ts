@@ -86,7 +86,7 @@ interface Issuer {
 }
 
 /** Creates a CA that can sign broker and client certificates, but no intermediate CAs. Errors: INVALID_CONFIG. */
-export function createAuthority(subject: SubjectName, validity: Validity): KeyedCertificate {
+export function createCa(subject: SubjectName, validity: Validity): KeyedCertificate {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const name = encodeName(subject)
   const keyId = keyIdOf(publicKey)

@@ -1,9 +1,9 @@
 /** Issues a cluster's certificates: for its CA, its brokers and mTLS clients. */
 import { peerName } from '../../config/peer-name.ts'
-import { createAuthority, issueCertificate, type KeyedCertificate } from './certificate.ts'
+import { createCa, issueCertificate, type KeyedCertificate } from './certificate.ts'
 
 const DAY_MS = 86_400_000
-const AUTHORITY_DAYS = 3_650
+const CA_DAYS = 3_650
 /** Default for `days`. Brokers reload certificates at runtime, so yearly rotation is cheap. */
 export const CERTIFICATE_DAYS = 365
 
@@ -26,7 +26,7 @@ export interface ClientIdentity {
 /** Errors, for all functions in this file: INVALID_CONFIG for an invalid name, host or CA key. */
 export function createClusterAuthority(clusterId: string): KeyedCertificate {
   const subject = { organization: clusterId, commonName: 'Stratalog authority' }
-  return createAuthority(subject, { notAfter: inDays(AUTHORITY_DAYS) })
+  return createCa(subject, { notAfter: inDays(CA_DAYS) })
 }
 
 /** Issues a certificate for both server and client use, because brokers also connect to their peers. */

@@ -15,10 +15,10 @@ import type { ProtocolServer } from '../broker-server.ts'
 import type { ClientPort, ConnectionServer } from '../port/client-port.ts'
 
 /** A stream that waits for its data connection. */
-interface Expected {
+interface PendingStream {
   readonly mustBeEncrypted: boolean
   readonly onSocket: (socket: Socket) => void
-  readonly forget: () => void
+  readonly revoke: () => void
 }
 
 /** Time for the client to connect and present its ticket. */
@@ -32,7 +32,7 @@ export class DataConnections implements ProtocolServer, ConnectionServer {
   readonly pool: BufferPool
   readonly clock: Pick<Clock, 'schedule' | 'monotonicMs'>
   /** By ticket, in hex. */
-  readonly #expected = new Map<string, Expected>()
+  readonly #expected = new Map<string, PendingStream>()
 
   constructor(port: ClientPort, clock: Pick<Clock, 'schedule' | 'monotonicMs'>) {
     this.clock = clock
@@ -49,33 +49,33 @@ export class DataConnections implements ProtocolServer, ConnectionServer {
     const ticket = randomBytes(DATA_TICKET_BYTES)
     const name = ticket.toString('hex')
     const cancel = this.clock.schedule(TICKET_MS, () => void this.#expected.delete(name))
-    const forget = (): void => {
+    const revoke = (): void => {
       cancel()
       this.#expected.delete(name)
     }
-    this.#expected.set(name, { mustBeEncrypted: isEncrypted, onSocket, forget })
+    this.#expected.set(name, { mustBeEncrypted: isEncrypted, onSocket, revoke })
     return ticket
   }
 
   accept(socket: Socket, connection: ClientConnection): void {
     const cancel = this.clock.schedule(TICKET_MS, () => socket.destroy())
     socket.once('close', cancel)
-    const look = (): void => {
+    const readTicket = (): void => {
       const start = socket.read(START_BYTES) as Buffer | null
       if (start === null) return
-      socket.off('readable', look)
+      socket.off('readable', readTicket)
       cancel()
       const expected = this.#expected.get(start.toString('hex', DATA_CONNECTION_START.length))
       if (expected === undefined || (expected.mustBeEncrypted && !connection.isEncrypted)) {
         socket.destroy()
         return
       }
-      expected.forget()
+      expected.revoke()
       connection.newcomer?.loggedIn()
       expected.onSocket(socket)
     }
-    socket.on('readable', look)
-    look()
+    socket.on('readable', readTicket)
+    readTicket()
   }
 
   admit(): void {}
@@ -90,6 +90,6 @@ export class DataConnections implements ProtocolServer, ConnectionServer {
   cutOff(): void {}
 
   close(): void {
-    for (const { forget } of this.#expected.values()) forget()
+    for (const { revoke } of this.#expected.values()) revoke()
   }
 }

@@ -26,7 +26,7 @@ type FetchResponse = stratalog.v1.FetchResponse.$Properties
 
 type Connections = Pick<DataConnections, 'expect' | 'pool' | 'clock'>
 
-interface Answer {
+interface HeldResponse {
   readonly message: FetchResponse
   readonly bytes: number
 }
@@ -43,7 +43,7 @@ const BULK_READ_BYTES = 6 * 1024 * 1024
  * A link is fast if it accepts a large response within this time. On slower links, larger responses would look like a
  * stall.
  */
-const FAST_LINE_MS = 250
+const FAST_LINK_MS = 250
 
 /** Notices count as 0 bytes, because the handler that accounts for data does not know about them. */
 const NOTICE_BYTES = 0
@@ -57,14 +57,14 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
   #socket: Socket | null = null
   #unflushedBytes = 0
   /** Responses that wait for the connection, or null. Their bytes count as unflushed. */
-  #held: Answer[] | null = null
+  #held: HeldResponse[] | null = null
   #carriedBytes = 0
   #recordBytesMax = 0
-  #isLineFast = false
+  #isLinkFast = false
   #isWanted = false
   #hasOffered = false
   #isEnding = false
-  #isOver = false
+  #isClosed = false
 
   constructor(call: EncodedStreamCall<FetchRequest, FetchResponse>, connections: Connections, messageBytesMax: number) {
     this.context = call.context
@@ -72,7 +72,7 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
     this.#connections = connections
     this.#messageBytesMax = messageBytesMax
     call.onClose(() => {
-      this.#isOver = true
+      this.#isClosed = true
       this.#unflushedBytes = 0
       this.#held = null
       this.#socket?.destroy()
@@ -89,7 +89,7 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
   }
 
   get bulkReadBytes(): number {
-    return this.#isLineFast ? Math.min(this.#recordBytesMax, BULK_READ_BYTES) : 0
+    return this.#isLinkFast ? Math.min(this.#recordBytesMax, BULK_READ_BYTES) : 0
   }
 
   onMessage(listener: (message: FetchRequest) => void): void {
@@ -112,12 +112,12 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
       this.#writeBeforeMove(message, bytes)
       return
     }
-    if (this.#isOver) return
+    if (this.#isClosed) return
     this.#unflushedBytes += bytes
     const { clock } = this.#connections
     const startMs = clock.monotonicMs()
     writeFrame(socket, dataFrame(message), (error) => {
-      if (bytes >= BACKLOG_BYTES) this.#isLineFast = clock.monotonicMs() - startMs < FAST_LINE_MS
+      if (bytes >= BACKLOG_BYTES) this.#isLinkFast = clock.monotonicMs() - startMs < FAST_LINK_MS
       // After an error the socket may still reference the buffers, so they are not returned to the pool.
       if (!error) for (const memory of memories) memory.release()
       this.#flushed(bytes)
@@ -199,7 +199,7 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
   }
 
   #moveTo(socket: Socket): void {
-    if (this.#isOver || this.#isEnding) {
+    if (this.#isClosed || this.#isEnding) {
       socket.destroy()
       return
     }
@@ -210,14 +210,14 @@ export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {
     const stopTracking = this.context.connection.fetchAccount.trackProgress(() => sentBytesOf(socket))
     socket.once('close', () => {
       stopTracking()
-      if (!this.#isOver && !this.#isEnding)
+      if (!this.#isClosed && !this.#isEnding)
         this.fail(new StratalogError('NETWORK_EXCEPTION', 'the data connection of this stream was lost'))
     })
     this.#sendHeld()
   }
 
   #flushed(bytes: number): void {
-    if (this.#isOver) return
+    if (this.#isClosed) return
     this.#unflushedBytes -= bytes
     for (const listener of this.#flushListeners) listener(bytes)
   }

@@ -24,5 +24,9 @@ export function messageReader(bytesMax: number, sink: MessageSink): SocketReader
     sink.onRefused(new StratalogError('INVALID_REQUEST', text))
     return null
   })
-  return { place: () => parts.place(), onRead: (count) => parts.placed(count), onData: (chunk) => parts.push(chunk) }
+  return {
+    nextReadBuffer: () => parts.place(),
+    onRead: (count) => parts.placed(count),
+    onData: (chunk) => parts.push(chunk),
+  }
 }

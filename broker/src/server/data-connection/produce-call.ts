@@ -30,14 +30,14 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
   readonly #messageBytesMax: number
   readonly #waiting: Buffer[] = []
   /** The message from the data connection that is being delivered. */
-  #passing: Buffer | null = null
+  #delivering: Buffer | null = null
   #socket: Socket | null = null
   #onHalfClose: () => void = () => {}
-  #hasAsked = false
+  #hasOffered = false
   #hasMoved = false
   #isPaused = false
   /** Set when no more input is accepted from the data connection. */
-  #isOver = false
+  #isInputClosed = false
 
   constructor(
     call: EncodedStreamCall<ProduceRequest, ProduceResponse>,
@@ -58,8 +58,8 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
 
   onMessage(listener: (message: ProduceRequest) => void): void {
     this.#call.onMessage((request) => {
-      if (this.#passing !== null) adoptBatches(this.#passing, request)
-      if (request.wantsDataConnection && !this.#hasAsked) this.#offer()
+      if (this.#delivering !== null) adoptBatches(this.#delivering, request)
+      if (request.wantsDataConnection && !this.#hasOffered) this.#offer()
       if (!request.dataMoves || request.batches.length > 0) listener(request)
       if (request.dataMoves) this.#move()
     })
@@ -78,7 +78,7 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
     this.#isPaused = false
     this.#call.resume()
     // Deferred, because the caller may be in the middle of acknowledging a batch.
-    if (this.#hasMoved) process.nextTick(() => this.#passOn())
+    if (this.#hasMoved) process.nextTick(() => this.#deliverWaiting())
   }
 
   write(message: ProduceResponse, bytes: number): void {
@@ -102,23 +102,23 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
   }
 
   #offer(): void {
-    this.#hasAsked = true
-    const dataTicket = this.#connections.expect(this.context.connection, (socket) => this.#take(socket))
+    this.#hasOffered = true
+    const dataTicket = this.#connections.expect(this.context.connection, (socket) => this.#attachSocket(socket))
     this.#call.write({ dataTicket }, NOTICE_BYTES)
   }
 
-  #take(socket: Socket): void {
-    if (this.#isOver) {
+  #attachSocket(socket: Socket): void {
+    if (this.#isInputClosed) {
       socket.destroy()
       return
     }
     this.#socket = socket
     const onMessage = (message: Buffer): void => {
       this.#waiting.push(message)
-      this.#passOn()
+      this.#deliverWaiting()
     }
     readSocket(socket, messageReader(this.#messageBytesMax, { onMessage, onRefused: (error) => this.fail(error) }))
-    socket.once('close', () => this.#passOn())
+    socket.once('close', () => this.#deliverWaiting())
     this.#call.write({ dataReady: true }, NOTICE_BYTES)
   }
 
@@ -127,17 +127,17 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
       throw new StratalogError('INVALID_REQUEST', 'data_moves must be sent exactly once, after data_ready')
     }
     this.#hasMoved = true
-    this.#passOn()
+    this.#deliverWaiting()
   }
 
-  #passOn(): void {
+  #deliverWaiting(): void {
     const socket = this.#socket!
     const waiting = this.#waiting
-    const mayPass = (): boolean => this.#hasMoved && !this.#isPaused && !this.#isOver
-    while (waiting.length > 0 && mayPass()) {
-      this.#passing = waiting.shift()!
-      this.#call.receive(this.#passing)
-      this.#passing = null
+    const canDeliver = (): boolean => this.#hasMoved && !this.#isPaused && !this.#isInputClosed
+    while (waiting.length > 0 && canDeliver()) {
+      this.#delivering = waiting.shift()!
+      this.#call.receive(this.#delivering)
+      this.#delivering = null
     }
     if (waiting.length > 0 || this.#isPaused) socket.pause()
     else if (!socket.destroyed) socket.resume()
@@ -145,13 +145,13 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
   }
 
   #halfClose(): void {
-    if (this.#isOver) return
+    if (this.#isInputClosed) return
     this.#dropSocket()
     this.#onHalfClose()
   }
 
   #dropSocket(): void {
-    this.#isOver = true
+    this.#isInputClosed = true
     this.#waiting.length = 0
     this.#socket?.destroy()
   }

@@ -7,7 +7,9 @@ export function errorForClient({ listener }: ClientConnection, error: StratalogE
   const address = leader?.leaderId == null ? null : listener.addressOf(leader.leaderId)
   if (leader === null || address === null) return error
   return StratalogError.answer(code, message, {
-    ...{ cause: error, hint, metadata },
+    cause: error,
+    hint,
+    metadata,
     ...(topic === null ? {} : { topic }),
     ...(partition === null ? {} : { partition }),
     leader: { ...leader, host: address.host, port: address.port },

@@ -1,8 +1,8 @@
 /** The unary calls of the Fetch service. */
 import { FetchService, type StratalogError, stratalog, toErrorDetail } from '@stratalog/proto'
 import type { FetchApi } from '../../service/fetch/fetch-api.ts'
-import type { OffsetQuery, SplitAnswer, SplitQuery } from '../../service/fetch/offset-queries.ts'
-import { headMessage, recordRequestOf } from '../../service/peer-requests.ts'
+import type { OffsetQuery, SplitQuery, SplitResponse } from '../../service/fetch/offset-queries.ts'
+import { headMessage, recordRequestOf } from '../../service/plain-records/record-messages.ts'
 import type { RequestContext } from '../../service/request-context.ts'
 import type { OutboundStream } from '../stream-call.ts'
 import { errorForClient } from './error-for-client.ts'
@@ -37,7 +37,7 @@ export function bindFetchCalls(server: GrpcServer, fetch: FetchApi, assertServin
   })
   server.unary(FetchService.planSplits, async ({ queries }, context) => {
     const answers = await fetch.planSplits(context, queries.map(splitQueryOf))
-    return { answers: answers.map((answer) => splitAnswerMessage(context, answer)) }
+    return { answers: answers.map((answer) => splitResultMessage(context, answer)) }
   })
 }
 
@@ -68,9 +68,9 @@ function splitQueryOf(query: stratalog.v1.SplitQuery.$Properties): SplitQuery {
   return { topic, partition, topicId, startOffset, endOffset, targetBytes }
 }
 
-function splitAnswerMessage(
+function splitResultMessage(
   context: RequestContext,
-  { splits, ...answer }: SplitAnswer,
+  { splits, ...answer }: SplitResponse,
 ): stratalog.v1.SplitAnswer.$Properties {
   const messages = splits?.map(({ sizeBytes, ...split }) => ({ ...split, bytes: sizeBytes }))
   return { ...withErrorDetail(context, answer), ...(messages === undefined ? {} : { splits: messages }) }

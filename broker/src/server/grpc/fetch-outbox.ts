@@ -72,10 +72,10 @@ export class FetchOutbox {
   }
 
   /** Calls `wake` when other streams have released enough budget. The call itself reports this stream's flushes. */
-  whenRoom(wake: () => void): void {
+  whenBudgetAvailable(wake: () => void): void {
     if (this.#isWaiting || !this.#budget.isOver) return
     this.#isWaiting = true
-    this.#budget.whenHalf(() => {
+    this.#budget.onHalfFree(() => {
       this.#isWaiting = false
       wake()
     })
@@ -104,7 +104,7 @@ export class FetchOutbox {
       this.#reservations.push({ reservation, endBytes: this.#putBytes })
     }
     this.#dataBytes += bytes
-    this.take(bytes)
+    this.reserve(bytes)
     if (this.#dataBytes < MESSAGE_TARGET_BYTES) return false
     this.send()
     return true
@@ -130,26 +130,26 @@ export class FetchOutbox {
     while (this.#reservations.length > 0 && this.#reservations[0]!.endBytes <= this.#flushedBytes) {
       this.#reservations.shift()!.reservation.release()
     }
-    this.give(bytes)
+    this.release(bytes)
   }
 
   /** Reserves bytes for a read. */
-  take(bytes: number): void {
+  reserve(bytes: number): void {
     if (this.#isClosed) return
     this.#outstandingBytes += bytes
-    this.#budget.take(bytes)
+    this.#budget.acquire(bytes)
   }
 
   /** Releases reserved bytes. */
-  give(bytes: number): void {
+  release(bytes: number): void {
     if (this.#isClosed) return
     this.#outstandingBytes -= bytes
-    this.#budget.give(bytes)
+    this.#budget.release(bytes)
   }
 
   /** Releases everything and stops sending. */
   close(): void {
-    this.give(this.#outstandingBytes)
+    this.release(this.#outstandingBytes)
     this.#isClosed = true
     for (const { reservation } of this.#reservations.splice(0)) reservation.release()
     this.#data = []

@@ -14,7 +14,7 @@ import { ReadCharge } from '../../runtime/read-charge.ts'
 import type { FetchApi } from '../../service/fetch/fetch-api.ts'
 import type { PartitionReader } from '../../service/fetch/partition-reader.ts'
 import { invalidField } from '../../service/invalid-field.ts'
-import { isolationOf, isReplay } from '../../service/peer-requests.ts'
+import { isolationOf, isReplay } from '../../service/plain-records/record-messages.ts'
 import type { StreamCall } from '../stream-call.ts'
 import { GRPC_COPIES } from './charged-writes.ts'
 import { errorForClient } from './error-for-client.ts'
@@ -52,9 +52,9 @@ interface Handle {
 
 /** Approximate upper bound of the size of a response without its batches. */
 const DATA_OVERHEAD_BYTES = 80
-const READS_AT_ONCE = 4
+const CONCURRENT_READS_MAX = 4
 /** Maximum number of handles over a stream's lifetime. Their ids are retained, because none may be reused. */
-const HANDLES_EVER_MAX = 1_000_000
+const LIFETIME_HANDLES_MAX = 1_000_000
 
 export class FetchStreamHandler {
   readonly #call: StreamCall<FetchRequest, stratalog.v1.FetchResponse.$Properties>
@@ -74,7 +74,7 @@ export class FetchStreamHandler {
   readonly #wake = (): void => this.#schedule()
   #isTurnScheduled = false
   #hasHalfClosed = false
-  #isOver = false
+  #isClosed = false
 
   constructor(
     call: StreamCall<FetchRequest, stratalog.v1.FetchResponse.$Properties>,
@@ -128,8 +128,8 @@ export class FetchStreamHandler {
   #start(start: FetchStart): void {
     const { handle: id, creditBytes } = start
     if (this.#usedIds.has(id)) throw invalidField('handle', `handle ${id} was used before on this stream`)
-    if (this.#usedIds.size >= HANDLES_EVER_MAX) {
-      throw new StratalogError('OVERLOADED', `${HANDLES_EVER_MAX} handles were used on this stream; open a new one`)
+    if (this.#usedIds.size >= LIFETIME_HANDLES_MAX) {
+      throw new StratalogError('OVERLOADED', `${LIFETIME_HANDLES_MAX} handles were used on this stream; open a new one`)
     }
     this.#usedIds.add(id)
     const reader = this.#open(start)
@@ -189,7 +189,7 @@ export class FetchStreamHandler {
   #grant(id: number, bytes: number): void {
     const handle = this.#handles.get(id)
     if (handle === undefined) {
-      this.#refuseUnknown(id)
+      this.#rejectUnknown(id)
       return
     }
     try {
@@ -205,24 +205,24 @@ export class FetchStreamHandler {
 
   #stop(id: number): void {
     const handle = this.#handles.get(id)
-    if (handle === undefined) this.#refuseUnknown(id)
+    if (handle === undefined) this.#rejectUnknown(id)
     else this.#remove(handle)
     this.#schedule()
   }
 
   /** Credit and stop messages can race with the end of a handle, so only a handle that never existed is an error. */
-  #refuseUnknown(id: number): void {
+  #rejectUnknown(id: number): void {
     if (this.#usedIds.has(id)) return
     const text = `handle ${id} was never started on this stream`
     this.#reportFailed(id, new StratalogError('UNKNOWN_CONSUMER_HANDLE', text))
   }
 
   #schedule(): void {
-    if (this.#isTurnScheduled || this.#isOver) return
+    if (this.#isTurnScheduled || this.#isClosed) return
     this.#isTurnScheduled = true
     setImmediate(() => {
       this.#isTurnScheduled = false
-      if (!this.#isOver) this.#turn()
+      if (!this.#isClosed) this.#turn()
     })
   }
 
@@ -236,14 +236,14 @@ export class FetchStreamHandler {
     this.#readFrom(this.#ready)
     if (this.#ready.size === 0) this.#readFrom(this.#readyReplays)
     this.#outbox.send()
-    if (this.#hasHalfClosed) this.#endIfNothingMoreCanCome()
+    if (this.#hasHalfClosed) this.#endIfExhausted()
   }
 
   #readFrom(ready: Set<Handle>): void {
     for (const handle of ready) {
-      if (this.#readCount >= READS_AT_ONCE) return
+      if (this.#readCount >= CONCURRENT_READS_MAX) return
       if (this.#outbox.mustWait) {
-        this.#outbox.whenRoom(this.#wake)
+        this.#outbox.whenBudgetAvailable(this.#wake)
         return
       }
       const mayRead = canRead(handle)
@@ -284,7 +284,7 @@ export class FetchStreamHandler {
     const pooled = this.#call.newMemory?.() ?? null
     const copies = (pooled === null ? GRPC_COPIES : 1) + (this.#call.context.connection.isEncrypted ? 1 : 0)
     const admission = new ReadCharge(reservation, true, (bytes) => copies * bytes)
-    this.#outbox.take(enoughBytes)
+    this.#outbox.reserve(enoughBytes)
     try {
       const bytes = await reader.read(bytesMax, { memory: pooled, admission, enoughBytes })
       const hasBatches = bytes !== null && !handle.isEnded
@@ -295,7 +295,7 @@ export class FetchStreamHandler {
       if (!handle.isEnded) this.#onRead(handle, bytes, hasBatches ? { reservation, pooled } : null)
       return hasBatches
     } finally {
-      this.#outbox.give(enoughBytes)
+      this.#outbox.release(enoughBytes)
     }
   }
 
@@ -372,15 +372,15 @@ export class FetchStreamHandler {
     if (!this.#outbox.put(data, bytes, held)) this.#schedule()
   }
 
-  #endIfNothingMoreCanCome(): void {
+  #endIfExhausted(): void {
     if (this.#readCount + this.#delayedCount > 0 || !this.#outbox.isEmpty) return
     for (const { creditBytes } of this.#handles.values()) if (creditBytes > 0) return
     this.#call.end()
   }
 
   #close(): void {
-    if (this.#isOver) return
-    this.#isOver = true
+    if (this.#isClosed) return
+    this.#isClosed = true
     this.#outbox.close()
     for (const handle of [...this.#handles.values()]) this.#remove(handle)
   }

@@ -2,11 +2,16 @@
 import { GroupsService, StratalogError, type stratalog, toErrorDetail } from '@stratalog/proto'
 import type { ConfigApi } from '../../service/cluster/config-api.ts'
 import type { GroupApi, GroupHeartbeat, NamedOffset, TopicPartitions } from '../../service/groups/group-api.ts'
+import {
+  groupDetailsMessage,
+  groupListMessage,
+  groupStateName,
+  offsetMessage,
+} from '../../service/groups/group-messages.ts'
 import type { GroupProgress } from '../../service/groups/group-progress.ts'
 import type { GroupCommit } from '../../service/groups/offset-commits.ts'
 import type { ResetTarget } from '../../service/groups/offset-resets.ts'
 import { invalidField } from '../../service/invalid-field.ts'
-import { groupDetailsMessage, groupListMessage, groupStateName, offsetMessage } from '../../service/peer-requests.ts'
 import { type RequestContext, whileAuthorized } from '../../service/request-context.ts'
 import { errorForClient } from './error-for-client.ts'
 import type { GrpcServer } from './grpc-server.ts'
@@ -121,7 +126,11 @@ function lagMessage({ lagRecords, lagMs }: Pick<GroupProgress, 'lagRecords' | 'l
 function heartbeatOf(request: stratalog.v1.GroupHeartbeatRequest): GroupHeartbeat {
   const { groupId, memberId, memberEpoch, instanceId, subscription, owned, stalls, maxWaitMs } = request
   return {
-    ...{ groupId, memberId, memberEpoch, instanceId, maxWaitMs },
+    groupId,
+    memberId,
+    memberEpoch,
+    instanceId,
+    maxWaitMs,
     subscription: (subscription ?? null) as GroupHeartbeat['subscription'],
     owned: (owned ?? null) as GroupHeartbeat['owned'],
     stalls: stalls as GroupHeartbeat['stalls'],
@@ -131,7 +140,9 @@ function heartbeatOf(request: stratalog.v1.GroupHeartbeatRequest): GroupHeartbea
 function groupCommitOf(request: stratalog.v1.CommitOffsetsRequest.$Properties): GroupCommit {
   const { groupId, memberId, memberEpoch, offsets, transaction } = request as stratalog.v1.CommitOffsetsRequest
   return {
-    ...{ groupId, member: memberOf({ memberId, memberEpoch }), offsets: offsets as NamedOffset[] },
+    groupId,
+    member: memberOf({ memberId, memberEpoch }),
+    offsets: offsets as NamedOffset[],
     transaction: (transaction ?? null) as GroupCommit['transaction'],
   }
 }

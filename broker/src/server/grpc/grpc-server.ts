@@ -21,7 +21,7 @@ import {
   StratalogError,
 } from '@stratalog/proto'
 import { type CallMeter, CallMeters } from '../../runtime/call-meter.ts'
-import { errorNamer, type NameError } from '../../runtime/client-error.ts'
+import { createErrorConverter, type ErrorConverter } from '../../runtime/client-error.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Logger } from '../../runtime/logger.ts'
 import type { ClientConnection, RequestContext } from '../../service/request-context.ts'
@@ -29,8 +29,8 @@ import type { LoginApi } from '../../service/security/login-api.ts'
 import type { ClientPort } from '../port/client-port.ts'
 import type { ConnectionEnds } from '../port/port-connection.ts'
 import type { EncodedStreamCall, OutboundStream } from '../stream-call.ts'
+import { CallAuthenticator } from './call-authenticator.ts'
 import { CallContext } from './call-context.ts'
-import { CallLogins } from './call-logins.ts'
 import { statusOf } from './call-status.ts'
 import { errorForClient } from './error-for-client.ts'
 import { GrpcOutboundStream, GrpcStreamCall, type Guard } from './grpc-stream-call.ts'
@@ -69,9 +69,9 @@ class MalformedRequest {
 export class GrpcServer {
   /** For services that register themselves (reflection). */
   readonly server: Server
-  readonly toClientError: NameError
+  readonly toClientError: ErrorConverter
   readonly #port: ClientPort
-  readonly #logins: CallLogins
+  readonly #logins: CallAuthenticator
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #calls: CallMeters
   readonly #messageBytesMax: number
@@ -84,8 +84,8 @@ export class GrpcServer {
     this.#messageBytesMax = limits.messageBytesMax
     this.#clock = clock
     this.#calls = calls ?? new CallMeters()
-    this.#logins = new CallLogins(logins, clock)
-    this.toClientError = errorNamer(logger, onInvariantBroken)
+    this.#logins = new CallAuthenticator(logins, clock)
+    this.toClientError = createErrorConverter(logger, onInvariantBroken)
     const connectionOf = (ends: ConnectionEnds): ClientConnection => port.find(ends)
     const interceptors = [preAuthInterceptor({ logins: this.#logins, connectionOf, toClientError: this.toClientError })]
     this.server = new Server({
@@ -99,12 +99,12 @@ export class GrpcServer {
     })
     if (!logins.isRequired) openStreamWindows(this.server)
     const injector = this.server.createConnectionInjector(ServerCredentials.createInsecure())
-    const whenLoggedIn = (ends: ConnectionEnds, loggedIn: () => void): void => {
+    const whenAuthenticated = (ends: ConnectionEnds, loggedIn: () => void): void => {
       const { newcomer } = port.find(ends)
       if (newcomer === null) loggedIn()
       else newcomer.onLogin(loggedIn)
     }
-    configureConnections(this.server, logins.isRequired ? whenLoggedIn : null)
+    configureConnections(this.server, logins.isRequired ? whenAuthenticated : null)
     port.serve('grpc', {
       hasPings: true,
       accept: (socket) => {
@@ -127,7 +127,10 @@ export class GrpcServer {
   /** Serves a client in this process without a socket. */
   openLocalChannel(connection: ClientConnection, clientId: string): LocalChannel {
     const channel = new LocalChannel({
-      ...{ methods: this.#methods, messageBytesMax: this.#messageBytesMax, connection, clientId },
+      methods: this.#methods,
+      messageBytesMax: this.#messageBytesMax,
+      connection,
+      clientId,
       onClose: () => this.#localChannels.delete(channel),
     })
     this.#localChannels.add(channel)
@@ -149,9 +152,9 @@ export class GrpcServer {
         if (login !== null) await login
         callback(null, await handler(wellFormed<RequestOut>(call.request), context))
       } catch (error) {
-        const named = this.toClientError(error, method.path)
-        meter.failed(named.code)
-        callback(statusOf(errorForClient(context.connection, named)))
+        const clientError = this.toClientError(error, method.path)
+        meter.failed(clientError.code)
+        callback(statusOf(errorForClient(context.connection, clientError)))
       }
       context.authorization?.release()
       meter.ended((this.#clock.monotonicMs() - startMs) / 1000)
@@ -189,7 +192,7 @@ export class GrpcServer {
   ): void {
     const meter = this.#meterOf(method.path)
     meter.openStreamCount = 0
-    const messages = { decode: tolerant(method, limits), check: wellFormed<RequestOut> }
+    const messages = { decode: nonThrowingDeserializer(method, limits), check: wellFormed<RequestOut> }
     const handle = (duplex: ServerDuplexStream<RequestOut, ResponseIn>) => {
       const guard: Guard = (work) => this.#guarded(call, method.path, work)
       const connection = this.#connectionOf(duplex)
@@ -202,7 +205,7 @@ export class GrpcServer {
 
   /**
    * Authenticates a stream of a self-registered service, and fails it on revocation. Errors: those of {@link
-   * CallLogins.identify}.
+   * CallAuthenticator.identify}.
    */
   async identify(path: string, call: ServerDuplexStream<unknown, unknown>): Promise<void> {
     const context = this.#contextOf(call)
@@ -218,12 +221,12 @@ export class GrpcServer {
 
   #register<RequestOut, ResponseIn>(
     method: RpcMethod<never, RequestOut, ResponseIn, unknown>,
-    handle: (call: never, answer: never) => void,
+    handle: (call: never, callback: never) => void,
     limits: RequestLimits,
     kind: LocalMethod['kind'],
   ): void {
     const { path, responseSerialize } = method
-    const requestDeserialize = tolerant(method, limits)
+    const requestDeserialize = nonThrowingDeserializer(method, limits)
     this.server.register(path, handle as never, responseSerialize, requestDeserialize, kind)
     this.#methods.set(path, { kind, handle, requestDeserialize, responseSerialize })
   }
@@ -267,7 +270,7 @@ export class GrpcServer {
 }
 
 /** Wraps a deserializer so that it does not throw, because grpc-js would respond with INTERNAL and no reason. */
-function tolerant<Out>(
+function nonThrowingDeserializer<Out>(
   { path, requestDeserialize }: { readonly path: string; readonly requestDeserialize: (bytes: Buffer) => Out },
   limits: RequestLimits,
 ): (bytes: Buffer) => Out {

@@ -23,7 +23,7 @@ export class GrpcOutboundStream<Out> implements OutboundStream<Out> {
   readonly #meter: CallMeter
   #unflushedBytes = 0
   #isEnding = false
-  #isOver = false
+  #isClosed = false
   readonly #flushListeners: Array<(bytes: number) => void> = []
   readonly #closeListeners: Array<() => void> = []
 
@@ -36,7 +36,7 @@ export class GrpcOutboundStream<Out> implements OutboundStream<Out> {
     this.#call = call
     this.#meter = meter
     this.context = new CallContext(connection, call, (listener) => {
-      if (this.#isOver) listener()
+      if (this.#isClosed) listener()
       else this.onClose(listener)
     })
     this.guard = guard
@@ -49,7 +49,7 @@ export class GrpcOutboundStream<Out> implements OutboundStream<Out> {
   }
 
   protected get isEnding(): boolean {
-    return this.#isEnding || this.#isOver
+    return this.#isEnding || this.#isClosed
   }
 
   write(message: Out, bytes: number): void {
@@ -80,7 +80,7 @@ export class GrpcOutboundStream<Out> implements OutboundStream<Out> {
   }
 
   #flushed(bytes: number): void {
-    if (this.#isOver) return
+    if (this.#isClosed) return
     this.#unflushedBytes -= bytes
     this.guard(() => {
       for (const listener of this.#flushListeners) listener(bytes)
@@ -88,8 +88,8 @@ export class GrpcOutboundStream<Out> implements OutboundStream<Out> {
   }
 
   #close(): void {
-    if (this.#isOver) return
-    this.#isOver = true
+    if (this.#isClosed) return
+    this.#isClosed = true
     this.#unflushedBytes = 0
     this.guard(() => {
       for (const listener of this.#closeListeners) listener()
@@ -107,7 +107,7 @@ export interface IncomingMessages<In> {
 export class GrpcStreamCall<In, Out> extends GrpcOutboundStream<Out> implements EncodedStreamCall<In, Out> {
   readonly #duplex: ServerDuplexStream<In, Out>
   readonly #messages: IncomingMessages<In>
-  #take: (message: unknown) => void = () => {}
+  #deliver: (message: unknown) => void = () => {}
 
   constructor(
     call: ServerDuplexStream<In, Out>,
@@ -119,18 +119,18 @@ export class GrpcStreamCall<In, Out> extends GrpcOutboundStream<Out> implements 
     super(call as ServerDuplexStream<unknown, Out>, connection, guard, meter)
     this.#duplex = call
     this.#messages = messages
-    readNothingAhead(call)
+    disableReadAhead(call)
   }
 
   onMessage(listener: (message: In) => void): void {
-    this.#take = (message) => {
+    this.#deliver = (message) => {
       if (!this.isEnding) this.guard(() => listener(this.#messages.check(message)))
     }
-    this.#duplex.on('data', this.#take)
+    this.#duplex.on('data', this.#deliver)
   }
 
   receive(bytes: Buffer): void {
-    this.#take(this.#messages.decode(bytes))
+    this.#deliver(this.#messages.decode(bytes))
   }
 
   onHalfClose(listener: () => void): void {
@@ -152,7 +152,7 @@ export class GrpcStreamCall<In, Out> extends GrpcOutboundStream<Out> implements 
  * grpc-js uses Node's default read-ahead of 16 objects, and each message can have 64 MiB. With a high-water mark of 0,
  * a paused stream requests nothing more and the rest waits in the HTTP/2 window.
  */
-function readNothingAhead(call: ServerDuplexStream<unknown, unknown>): void {
+function disableReadAhead(call: ServerDuplexStream<unknown, unknown>): void {
   const state = (call as unknown as { _readableState?: { highWaterMark: number } })._readableState
   invariant(state !== undefined && typeof state.highWaterMark === 'number', 'Node keeps its read-ahead elsewhere')
   state.highWaterMark = 0

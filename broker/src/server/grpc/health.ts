@@ -9,17 +9,17 @@ import { type grpc, HealthService, StratalogError } from '@stratalog/proto'
 import type { OutboundStream } from '../stream-call.ts'
 import type { GrpcServer } from './grpc-server.ts'
 
-type Answer = grpc.health.v1.HealthCheckResponse.$Properties
+type HealthResponse = grpc.health.v1.HealthCheckResponse.$Properties
 type Request = grpc.health.v1.HealthCheckRequest
 
 const SERVING = 1
 const NOT_SERVING = 2
 const SERVICE_UNKNOWN = 3
-const ANSWER_BYTES = 8
+const RESPONSE_BYTES = 8
 
 export class Health {
   readonly #services: ReadonlySet<string>
-  readonly #watches = new Map<OutboundStream<Answer>, string>()
+  readonly #watches = new Map<OutboundStream<HealthResponse>, string>()
   #isServing = false
 
   /** @param services full names, such as `stratalog.v1.Produce`. */
@@ -30,7 +30,7 @@ export class Health {
   setServing(isServing: boolean): void {
     if (this.#isServing === isServing) return
     this.#isServing = isServing
-    for (const [stream, service] of this.#watches) stream.write({ status: this.#statusOf(service) }, ANSWER_BYTES)
+    for (const [stream, service] of this.#watches) stream.write({ status: this.#statusOf(service) }, RESPONSE_BYTES)
   }
 
   endWatches(): void {
@@ -42,7 +42,7 @@ export class Health {
     server.serverStream(HealthService.watch, (request, stream) => this.#watch(request, stream))
   }
 
-  #check(request: Request): Answer {
+  #check(request: Request): HealthResponse {
     const status = this.#statusOf(request.service)
     if (status !== SERVICE_UNKNOWN) return { status }
     const known = [...this.#services].filter((name) => name !== '').join(', ')
@@ -50,10 +50,10 @@ export class Health {
     throw new StratalogError('UNKNOWN_SERVICE', text)
   }
 
-  #watch(request: Request, stream: OutboundStream<Answer>): void {
+  #watch(request: Request, stream: OutboundStream<HealthResponse>): void {
     this.#watches.set(stream, request.service)
     stream.onClose(() => this.#watches.delete(stream))
-    stream.write({ status: this.#statusOf(request.service) }, ANSWER_BYTES)
+    stream.write({ status: this.#statusOf(request.service) }, RESPONSE_BYTES)
   }
 
   #statusOf(service: string): number {

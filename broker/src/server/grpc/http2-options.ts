@@ -29,12 +29,12 @@ export function openStreamWindows(server: Server): void {
 /**
  * Configures future connections. Call it after the server has its own listeners, which must run second.
  *
- * @param whenLoggedIn calls back once the connection is authenticated; until then its streams have 64 KiB windows. Null
+ * @param whenAuthenticated calls back once the connection is authenticated; until then its streams have 64 KiB windows. Null
  * if authentication is not required.
  */
 export function configureConnections(
   server: Server,
-  whenLoggedIn: ((ends: ConnectionEnds, loggedIn: () => void) => void) | null,
+  whenAuthenticated: ((ends: ConnectionEnds, loggedIn: () => void) => void) | null,
 ): void {
   const { http2Servers } = internalsOf(server)
   invariant(http2Servers.size > 0, 'the server has no listener yet')
@@ -42,7 +42,7 @@ export function configureConnections(
     http2Server.on('session', (session: ServerHttp2Session) => {
       if (session.destroyed) return
       session.setLocalWindowSize(CONNECTION_WINDOW_BYTES)
-      whenLoggedIn?.(session.socket, () => {
+      whenAuthenticated?.(session.socket, () => {
         if (!session.destroyed) session.settings({ initialWindowSize: STREAM_WINDOW_BYTES })
       })
     })

@@ -15,26 +15,26 @@ import type { ClientConnection } from '../../service/request-context.ts'
 /** Serializes a message and returns the other side's deserialized copy. */
 export type Convert = (message: never) => unknown
 
-type Taken = (error?: Error) => void
+type WriteCallback = (error?: Error) => void
 
 /** One end of the call. Messages written here are read at the other end. */
 abstract class CallEnd extends Duplex {
-  #taken: Taken | null = null
+  #onConsumed: WriteCallback | null = null
 
   constructor() {
     super({ objectMode: true, readableHighWaterMark: 0 })
   }
 
-  /** @param taken called when the next message can be sent. */
-  protected receive(message: unknown, taken: Taken): void {
-    if (this.destroyed || this.readableEnded || this.push(message)) taken()
-    else this.#taken = taken
+  /** @param onConsumed called when the next message can be sent. */
+  protected receive(message: unknown, onConsumed: WriteCallback): void {
+    if (this.destroyed || this.readableEnded || this.push(message)) onConsumed()
+    else this.#onConsumed = onConsumed
   }
 
   override _read(): void {
-    const taken = this.#taken
-    this.#taken = null
-    taken?.()
+    const onConsumed = this.#onConsumed
+    this.#onConsumed = null
+    onConsumed?.()
   }
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
@@ -75,8 +75,8 @@ export class LocalServerCall extends CallEnd {
   /** Local clients do not read initial metadata; their sessions end with an error. */
   sendMetadata(): void {}
 
-  arrive(message: unknown, taken: Taken): void {
-    this.receive(message, taken)
+  arrive(message: unknown, onConsumed: WriteCallback): void {
+    this.receive(message, onConsumed)
   }
 
   /** Called when the client has disconnected. */
@@ -87,9 +87,9 @@ export class LocalServerCall extends CallEnd {
     this.destroy()
   }
 
-  override _write(message: never, _: string, taken: Taken): void {
+  override _write(message: never, _: string, onConsumed: WriteCallback): void {
     const converted = this.#convert(message)
-    setImmediate(() => this.#client.arrive(converted, taken))
+    setImmediate(() => this.#client.arrive(converted, onConsumed))
   }
 
   override _final(done: () => void): void {
@@ -105,7 +105,7 @@ export class LocalClientCall extends CallEnd {
   readonly #convert: Convert
   #server: LocalServerCall | null = null
   readonly #begin: (first: unknown) => LocalServerCall | null
-  #isOver = false
+  #isClosed = false
 
   /** @param begin invokes the handler, after the first message if the method needs one. */
   constructor(convert: Convert, begin: (first: unknown) => LocalServerCall | null) {
@@ -120,38 +120,38 @@ export class LocalClientCall extends CallEnd {
 
   /** Ends the call for both sides. */
   abort(code: status, details: string): void {
-    if (this.#isOver) return
-    this.#isOver = true
+    if (this.#isClosed) return
+    this.#isClosed = true
     setImmediate(() => this.#server?.abandon())
     this.destroy(errorOf({ code, details, metadata: new Metadata() }))
   }
 
   /** Begins the call without a message. */
   start(): void {
-    if (!this.#isOver) this.#server ??= this.#begin(undefined)
+    if (!this.#isClosed) this.#server ??= this.#begin(undefined)
   }
 
-  arrive(message: unknown, taken: Taken): void {
-    this.receive(message, taken)
+  arrive(message: unknown, onConsumed: WriteCallback): void {
+    this.receive(message, onConsumed)
   }
 
   /** Delivers the server's status, after all messages. */
   finish(outcome: StatusObject): void {
-    if (this.#isOver) return
-    this.#isOver = true
+    if (this.#isClosed) return
+    this.#isClosed = true
     this.once('end', () => this.destroy())
     if (outcome.code !== status.OK) this.prependOnceListener('end', () => this.emit('error', errorOf(outcome)))
     this.push(null)
   }
 
-  override _write(message: never, _: string, taken: Taken): void {
+  override _write(message: never, _: string, onConsumed: WriteCallback): void {
     const converted = this.#convert(message)
     setImmediate(() => {
-      if (this.#isOver) taken()
-      else if (this.#server !== null) this.#server.arrive(converted, taken)
+      if (this.#isClosed) onConsumed()
+      else if (this.#server !== null) this.#server.arrive(converted, onConsumed)
       else {
         this.#server = this.#begin(converted)
-        taken()
+        onConsumed()
       }
     })
   }

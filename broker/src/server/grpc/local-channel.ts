@@ -13,12 +13,12 @@ type Serialize = (message: never) => Buffer
 type Deserialize = (bytes: Buffer) => unknown
 const LONGEST_INTERVAL_MS = 2 ** 31 - 1
 
-type Answer = (error: StatusObject | null, response?: never) => void
+type UnaryCallback = (error: StatusObject | null, response?: never) => void
 
 /** A method as it was registered with the gRPC server. */
 export interface LocalMethod {
   readonly kind: 'unary' | 'serverStream' | 'bidi'
-  readonly handle: (call: never, answer: never) => void
+  readonly handle: (call: never, respond: never) => void
   /** Never throws. */
   readonly requestDeserialize: Deserialize
   readonly responseSerialize: Serialize
@@ -73,7 +73,7 @@ export class LocalChannel {
     callback: (error: (Error & StatusObject) | null, response?: never) => void,
   ): { cancel(): void } {
     let call: LocalUnaryCall | null = null
-    const answer = (outcome: StatusObject | null, response?: unknown): void => {
+    const respond = (outcome: StatusObject | null, response?: unknown): void => {
       if (!this.#calls.delete(abort)) return
       setImmediate(() => callback(outcome === null ? null : errorOf(outcome), response as never))
     }
@@ -84,7 +84,7 @@ export class LocalChannel {
       call.emit('cancelled', 'cancelled')
     }
     const abort = (code: status, details: string): void => {
-      answer(statusOf(code, details))
+      respond(statusOf(code, details))
       endCall()
     }
     this.#calls.add(abort)
@@ -96,13 +96,13 @@ export class LocalChannel {
     setImmediate(() => {
       if (!this.#calls.has(abort)) return
       call = new LocalUnaryCall(connection, this.#metadataOf(metadata), method.requestDeserialize(bytes))
-      const answered: Answer = (failure, response) => {
+      const onResponse: UnaryCallback = (failure, response) => {
         call!.wasResponseSent = failure === null && this.#calls.has(abort)
-        if (failure !== null) answer(failure)
-        else answer(null, deserialize(copyOf(method.responseSerialize(response as never))))
+        if (failure !== null) respond(failure)
+        else respond(null, deserialize(copyOf(method.responseSerialize(response as never))))
         endCall()
       }
-      method.handle(call as never, answered as never)
+      method.handle(call as never, onResponse as never)
     })
     return { cancel: () => abort(status.CANCELLED, 'cancelled by the client') }
   }
@@ -168,11 +168,11 @@ type Abort = (code: status, details: string) => void
  */
 class OpenCalls {
   readonly #aborts = new Set<Abort>()
-  #hold: NodeJS.Timeout | null = null
+  #keepAliveTimer: NodeJS.Timeout | null = null
 
   add(abort: Abort): void {
     this.#aborts.add(abort)
-    this.#hold ??= setInterval(() => undefined, LONGEST_INTERVAL_MS)
+    this.#keepAliveTimer ??= setInterval(() => undefined, LONGEST_INTERVAL_MS)
   }
 
   has(abort: Abort): boolean {
@@ -182,9 +182,9 @@ class OpenCalls {
   /** @returns whether the call was open. */
   delete(abort: Abort): boolean {
     const wasOpen = this.#aborts.delete(abort)
-    if (this.#aborts.size === 0 && this.#hold !== null) {
-      clearInterval(this.#hold)
-      this.#hold = null
+    if (this.#aborts.size === 0 && this.#keepAliveTimer !== null) {
+      clearInterval(this.#keepAliveTimer)
+      this.#keepAliveTimer = null
     }
     return wasOpen
   }

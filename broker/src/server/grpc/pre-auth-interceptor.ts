@@ -10,13 +10,13 @@ import { type Metadata, ServerInterceptingCall, type ServerInterceptor } from '@
 import { invariant, type StratalogError } from '@stratalog/proto'
 import type { ClientConnection } from '../../service/request-context.ts'
 import type { ConnectionEnds } from '../port/port-connection.ts'
+import { type CallAuthenticator, isPublicMethod } from './call-authenticator.ts'
 import { CallContext } from './call-context.ts'
-import { type CallLogins, isOpenToAll } from './call-logins.ts'
 import { statusOf } from './call-status.ts'
 import { errorForClient } from './error-for-client.ts'
 
 export interface PreAuthInterceptorOptions {
-  readonly logins: CallLogins
+  readonly logins: CallAuthenticator
   readonly connectionOf: (ends: ConnectionEnds) => ClientConnection
   readonly toClientError: (error: unknown, path: string) => StratalogError
 }
@@ -32,7 +32,7 @@ export function preAuthInterceptor({
 }: PreAuthInterceptorOptions): ServerInterceptor {
   return ({ path, requestStream }, call) => {
     const connection = connectionOf(call.getConnectionInfo())
-    if (connection.newcomer !== null && isOpenToAll(path)) limitRequests(call, OPEN_REQUEST_BYTES_MAX)
+    if (connection.newcomer !== null && isPublicMethod(path)) limitRequests(call, OPEN_REQUEST_BYTES_MAX)
     else if (connection.newcomer !== null && !requestStream) {
       const guarded: ServerInterceptingCall = new ServerInterceptingCall(call, {
         start: (next) => next({ onReceiveMetadata }),

@@ -1,7 +1,7 @@
 /** The unary calls of the Produce service. */
 import { ProduceService } from '@stratalog/proto'
 import type { ClientServices } from '../../service/client-services.ts'
-import { plainRecordsOf, resultsMessage } from '../../service/peer-requests.ts'
+import { plainRecordsOf, resultsMessage } from '../../service/plain-records/record-messages.ts'
 import type { GrpcServer } from './grpc-server.ts'
 
 /** Maximum number of fields across all records of a request. */

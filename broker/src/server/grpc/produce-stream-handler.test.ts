@@ -71,7 +71,7 @@ function open(
         batches: [new stratalog.v1.ProduceBatch({ correlationId, topic, recordBatch: Buffer.alloc(bytes, 1) })],
       }),
     )
-  const answers = () => call.take().flatMap((message) => message.acks ?? [])
+  const answers = () => call.flush().flatMap((message) => message.acks ?? [])
   return { call, session, produced, send, answers, budget, clock, quotas }
 }
 
@@ -92,7 +92,7 @@ test('batches are appended with their options, and acknowledgements of one turn 
   for (const { done } of produced) done(OK)
   await nextTurn()
   assert.equal(call.written.length, 1)
-  const [message] = call.take()
+  const [message] = call.flush()
   assert.deepEqual(
     message?.acks?.map((ack) => [ack.correlationId, ack.baseOffset, ack.durability]),
     [
@@ -199,7 +199,7 @@ test('a stream is paused while its client does not read responses', async () => 
   assert.ok(call.isPaused, 'never paused')
   assert.ok(call.unflushedBytes < 2 * 1024 * 1024)
   await nextTurn()
-  call.take()
+  call.flush()
   assert.equal(call.isPaused, false)
 })
 
@@ -242,10 +242,10 @@ test('a client over its quota gets a throttle time and its stream is paused; ack
   assert.equal(call.isPaused, false, 'ten unused seconds are free')
   send(2, {}, 'known', 3_000)
   assert.equal(call.isPaused, true)
-  assert.deepEqual(call.take(), [{ throttleMs: 3_000 }])
+  assert.deepEqual(call.flush(), [{ throttleMs: 3_000 }])
   // One that was read ahead.
   send(3, {}, 'known', 1_000)
-  assert.deepEqual(call.take(), [{ throttleMs: 4_000 }])
+  assert.deepEqual(call.flush(), [{ throttleMs: 4_000 }])
   for (const { done } of produced) done(OK)
   await nextTurn()
   assert.deepEqual(

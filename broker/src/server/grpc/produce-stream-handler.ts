@@ -7,7 +7,7 @@
  * Invariant: every batch gets exactly one response, unless the call has ended or the batch succeeded with acks `none`.
  */
 import { StratalogError, stratalog, toErrorDetail } from '@stratalog/proto'
-import { acksOf, DURABILITY } from '../../service/peer-requests.ts'
+import { acksOf, DURABILITY } from '../../service/plain-records/record-messages.ts'
 import type { BatchAppender, ProduceOptions, ProduceSuccess } from '../../service/produce/batch-appender.ts'
 import type { ProduceApi } from '../../service/produce/produce-api.ts'
 import type { StreamCall } from '../stream-call.ts'
@@ -22,7 +22,7 @@ const ACK_BYTES = 64
 /** Maximum size of a response message. Clients accept 4 MiB by default, and one turn can produce 100,000 rejections. */
 const MESSAGE_BYTES_MAX = 1024 * 1024
 /** Unread response bytes at which the stream is paused. */
-const UNTAKEN_ANSWER_BYTES_MAX = 1024 * 1024
+const UNREAD_RESPONSE_BYTES_MAX = 1024 * 1024
 
 export class ProduceStreamHandler {
   readonly #call: StreamCall<ProduceRequest, stratalog.v1.ProduceResponse.$Properties>
@@ -37,7 +37,7 @@ export class ProduceStreamHandler {
   #isDraining = false
   #isClosed = false
   #hasHalfClosed = false
-  #unansweredCount = 0
+  #inFlightCount = 0
 
   constructor(
     call: StreamCall<ProduceRequest, stratalog.v1.ProduceResponse.$Properties>,
@@ -72,14 +72,14 @@ export class ProduceStreamHandler {
       awaitsElection: true,
     }
     for (const batch of batches) this.#append(batch as ProduceBatch, options)
-    this.#heedQuota()
+    this.#applyThrottle()
     if (this.#isPaused || !this.#mustWait) return
     this.#isPaused = true
     this.#call.pause()
     this.#awaitBudget()
   }
 
-  #heedQuota(): void {
+  #applyThrottle(): void {
     const { throttleMs } = this.#appender
     if (throttleMs === 0) return
     this.#throttleCount++
@@ -92,20 +92,20 @@ export class ProduceStreamHandler {
 
   #append(batch: ProduceBatch, options: ProduceOptions): void {
     const { correlationId, recordBatch } = batch
-    this.#unansweredCount++
+    this.#inFlightCount++
     this.#appender.append(batch, asBuffer(recordBatch), options, (outcome) => {
-      this.#unansweredCount--
+      this.#inFlightCount--
       if (outcome.kind === 'error') {
         const error = errorForClient(this.#call.context.connection, outcome.error)
-        this.#answer({ correlationId, error: toErrorDetail(error) })
+        this.#queueAck({ correlationId, error: toErrorDetail(error) })
       } else if (options.acks !== 'none') {
-        this.#answer(ackOf(correlationId, outcome))
+        this.#queueAck(ackOf(correlationId, outcome))
       }
       this.#finishIfDone()
     })
   }
 
-  #answer(ack: ProduceAck): void {
+  #queueAck(ack: ProduceAck): void {
     if (this.#isClosed) return
     this.#acks.push(ack)
     this.#ackBytes += ACK_BYTES + (ack.error ? (ack.error.message?.length ?? 0) + (ack.error.hint?.length ?? 0) : 0)
@@ -130,7 +130,7 @@ export class ProduceStreamHandler {
 
   get #mustWait(): boolean {
     if (this.#throttleCount > 0) return true
-    return this.#appender.isOverBudget || this.#call.unflushedBytes + this.#ackBytes >= UNTAKEN_ANSWER_BYTES_MAX
+    return this.#appender.isOverBudget || this.#call.unflushedBytes + this.#ackBytes >= UNREAD_RESPONSE_BYTES_MAX
   }
 
   #awaitBudget(): void {
@@ -153,7 +153,7 @@ export class ProduceStreamHandler {
   }
 
   #finishIfDone(): void {
-    if (this.#isClosed || this.#unansweredCount > 0 || this.#isFlushScheduled) return
+    if (this.#isClosed || this.#inFlightCount > 0 || this.#isFlushScheduled) return
     if (this.#hasHalfClosed) this.#call.end()
     else if (this.#isDraining) this.#call.fail(new StratalogError('SHUTTING_DOWN'))
   }

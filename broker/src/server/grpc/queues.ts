@@ -1,9 +1,9 @@
 /** The Queues service: work queues. */
 import { QueuesService, type stratalog } from '@stratalog/proto'
-import { jobAnswerOf } from '../../service/queues/answer-messages.ts'
 import { delayedJobOf } from '../../service/queues/delayed-job-messages.ts'
 import type { QueueApi, WorkStart } from '../../service/queues/queue-api.ts'
 import { jobMessage, jobResultOf, refusalMessages, statsMessage } from '../../service/queues/queue-messages.ts'
+import { jobResponseOf } from '../../service/queues/response-messages.ts'
 import { whileAuthorized } from '../../service/request-context.ts'
 import { chargeResponse } from './charged-writes.ts'
 import type { GrpcServer } from './grpc-server.ts'
@@ -58,7 +58,7 @@ export function bindQueues(server: GrpcServer, queues: QueueApi, assertServing: 
     return answer === null ? {} : { value: answer }
   })
   server.unary(QueuesService.answerJob, async (request, context) => {
-    await queues.answers.answer(context, request.queue, jobAnswerOf(request))
+    await queues.answers.answer(context, request.queue, jobResponseOf(request))
     return {}
   })
   server.unary(QueuesService.describeQueue, async ({ queue, group }, context) => {

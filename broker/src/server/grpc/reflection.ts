@@ -59,7 +59,7 @@ export function addReflection(server: GrpcServer, onFailure: (error: unknown) =>
     server.server.register<unknown, unknown>(
       path,
       (call: Call) => void handle(path, call),
-      (answer) => method(path).definition.responseSerialize(answer),
+      (response) => method(path).definition.responseSerialize(response),
       (request) => method(path).definition.requestDeserialize(request),
       'bidi',
     )

@@ -26,10 +26,10 @@ function open() {
 
 test('topics are sent immediately and after each change', () => {
   const { call, change, seen } = open()
-  call.take()
+  call.flush()
   assert.deepEqual(seen(), [0])
   change()
-  call.take()
+  call.flush()
   assert.deepEqual(seen(), [0, 1])
 })
 
@@ -37,8 +37,8 @@ test('a client that does not read has one message pending, then receives the lat
   const { call, change, seen } = open()
   for (let i = 0; i < 5; i++) change()
   assert.equal(call.written.length, 1)
-  call.take()
-  call.take()
+  call.flush()
+  call.flush()
   assert.deepEqual(seen(), [0, 5])
 })
 

@@ -22,7 +22,7 @@ export class WorkOutbox {
   #settledCount = 0
   /** 0 when there is nothing to send. */
   #bytes = 0
-  #isDue = false
+  #isFlushScheduled = false
 
   constructor(call: Pick<OutboundStream<WorkResponse>, 'write'>) {
     this.#call = call
@@ -70,8 +70,11 @@ export class WorkOutbox {
     const bytes = this.#bytes
     if (bytes === 0) return
     const message = {
-      ...{ jobs: this.#jobs, aheadCount: this.#aheadCount, taken: this.#taken },
-      ...{ settledCount: this.#settledCount, refusals: this.#refusals },
+      jobs: this.#jobs,
+      aheadCount: this.#aheadCount,
+      taken: this.#taken,
+      settledCount: this.#settledCount,
+      refusals: this.#refusals,
     }
     this.#jobs = []
     this.#aheadCount = 0
@@ -85,10 +88,10 @@ export class WorkOutbox {
   #add(bytes: number): void {
     this.#bytes += OVERHEAD_BYTES + bytes
     if (this.#bytes >= MESSAGE_BYTES_MAX) this.flush()
-    else if (!this.#isDue) {
-      this.#isDue = true
+    else if (!this.#isFlushScheduled) {
+      this.#isFlushScheduled = true
       setImmediate(() => {
-        this.#isDue = false
+        this.#isFlushScheduled = false
         this.flush()
       })
     }

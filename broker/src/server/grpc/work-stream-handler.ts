@@ -20,14 +20,14 @@ export class WorkStreamHandler {
   readonly #toClientError: (error: unknown) => StratalogError
   /** Null until the queue is open. */
   #session: WorkSession | null = null
-  #early: WorkRequest[] | null = null
+  #earlyRequests: WorkRequest[] | null = null
   #wantCount = 0
   #isRevoked = false
   /** Cancel functions of the pending takes, by id. */
   readonly #takes = new Map<number, () => void>()
   readonly #outbox: WorkOutbox
   /** Responses are sent in request order. */
-  #lastAnswer: Promise<void> = Promise.resolve()
+  #lastResponse: Promise<void> = Promise.resolve()
 
   constructor(
     call: StreamCall<WorkRequest, WorkResponse>,
@@ -40,7 +40,7 @@ export class WorkStreamHandler {
     this.#outbox = new WorkOutbox(chargeWrites(call))
     call.onMessage((request) => this.#onRequest(request))
     call.onHalfClose(() => {
-      void this.#lastAnswer.then(() => {
+      void this.#lastResponse.then(() => {
         this.#outbox.flush()
         call.end()
       })
@@ -52,10 +52,10 @@ export class WorkStreamHandler {
   #onRequest(request: WorkRequest): void {
     const session = this.#session
     if (session !== null) session.queue.together(() => this.#handle(request, session))
-    else if (this.#early !== null) this.#early.push(request)
+    else if (this.#earlyRequests !== null) this.#earlyRequests.push(request)
     else {
       if (!request.start) throw invalidField('start', 'the first message has no `start`: it names the queue')
-      this.#early = [request]
+      this.#earlyRequests = [request]
       this.#begin(request.start).catch((error: unknown) => this.#fail(this.#toClientError(error)))
     }
   }
@@ -79,8 +79,8 @@ export class WorkStreamHandler {
       this.#leave()
       return
     }
-    const early = this.#early ?? []
-    this.#early = null
+    const early = this.#earlyRequests ?? []
+    this.#earlyRequests = null
     for (const request of early) this.#handle(request, session)
   }
 
@@ -114,13 +114,13 @@ export class WorkStreamHandler {
 
   #take({ id, count, waitMs }: stratalog.v1.JobTake, { queue, worker }: WorkSession): void {
     checkTake(count, waitMs)
-    let isAnswered = false
+    let hasResponded = false
     const end = queue.request(worker, { count: count || 1, waitMs }, (deliveries) => {
-      isAnswered = true
+      hasResponded = true
       this.#takes.delete(id)
       this.#outbox.addTaken(id, deliveries)
     })
-    if (!isAnswered) this.#takes.set(id, end)
+    if (!hasResponded) this.#takes.set(id, end)
   }
 
   #settle(results: Parameters<WorkSession['queue']['settle']>[0], queue: WorkSession['queue']): void {
@@ -128,7 +128,7 @@ export class WorkStreamHandler {
     const hasFailed = results.some(({ outcome }) => outcome.kind === 'fail' || outcome.kind === 'retry')
     // The code that closes the queue fails the call with this error.
     settled.catch(() => undefined)
-    this.#lastAnswer = this.#lastAnswer.then(async () => {
+    this.#lastResponse = this.#lastResponse.then(async () => {
       try {
         const errors = await settled
         // Wait, so that a subsequent lookup finds the job among the dead letters.

@@ -46,7 +46,10 @@ export function isKnownHost(host: string | undefined, { hosts, isCertified }: Br
 }
 
 /** @returns whether a mutating request comes from the console, an allowed origin or a non-browser client. */
-export function mayChange({ host, origin, ...headers }: IncomingHttpHeaders, { origins }: BrowserRules): boolean {
+export function isMutationAllowed(
+  { host, origin, ...headers }: IncomingHttpHeaders,
+  { origins }: BrowserRules,
+): boolean {
   if (origin !== undefined && origins.has(origin)) return true
   const site = headers['sec-fetch-site']
   if (site === 'cross-site' || site === 'same-site') return false

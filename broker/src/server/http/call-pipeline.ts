@@ -1,15 +1,15 @@
 /** The steps that every HTTP request passes, however it was routed: host check, authentication, metrics and error responses. */
 import { type InvariantError, StratalogError } from '@stratalog/proto'
-import { errorNamer, type NameError } from '../../runtime/client-error.ts'
+import { createErrorConverter, type ErrorConverter } from '../../runtime/client-error.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Logger } from '../../runtime/logger.ts'
 import type { ClientServices } from '../../service/client-services.ts'
 import type { MetricsApi } from '../../service/metrics/metrics-api.ts'
 import { type BrowserRules, isFromBrowser, isKnownHost } from './browser-guard.ts'
-import { apiErrorOf, errorHeaders, HttpError, httpStatusOf } from './error-answer.ts'
+import { apiErrorOf, errorHeaders, HttpError, httpStatusOf } from './error-response.ts'
 import type { HttpServerSettings } from './handlers.ts'
+import { HttpAuthenticator } from './http-authenticator.ts'
 import type { HttpCall } from './http-call.ts'
-import { HttpLogins } from './http-logins.ts'
 
 export interface HttpServerOptions {
   readonly services: ClientServices
@@ -25,15 +25,15 @@ const BASIC_CHALLENGE = 'Basic realm="stratalog", charset="UTF-8"'
 const BEARER_CHALLENGE = 'Bearer realm="stratalog"'
 
 export class CallPipeline {
-  readonly logins: HttpLogins
+  readonly logins: HttpAuthenticator
   readonly #options: HttpServerOptions
-  readonly #toClientError: NameError
+  readonly #toClientError: ErrorConverter
   #isDraining = false
 
   constructor(options: HttpServerOptions) {
     this.#options = options
-    this.logins = new HttpLogins(options.services, options.clock)
-    this.#toClientError = errorNamer(options.logger, options.onInvariantBroken)
+    this.logins = new HttpAuthenticator(options.services, options.clock)
+    this.#toClientError = createErrorConverter(options.logger, options.onInvariantBroken)
   }
 
   /** Rejects all further requests with SHUTTING_DOWN. */
@@ -49,9 +49,9 @@ export class CallPipeline {
       this.#admit(call)
       await handle()
     } catch (error) {
-      const named = this.#toClientError(error, `${call.request.method} ${call.path}`)
-      call.meter?.failed(named.code)
-      this.#sendError(call, named)
+      const clientError = this.#toClientError(error, `${call.request.method} ${call.path}`)
+      call.meter?.failed(clientError.code)
+      this.#sendError(call, clientError)
     }
     call.meter?.ended((clock.monotonicMs() - startMs) / 1000)
   }
@@ -62,12 +62,12 @@ export class CallPipeline {
     call.meter = metrics.calls.of('http', id)
     const refusal = isOpen ? null : services.login.staleGate.admit(call, id)
     if (refusal !== null) throw refusal
-    if (isOpen || (id === 'readMetrics' && settings.hasOpenMetrics)) await this.logins.greet(call)
+    if (isOpen || (id === 'readMetrics' && settings.hasOpenMetrics)) await this.logins.authenticateIfPresent(call)
     else await this.logins.identify(call)
   }
 
   /** Suspends the stall timeout while `handle` runs: a client that waits for its response has not stalled. */
-  async withoutStall<Result>({ request }: HttpCall, handle: () => Result | Promise<Result>): Promise<Result> {
+  async withoutStallTimeout<Result>({ request }: HttpCall, handle: () => Result | Promise<Result>): Promise<Result> {
     const { socket } = request
     socket.setTimeout(0)
     try {

@@ -1,7 +1,7 @@
 /** A streaming response of server-sent events. */
 import type { ServerResponse } from 'node:http'
 import type { StratalogError } from '@stratalog/proto'
-import { apiErrorOf } from './error-answer.ts'
+import { apiErrorOf } from './error-response.ts'
 import { StreamingResponse } from './streaming-response.ts'
 import type { UnsentBytes } from './unsent-bytes.ts'
 

@@ -4,8 +4,8 @@
  */
 import type { ClientServices } from '../../service/client-services.ts'
 import type { MetricsApi } from '../../service/metrics/metrics-api.ts'
+import type { HttpAuthenticator } from './http-authenticator.ts'
 import type { HttpCall } from './http-call.ts'
-import type { HttpLogins } from './http-logins.ts'
 
 export interface HttpServerSettings {
   /** Directory of the built console; null if there is none. */
@@ -28,7 +28,7 @@ export interface HttpServerSettings {
 export interface HandlerOptions {
   readonly services: ClientServices
   readonly metrics: MetricsApi
-  readonly logins: HttpLogins
+  readonly logins: HttpAuthenticator
   readonly settings: HttpServerSettings
   /** The OpenAPI description as text. */
   readonly description: string

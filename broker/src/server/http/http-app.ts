@@ -11,13 +11,13 @@ import cors, { type FastifyCorsOptions } from '@fastify/cors'
 import { StratalogError } from '@stratalog/proto'
 import Fastify, { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify'
 import { ApiDescription, type Operation } from './api-description.ts'
+import { assertBrowserAllowed, browserDeniedError } from './browser-restrictions.ts'
 import type { CallPipeline, HttpServerOptions } from './call-pipeline.ts'
 import { ConsoleFiles } from './console-files.ts'
-import { HttpError } from './error-answer.ts'
+import { HttpError } from './error-response.ts'
 import type { AnyHandler } from './handlers.ts'
 import type { HttpCall } from './http-call.ts'
 import { allHandlers } from './operations/all-handlers.ts'
-import { assertPageMay, refusedPage } from './page-rules.ts'
 import { webSocketOpener } from './web-sockets.ts'
 
 const BODY_METHODS = ['POST', 'PUT', 'PATCH', 'DELETE']
@@ -110,12 +110,12 @@ export class HttpApp {
     path: Readonly<Record<string, string>>,
   ): Promise<void> {
     await this.#pipeline.begin(call, operation)
-    assertPageMay(call, operation, this.#options)
+    assertBrowserAllowed(call, operation, this.#options)
     const query = new URLSearchParams(call.request.url?.slice(call.path.length))
     const parameters = operation.readParameters(path, query)
     const body = operation.hasBody ? await call.readJson() : null
     operation.checkBody(body)
-    const result = await this.#pipeline.withoutStall(call, () => handler(call, parameters, body))
+    const result = await this.#pipeline.withoutStallTimeout(call, () => handler(call, parameters, body))
     if (result !== null) call.sendJson(operation.status, result)
     else if (operation.status === 204) call.send(204, {})
   }
@@ -125,7 +125,7 @@ export class HttpApp {
     const { path } = call
     const { method = '', headers } = call.request
     if (method === 'OPTIONS' && headers['access-control-request-method'] !== undefined) {
-      throw refusedPage(`the origin ${headers.origin} is not in http.origins`)
+      throw browserDeniedError(`the origin ${headers.origin} is not in http.origins`)
     }
     const routed = METHODS.filter((each) => this.#fastify.findRoute({ method: each, url: path }) !== null)
     const isConsole = routed.length === 0 && this.#options.settings.console !== 'off' && this.#console.has(path)

@@ -50,7 +50,7 @@ export class HttpCall implements RequestContext {
   readonly body: RequestBody
   readonly unsent: UnsentBytes
   readonly #end = new AbortController()
-  #endLasting: (() => void) | null = null
+  #endStreaming: (() => void) | null = null
 
   constructor(request: IncomingMessage, response: ServerResponse, connection: ClientConnection) {
     this.body = new RequestBody(request, response)
@@ -107,10 +107,10 @@ export class HttpCall implements RequestContext {
 
   /** The body as JSON. Errors: MESSAGE_TOO_LARGE, OVERLOADED, INVALID_REQUEST. */
   async readJson(): Promise<unknown> {
-    return parsed(await this.readText())
+    return parseJson(await this.readText())
   }
 
-  /** Reads the body as text, suitable for {@link parsed}. Errors: MESSAGE_TOO_LARGE, OVERLOADED, INVALID_REQUEST. */
+  /** Reads the body as text, suitable for {@link parseJson}. Errors: MESSAGE_TOO_LARGE, OVERLOADED, INVALID_REQUEST. */
   async readText(): Promise<string> {
     const bytes = await this.readBody()
     if (isUtf8(bytes)) return bytes.toString()
@@ -159,17 +159,17 @@ export class HttpCall implements RequestContext {
     const type = { 'content-type': 'application/x-ndjson', 'x-accel-buffering': 'no' }
     this.response.writeHead(200, { ...SAFETY_HEADERS, ...type })
     const lines = new StreamingResponse(this.response, '\n', this.unsent)
-    this.onEnd(() => lines.breakOff())
+    this.onEnd(() => lines.abort())
     return lines
   }
 
   /** @param end ends a streaming response when the broker shuts down. */
   onEnd(end: () => void): void {
-    this.#endLasting = end
+    this.#endStreaming = end
   }
 
-  endLasting(): void {
-    this.#endLasting?.()
+  endStreaming(): void {
+    this.#endStreaming?.()
   }
 
   /**
@@ -185,14 +185,14 @@ export class HttpCall implements RequestContext {
     try {
       for await (const chunk of this.body[form]()) {
         if (produceBudget.isOver) throw new StratalogError('OVERLOADED')
-        produceBudget.take(chunk.length)
+        produceBudget.acquire(chunk.length)
         length += chunk.length
         chunks.push(chunk)
         if (length > BODY_BYTES_MAX) throw bodyTooLarge()
       }
       return Buffer.concat(chunks)
     } finally {
-      produceBudget.give(length)
+      produceBudget.release(length)
     }
   }
 }
@@ -204,14 +204,14 @@ function bodyTooLarge(): StratalogError {
 }
 
 /**
- * Parses JSON; empty text yields an empty object. Errors: INVALID_REQUEST. @param place location of the text, for the
+ * Parses JSON; empty text yields an empty object. Errors: INVALID_REQUEST. @param location location of the text, for the
  * error message.
  */
-export function parsed(text: string, place = 'body'): unknown {
+export function parseJson(text: string, location = 'body'): unknown {
   try {
     return text === '' ? {} : JSON.parse(text)
   } catch (cause) {
-    const subject = place === 'body' ? 'the body' : place
-    throw invalidField(place, `${subject} is not JSON: ${(cause as Error).message}`)
+    const subject = location === 'body' ? 'the body' : location
+    throw invalidField(location, `${subject} is not JSON: ${(cause as Error).message}`)
   }
 }

@@ -67,7 +67,7 @@ export class HttpServer {
   async drain(graceMs: number): Promise<boolean> {
     this.#pipeline.drain()
     this.#server.closeIdleConnections()
-    for (const call of this.#openCalls) call.endLasting()
+    for (const call of this.#openCalls) call.endStreaming()
     if (this.#openCalls.size === 0) return true
     const idle = new Promise<true>((resolve) => {
       this.#onIdle = () => resolve(true)

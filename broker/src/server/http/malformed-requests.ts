@@ -1,7 +1,7 @@
 /** Responds to requests that Node's HTTP parser rejects or that time out, with an error in the API's format. */
 import { STATUS_CODES } from 'node:http'
 import type { Duplex } from 'node:stream'
-import { apiErrorOf, HttpError } from './error-answer.ts'
+import { apiErrorOf, HttpError } from './error-response.ts'
 import type { HttpCall } from './http-call.ts'
 
 export const HEADER_BYTES_MAX: number = 16 * 1024

@@ -32,7 +32,7 @@ export class Probes {
     call.connection.isTlsProxied = false
     void this.#pipeline.run(call, async () => {
       await this.#pipeline.begin(call, probe)
-      const result = await this.#pipeline.withoutStall(call, () => this.#handlers[probe.id]!(call, {}, null))
+      const result = await this.#pipeline.withoutStallTimeout(call, () => this.#handlers[probe.id]!(call, {}, null))
       if (result !== null) call.sendJson(200, result)
     })
     return true

@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createGunzip, createInflate } from 'node:zlib'
 import { invalidField } from '../../service/invalid-field.ts'
-import { HttpError } from './error-answer.ts'
+import { HttpError } from './error-response.ts'
 
 /**
  * gzip and deflate have a 32 KiB window. Brotli and zstd are not supported, because the sender could choose a window of
@@ -44,7 +44,7 @@ export class RequestBody {
 
   /** The bytes as they were sent. Errors: INVALID_REQUEST if the connection closes first. */
   async *encoded(): AsyncGenerator<Buffer, void, undefined> {
-    this.#invite()
+    this.#sendContinue()
     try {
       yield* this.#request.iterator({ destroyOnReturn: false })
     } catch {
@@ -67,7 +67,7 @@ export class RequestBody {
     const abort = (): void => {
       if (!request.readableEnded) decoder.destroy(new Error('the connection closed'))
     }
-    this.#invite()
+    this.#sendContinue()
     request.on('data', count).once('close', abort).pipe(decoder)
     if (request.destroyed) abort()
     try {
@@ -103,7 +103,7 @@ export class RequestBody {
     this.#request.once('close', done).resume()
   }
 
-  #invite(): void {
+  #sendContinue(): void {
     if (this.#awaitsContinue) this.#response.writeContinue()
     this.#awaitsContinue = false
   }

@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http'
 import type { UnsentBytes } from './unsent-bytes.ts'
 
 /** Keep-alive interval. It stops proxies from closing an idle response and detects disconnected clients. */
-const SIGN_OF_LIFE_MS = 15_000
+const KEEP_ALIVE_MS = 15_000
 
 export class StreamingResponse {
   readonly #response: ServerResponse
@@ -13,7 +13,7 @@ export class StreamingResponse {
   constructor(response: ServerResponse, keepAlive: string, unsent: UnsentBytes) {
     this.#response = response
     this.#unsent = unsent
-    const timer = setInterval(() => void this.write(keepAlive), SIGN_OF_LIFE_MS).unref()
+    const timer = setInterval(() => void this.write(keepAlive), KEEP_ALIVE_MS).unref()
     response.once('close', () => clearInterval(timer))
     // The response to HEAD is complete with its headers.
     if (response.req.method === 'HEAD') response.end()
@@ -48,7 +48,7 @@ export class StreamingResponse {
   }
 
   /** Aborts the response, so that the client can tell it is incomplete. */
-  breakOff(): void {
+  abort(): void {
     this.#response.destroy()
   }
 }

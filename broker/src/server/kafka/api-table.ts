@@ -28,7 +28,7 @@ export class ApiTable {
    *
    * A client that sends a newer ApiVersions request gets a version 0 response and retries.
    */
-  refusal({ apiKey, correlationId }: RequestHeader): Uint8Array[] | null {
+  unsupportedVersionResponse({ apiKey, correlationId }: RequestHeader): Uint8Array[] | null {
     const handler = this.#handlers.get(apiKey)
     if (apiKey !== ApiVersions.key || handler === undefined) return null
     const refused = { errorCode: KAFKA_ERRORS.UNSUPPORTED_VERSION, apiKeys: [keyOf(apiKey, handler.versions)] }

@@ -30,7 +30,7 @@ const BY_TYPE = {
 } as const satisfies Record<string, readonly Operation[]>
 
 /** Reported if the client did not request the operations or may not describe the resource. */
-export const OPERATIONS_NOT_ASKED = -2147483648
+export const OPERATIONS_OMITTED = -2147483648
 
 export function authorizedOperations(
   access: Access,

@@ -4,11 +4,11 @@
  */
 import type { Api, Draft, VersionRange } from '@stratalog/kafka'
 import type { RequestContext } from '../../service/request-context.ts'
-import type { KafkaLogin } from './kafka-login.ts'
+import type { KafkaAuthenticator } from './kafka-authenticator.ts'
 import type { ShareSessions } from './share-sessions.ts'
 
 export interface KafkaContext extends RequestContext {
-  readonly login: Pick<KafkaLogin, 'handshake' | 'authenticate'>
+  readonly login: Pick<KafkaAuthenticator, 'handshake' | 'authenticate'>
   /** The connection's share sessions. */
   readonly shareSessions: ShareSessions
   readonly apiVersion: number

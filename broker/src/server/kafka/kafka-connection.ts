@@ -10,19 +10,19 @@
 import type { Socket } from 'node:net'
 import { KafkaReader, type RequestHeader, readRequestHeader } from '@stratalog/kafka'
 import { messageOf } from '@stratalog/proto'
-import type { NameError } from '../../runtime/client-error.ts'
+import type { ErrorConverter } from '../../runtime/client-error.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Logger } from '../../runtime/logger.ts'
 import { readSocket } from '../../runtime/socket-reads.ts'
 import type { ClientConnection } from '../../service/request-context.ts'
 import { endConnection } from '../port/end-connection.ts'
 import type { ApiTable } from './api-table.ts'
-import { type ArrivalMemory, type ArrivingRequest, COUNTED_BYTES_MIN } from './arrival-memory.ts'
-import type { KafkaAnswer } from './kafka-answer.ts'
-import { KafkaLogin, type KafkaLoginOptions } from './kafka-login.ts'
+import { KafkaAuthenticator, type KafkaAuthenticatorOptions } from './kafka-authenticator.ts'
 import { KafkaRequest } from './kafka-request.ts'
 import { QuotaPause } from './quota-pause.ts'
-import { type AnswerSink, RequestQueue } from './request-queue.ts'
+import { type ArrivingRequest, COUNTED_BYTES_MIN, type RequestMemory } from './request-memory.ts'
+import type { RequestOutcome } from './request-outcome.ts'
+import { RequestQueue, type ResponseSink } from './request-queue.ts'
 import { RequestReader, type RequestSizeLimits } from './request-reader.ts'
 import { ShareSessions } from './share-sessions.ts'
 
@@ -33,13 +33,13 @@ export interface KafkaLimits extends RequestSizeLimits {
   readonly stallMs: number
 }
 
-export interface KafkaConnectionOptions extends Omit<KafkaLoginOptions, 'connection'> {
+export interface KafkaConnectionOptions extends Omit<KafkaAuthenticatorOptions, 'connection'> {
   readonly apis: ApiTable
   readonly limits: KafkaLimits
-  readonly arrivals: ArrivalMemory
+  readonly arrivals: RequestMemory
   readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs' | 'schedule'>
   readonly logger: Pick<Logger, 'debug'>
-  readonly toClientError: NameError
+  readonly toClientError: ErrorConverter
   /** Called when a request is rejected by closing its connection. */
   readonly onRefused: (details: { readonly peer: string; readonly clientId: string; readonly reason: string }) => void
 }
@@ -47,15 +47,15 @@ export interface KafkaConnectionOptions extends Omit<KafkaLoginOptions, 'connect
 /** Maximum number of requests in flight. */
 const REQUESTS_MAX = 1000
 /** The limit before authentication, during which clients wait for each response. */
-const LOGIN_REQUESTS_MAX = 10
-const LOGIN_BYTES_MAX = 512 * 1024
+const PRE_AUTH_REQUESTS_MAX = 10
+const PRE_AUTH_BYTES_MAX = 512 * 1024
 /**
  * Delay between a failed authentication's response and the close, because kafka-python drops a response that arrives
  * with the close.
  */
-const REFUSAL_READ_MS = 500
+const AUTH_FAILURE_CLOSE_DELAY_MS = 500
 /** Interval at which a silent connection is checked. */
-const SILENT_PERIOD_MS = 10_000
+const IDLE_CHECK_MS = 10_000
 /** Maximum number of array items in a request. Each becomes an object of about 100 bytes. */
 const ITEMS_MAX = 100_000
 /** Unread response bytes at which no further requests are started. */
@@ -64,25 +64,25 @@ const UNSENT_BYTES_MAX = 1024 * 1024
  * Read buffer for bytes that are not read directly into a request. All connections share it, because it is emptied
  * after each read.
  */
-const shared: Buffer = Buffer.allocUnsafeSlow(64 * 1024)
+const sharedReadBuffer: Buffer = Buffer.allocUnsafeSlow(64 * 1024)
 const NO_HEADER: RequestHeader = { apiKey: -1, apiVersion: 0, correlationId: 0, clientId: null }
 
-export class KafkaConnection implements AnswerSink, ArrivingRequest {
+export class KafkaConnection implements ResponseSink, ArrivingRequest {
   readonly #socket: Socket
   readonly #connection: ClientConnection
   readonly #options: KafkaConnectionOptions
   readonly #reader: RequestReader
   readonly #queue: RequestQueue
-  readonly #login: KafkaLogin
+  readonly #login: KafkaAuthenticator
   readonly #shareSessions = new ShareSessions()
-  #isNewcomer: boolean
+  #isPreAuth: boolean
   readonly #quotaPause: QuotaPause
-  /** The region of a request's buffer that the socket reads into; null if it reads into `shared`. */
-  #place: Buffer | null = null
+  /** The region of a request's buffer that the socket reads into; null if it reads into `sharedReadBuffer`. */
+  #readTarget: Buffer | null = null
   #unsentBytes = 0
   /** Bytes of this connection that are counted in `arrivals`. */
   #countedBytes = 0
-  #silentPeriods = 0
+  #idlePeriods = 0
   #isPaused = false
   #isWaitingForBudget = false
   #isCorked = false
@@ -91,29 +91,29 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
   /** Set when no more responses are sent either. */
   #isEnding = false
   #drained: Promise<void> | null = null
-  #onAnswered: () => void = () => {}
+  #onDrained: () => void = () => {}
 
   constructor(socket: Socket, connection: ClientConnection, options: KafkaConnectionOptions) {
     this.#socket = socket
     this.#connection = connection
     this.#options = options
     const { limits, arrivals, clock, toClientError } = options
-    this.#quotaPause = new QuotaPause(clock, () => this.#goOn())
+    this.#quotaPause = new QuotaPause(clock, () => this.#advance())
     this.#queue = new RequestQueue(this, toClientError)
-    const mayBeGenerous = (): boolean => !arrivals.isOver
-    this.#login = new KafkaLogin({ ...options, connection })
-    this.#isNewcomer = this.#login.isNeeded
-    const firstLimits = { produceBytesMax: LOGIN_BYTES_MAX, otherBytesMax: LOGIN_BYTES_MAX }
-    this.#reader = new RequestReader(this.#isNewcomer ? firstLimits : limits, mayBeGenerous, (bytes) =>
+    const canPreallocate = (): boolean => !arrivals.isOver
+    this.#login = new KafkaAuthenticator({ ...options, connection })
+    this.#isPreAuth = this.#login.isNeeded
+    const firstLimits = { produceBytesMax: PRE_AUTH_BYTES_MAX, otherBytesMax: PRE_AUTH_BYTES_MAX }
+    this.#reader = new RequestReader(this.#isPreAuth ? firstLimits : limits, canPreallocate, (bytes) =>
       this.#onRequest(bytes),
     )
     this.#login.authorization.onRevoked(({ message }) => this.#onRevoked(message))
     socket.on('end', () => this.#release())
     socket.on('close', () => this.#release())
-    socket.on('timeout', () => this.#onSilence())
+    socket.on('timeout', () => this.#onIdleTimeout())
     socket.setTimeout(this.#periodMs)
     readSocket(socket, {
-      place: () => this.#placeForNext(),
+      nextReadBuffer: () => this.#nextReadBuffer(),
       onRead: (count) => this.#onRead(count),
       onData: (chunk) => this.#onData(chunk),
     })
@@ -137,7 +137,7 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
   }
 
   send(pieces: readonly Uint8Array[], request: KafkaRequest): void {
-    this.#silentPeriods = 0
+    this.#idlePeriods = 0
     // Responses that are ready together are sent in one write.
     if (!this.#isCorked) {
       this.#isCorked = true
@@ -150,14 +150,14 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
     let bytes = 0
     for (const { length } of pieces) bytes += length
     this.#unsentBytes += bytes
-    const taken = (): void => {
+    const onFlushed = (): void => {
       this.#unsentBytes -= bytes
       request.sent()
-      this.#goOn()
+      this.#advance()
     }
     for (const piece of pieces.slice(0, -1)) this.#socket.write(piece)
-    this.#socket.write(pieces.at(-1)!, taken)
-    if (this.#login.endReason !== null) this.end(this.#login.endReason, REFUSAL_READ_MS)
+    this.#socket.write(pieces.at(-1)!, onFlushed)
+    if (this.#login.endReason !== null) this.end(this.#login.endReason, AUTH_FAILURE_CLOSE_DELAY_MS)
   }
 
   refuse({ clientId }: KafkaRequest, reason: string): void {
@@ -183,7 +183,7 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
   }
 
   resume(): void {
-    this.#goOn()
+    this.#advance()
   }
 
   /**
@@ -194,43 +194,44 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
     if (this.#isEnding) return Promise.resolve()
     this.#stopReading()
     this.#drained ??= new Promise((resolve) => {
-      this.#onAnswered = resolve
+      this.#onDrained = resolve
     })
-    this.#goOn()
+    this.#advance()
     return this.#drained
   }
 
   get #periodMs(): number {
     const { idleMs, stallMs } = this.#options.limits
-    return Math.min(idleMs, stallMs, SILENT_PERIOD_MS)
+    return Math.min(idleMs, stallMs, IDLE_CHECK_MS)
   }
 
-  #placeForNext(): Buffer {
-    this.#place = this.#isDraining ? null : this.#reader.place()
-    return this.#place ?? shared
+  #nextReadBuffer(): Buffer {
+    this.#readTarget = this.#isDraining ? null : this.#reader.readTarget()
+    return this.#readTarget ?? sharedReadBuffer
   }
 
   #onRead(count: number): void {
-    if (this.#place === null) {
-      this.#onData(shared.subarray(0, count))
+    if (this.#readTarget === null) {
+      this.#onData(sharedReadBuffer.subarray(0, count))
     } else if (!this.#isDraining) {
-      this.#silentPeriods = 0
-      this.#reader.placed(count)
-      this.#goOn()
+      this.#idlePeriods = 0
+      this.#reader.commitRead(count)
+      this.#advance()
     }
   }
 
   #onData(chunk: Buffer): void {
     if (this.#isDraining) return
-    this.#silentPeriods = 0
+    this.#idlePeriods = 0
     const problem = this.#reader.push(chunk)
     if (problem !== null) this.#refuse(problem)
-    this.#goOn()
+    this.#advance()
   }
 
   #onRequest(bytes: Buffer): boolean {
-    if (this.#isNewcomer && this.#queue.length >= LOGIN_REQUESTS_MAX) return this.#refuse('too many pre-auth requests')
-    if (this.#login.takesBareMessages) return this.#onBareMessage(bytes)
+    if (this.#isPreAuth && this.#queue.length >= PRE_AUTH_REQUESTS_MAX)
+      return this.#refuse('too many pre-auth requests')
+    if (this.#login.expectsRawSaslToken) return this.#onRawSaslToken(bytes)
     const reader = new KafkaReader(bytes, 0, ITEMS_MAX)
     let header: RequestHeader
     try {
@@ -242,9 +243,9 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
     const handler = apis.find(header)
     const request = new KafkaRequest(this.#connection, this.#login, this.#shareSessions, header)
     if (handler === null) {
-      const refusal = apis.refusal(header)
+      const refusal = apis.unsupportedVersionResponse(header)
       if (refusal === null) return this.#refuse(`API ${header.apiKey} is not served in version ${header.apiVersion}`)
-      request.answer = refusal
+      request.outcome = refusal
     } else {
       request.unread = { handler, reader, bytes: bytes.length }
     }
@@ -253,15 +254,15 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
   }
 
   /** Handles a SASL message without a header, as the oldest clients send it. */
-  #onBareMessage(bytes: Buffer): boolean {
+  #onRawSaslToken(bytes: Buffer): boolean {
     if (this.#login.isBusy) return this.#refuse('a SASL message before the response to the previous one')
     const request = new KafkaRequest(this.#connection, this.#login, this.#shareSessions, NO_HEADER)
-    const answered = (answer: KafkaAnswer): void => {
-      request.answer = answer
-      this.#goOn()
+    const complete = (outcome: RequestOutcome): void => {
+      request.outcome = outcome
+      this.#advance()
     }
-    this.#login.bareMessage(bytes).then(answered, (error: unknown) => {
-      answered({ closeReason: this.#options.toClientError(error, 'a login').message })
+    this.#login.handleRawSaslToken(bytes).then(complete, (error: unknown) => {
+      complete({ closeReason: this.#options.toClientError(error, 'a login').message })
     })
     this.#queue.add(request)
     return true
@@ -271,7 +272,7 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
   #refuse(closeReason: string, isExpected = false): false {
     this.#stopReading()
     const request = new KafkaRequest(this.#connection, this.#login, this.#shareSessions, NO_HEADER)
-    request.answer = { closeReason, isExpected }
+    request.outcome = { closeReason, isExpected }
     this.#queue.add(request)
     return false
   }
@@ -290,12 +291,12 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
   }
 
   /** Call after every state change: starts eligible requests, and pauses or resumes reading. */
-  #goOn(): void {
+  #advance(): void {
     if (this.#isEnding) return
     this.#queue.advance()
     // A response may have ended the connection.
     if (this.#isEnding) return
-    if (this.#isNewcomer && !this.#login.isNeeded) this.#welcome()
+    if (this.#isPreAuth && !this.#login.isNeeded) this.#onAuthenticated()
     this.#countMemory()
     if (this.#isDraining) {
       if (this.#queue.length === 0) this.end('the broker is shutting down')
@@ -309,22 +310,22 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
   }
 
   /** Called when the client has authenticated. */
-  #welcome(): void {
-    this.#isNewcomer = false
+  #onAuthenticated(): void {
+    this.#isPreAuth = false
     this.#reader.limits = this.#options.limits
   }
 
   #mustWait(): boolean {
     if (this.#login.isBusy) return true
     if (this.#queue.waitingBytes > 0 || this.#queue.length >= REQUESTS_MAX || this.isFull) return true
-    if (this.#quotaPause.isOn) return true
+    if (this.#quotaPause.isPaused) return true
     const { produceBudget } = this.#connection
     if (!produceBudget.isOver) return this.#options.arrivals.mustWait(this)
     if (!this.#isWaitingForBudget) {
       this.#isWaitingForBudget = true
-      produceBudget.whenHalf(() => {
+      produceBudget.onHalfFree(() => {
         this.#isWaitingForBudget = false
-        this.#goOn()
+        this.#advance()
       })
     }
     return true
@@ -339,17 +340,18 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
   }
 
   /** Called after each period without traffic. */
-  #onSilence(): void {
+  #onIdleTimeout(): void {
     const { idleMs, stallMs } = this.#options.limits
-    this.#silentPeriods++
-    const silentMs = this.#silentPeriods * this.#periodMs
+    this.#idlePeriods++
+    const silentMs = this.#idlePeriods * this.#periodMs
     const isStalled = silentMs >= stallMs
     if (this.#isEnding) this.#socket.destroy()
     else if (this.#unsentBytes > 0 && isStalled) {
       this.close('the client does not read its responses')
     } else if (isStalled && this.#reader.isWithinRequest && !this.#isPaused) {
       this.close('the client stalled in the middle of a request')
-    } else if (silentMs >= idleMs && this.#queue.length === 0 && !this.#quotaPause.isOn) this.end('the client is idle')
+    } else if (silentMs >= idleMs && this.#queue.length === 0 && !this.#quotaPause.isPaused)
+      this.end('the client is idle')
     else this.#socket.setTimeout(this.#periodMs)
   }
 
@@ -367,6 +369,6 @@ export class KafkaConnection implements AnswerSink, ArrivingRequest {
     this.#quotaPause.close()
     if (this.#countedBytes > 0) this.#options.arrivals.hold(this, 0)
     this.#countedBytes = 0
-    this.#onAnswered()
+    this.#onDrained()
   }
 }

@@ -329,9 +329,9 @@ test('a connection is not read while its batches are unacknowledged', async (t) 
     Produce,
     [3, 13],
     async ({ connection }) => {
-      connection.produceBudget.take(MIB)
+      connection.produceBudget.acquire(MIB)
       await gate.pass(String(count++))
-      connection.produceBudget.give(MIB)
+      connection.produceBudget.release(MIB)
       return {}
     },
     { isPipelined: true },

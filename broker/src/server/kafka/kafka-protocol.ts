@@ -6,7 +6,7 @@
  */
 import type { Socket } from 'node:net'
 import type { InvariantError } from '@stratalog/proto'
-import { errorNamer } from '../../runtime/client-error.ts'
+import { createErrorConverter } from '../../runtime/client-error.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { Live } from '../../runtime/live.ts'
 import type { Logger } from '../../runtime/logger.ts'
@@ -15,9 +15,9 @@ import type { LoginApi } from '../../service/security/login-api.ts'
 import type { ProtocolServer } from '../broker-server.ts'
 import type { ClientPort, ConnectionServer } from '../port/client-port.ts'
 import { ApiTable } from './api-table.ts'
-import { ArrivalMemory } from './arrival-memory.ts'
 import type { KafkaHandler } from './handler.ts'
 import { KafkaConnection, type KafkaConnectionOptions, type KafkaLimits } from './kafka-connection.ts'
+import { RequestMemory } from './request-memory.ts'
 
 export interface KafkaProtocolOptions {
   /** The source of connections. */
@@ -32,15 +32,15 @@ export interface KafkaProtocolOptions {
 
 export class KafkaProtocol implements ProtocolServer, ConnectionServer {
   readonly hasPings: boolean = false
-  readonly #arrivals: ArrivalMemory
+  readonly #arrivals: RequestMemory
   readonly #options: KafkaConnectionOptions
   readonly #connections = new Set<KafkaConnection>()
   #refusedCount = 0
   #isDraining = false
 
   constructor({ port, handlers, logins, limits, clock, logger, onInvariantBroken }: KafkaProtocolOptions) {
-    this.#arrivals = new ArrivalMemory(limits.arrivingBytesMax, clock)
-    const toClientError = errorNamer(logger, onInvariantBroken)
+    this.#arrivals = new RequestMemory(limits.arrivingBytesMax, clock)
+    const toClientError = createErrorConverter(logger, onInvariantBroken)
     const onRefused: KafkaConnectionOptions['onRefused'] = (details) => {
       this.#refusedCount++
       // Log only at powers of two, because clients retry without limit.
@@ -48,7 +48,13 @@ export class KafkaProtocol implements ProtocolServer, ConnectionServer {
       logger.warn({ ...details, refusedCount: this.#refusedCount }, 'refused a request of a Kafka client')
     }
     this.#options = {
-      ...{ apis: new ApiTable(handlers), logins, clock, limits, logger, toClientError, onRefused },
+      apis: new ApiTable(handlers),
+      logins,
+      clock,
+      limits,
+      logger,
+      toClientError,
+      onRefused,
       arrivals: this.#arrivals,
     }
     port.serve('kafka', this)
@@ -68,9 +74,9 @@ export class KafkaProtocol implements ProtocolServer, ConnectionServer {
 
   async drain(graceMs: number): Promise<boolean> {
     this.#isDraining = true
-    const answered = Promise.all([...this.#connections].map((connection) => connection.drain()))
+    const drained = Promise.all([...this.#connections].map((connection) => connection.drain()))
     const timeout = new Promise<false>((resolve) => setTimeout(resolve, graceMs, false).unref())
-    return await Promise.race([answered.then(() => true), timeout])
+    return await Promise.race([drained.then(() => true), timeout])
   }
 
   endConnections(): void {

@@ -2,8 +2,8 @@
 import type { KafkaReader, RequestHeader } from '@stratalog/kafka'
 import type { CallAuthorization, ClientConnection, Principal } from '../../service/request-context.ts'
 import type { KafkaContext, KafkaHandler } from './handler.ts'
-import type { KafkaAnswer } from './kafka-answer.ts'
-import type { KafkaLogin } from './kafka-login.ts'
+import type { KafkaAuthenticator } from './kafka-authenticator.ts'
+import type { RequestOutcome } from './request-outcome.ts'
 import type { ShareSessions } from './share-sessions.ts'
 
 /** A request that has not been decoded yet. */
@@ -16,7 +16,7 @@ export interface UnreadRequest {
 
 export class KafkaRequest implements KafkaContext {
   readonly connection: ClientConnection
-  readonly login: KafkaLogin
+  readonly login: KafkaAuthenticator
   readonly shareSessions: ShareSessions
   readonly clientId: string
   readonly apiVersion: number
@@ -32,14 +32,14 @@ export class KafkaRequest implements KafkaContext {
   /** Null once the request has started. */
   unread: UnreadRequest | null = null
   /** Undefined until the handler has finished. */
-  answer: KafkaAnswer | undefined
+  outcome: RequestOutcome | undefined
   #end: AbortController | null = null
-  #isOver = false
+  #isAborted = false
   #sentListeners: Array<() => void> | null = null
 
   constructor(
     connection: ClientConnection,
-    login: KafkaLogin,
+    login: KafkaAuthenticator,
     shareSessions: ShareSessions,
     { clientId, apiVersion, correlationId }: Pick<RequestHeader, 'clientId' | 'apiVersion' | 'correlationId'>,
   ) {
@@ -58,7 +58,7 @@ export class KafkaRequest implements KafkaContext {
   get signal(): AbortSignal {
     if (this.#end === null) {
       this.#end = new AbortController()
-      if (this.#isOver) this.#end.abort()
+      if (this.#isAborted) this.#end.abort()
     }
     return this.#end.signal
   }
@@ -78,7 +78,7 @@ export class KafkaRequest implements KafkaContext {
 
   /** Called when the response is no longer needed. */
   abort(): void {
-    this.#isOver = true
+    this.#isAborted = true
     this.authorization?.release()
     this.#end?.abort()
   }

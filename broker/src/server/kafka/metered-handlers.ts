@@ -25,16 +25,16 @@ function metered(handler: KafkaHandler, meter: CallMeter, clock: Pick<Clock, 'mo
   const handle: KafkaHandler['handle'] = (context, request) => {
     const startMs = clock.monotonicMs()
     try {
-      const answer = handler.handle(context, request)
-      if (answer instanceof Promise) {
-        answer.then(
+      const result = handler.handle(context, request)
+      if (result instanceof Promise) {
+        result.then(
           (response) => ended(startMs, response as object | null),
           (error: unknown) => failed(startMs, error),
         )
       } else {
-        ended(startMs, answer as object | null)
+        ended(startMs, result as object | null)
       }
-      return answer
+      return result
     } catch (error) {
       failed(startMs, error)
       throw error

@@ -29,7 +29,7 @@ export class QuotaPause {
   }
 
   /** Whether reading is paused. */
-  get isOn(): boolean {
+  get isPaused(): boolean {
     return this.#startMs !== null
   }
 
@@ -53,17 +53,17 @@ export class QuotaPause {
     }
     this.#startMs ??= nowMs
     const endMs = Math.min(this.#dueMs, this.#startMs + this.#sessionTimeoutMs * SESSION_SHARE)
-    const toldMs = Math.max(0, Math.ceil(endMs - nowMs))
+    const reportedMs = Math.max(0, Math.ceil(endMs - nowMs))
     if (endMs !== this.#endMs) {
       this.#endMs = endMs
       this.#cancel()
-      this.#cancel = this.#clock.schedule(toldMs, () => {
+      this.#cancel = this.#clock.schedule(reportedMs, () => {
         this.#startMs = null
         this.#endMs = 0
         this.#onEnd()
       })
     }
-    return toldMs
+    return reportedMs
   }
 
   /** Called when the connection has closed. */

@@ -6,11 +6,11 @@
  */
 import { encodeResponse, KafkaMessageError, readRequest } from '@stratalog/kafka'
 import { isStratalogError, messageOf } from '@stratalog/proto'
-import type { NameError } from '../../runtime/client-error.ts'
+import type { ErrorConverter } from '../../runtime/client-error.ts'
 import type { KafkaHandler } from './handler.ts'
 import type { KafkaRequest } from './kafka-request.ts'
 
-export interface AnswerSink {
+export interface ResponseSink {
   /** Whether the client is not reading its responses, in which case no further request starts. */
   readonly isFull: boolean
   /**
@@ -32,14 +32,14 @@ export interface AnswerSink {
 }
 
 export class RequestQueue {
-  readonly #sink: AnswerSink
-  readonly #toClientError: NameError
+  readonly #sink: ResponseSink
+  readonly #toClientError: ErrorConverter
   #requests: KafkaRequest[] = []
   #waitingBytes = 0
   #isAdvancing = false
   #isClosed = false
 
-  constructor(sink: AnswerSink, toClientError: NameError) {
+  constructor(sink: ResponseSink, toClientError: ErrorConverter) {
     this.#sink = sink
     this.#toClientError = toClientError
   }
@@ -69,9 +69,9 @@ export class RequestQueue {
     this.#isAdvancing = true
     for (let first = this.#requests[0]; first !== undefined; first = this.#requests[0]) {
       if (first.unread !== null && !this.#sink.isFull) this.#begin(first)
-      if (first.answer === undefined) break
+      if (first.outcome === undefined) break
       this.#requests.shift()
-      this.#passOn(first)
+      this.#sendOutcome(first)
     }
     this.#isAdvancing = false
   }
@@ -85,7 +85,7 @@ export class RequestQueue {
     this.#waitingBytes = 0
     for (const request of requests) {
       request.abort()
-      if (request.answer !== undefined) request.sent()
+      if (request.outcome !== undefined) request.sent()
     }
   }
 
@@ -96,7 +96,7 @@ export class RequestQueue {
     this.#waitingBytes -= bytes
     const closeReason = this.#sink.refusalOf(request, handler.api.key)
     if (closeReason !== null) {
-      request.answer = { closeReason, isExpected: true }
+      request.outcome = { closeReason, isExpected: true }
       return
     }
     if (handler.waits) request.authorization = request.login.watchRequest(request)
@@ -105,8 +105,8 @@ export class RequestQueue {
       const response = handler.handle(request, message)
       if (response instanceof Promise) {
         response.then(
-          (later) => {
-            this.#answer(request, handler, later)
+          (resolved) => {
+            this.#complete(request, handler, resolved)
             this.#sink.resume()
           },
           (error) => {
@@ -115,14 +115,14 @@ export class RequestQueue {
           },
         )
       } else {
-        this.#answer(request, handler, response)
+        this.#complete(request, handler, response)
       }
     } catch (error) {
       this.#fail(request, handler, error)
     }
   }
 
-  #answer(request: KafkaRequest, { api }: KafkaHandler, response: Awaited<ReturnType<KafkaHandler['handle']>>): void {
+  #complete(request: KafkaRequest, { api }: KafkaHandler, response: Awaited<ReturnType<KafkaHandler['handle']>>): void {
     if (this.#isClosed) {
       request.sent()
       return
@@ -130,9 +130,10 @@ export class RequestQueue {
     const throttleTimeMs = this.#sink.throttle(request)
     const message = response === null || throttleTimeMs === 0 ? response : { ...response, throttleTimeMs }
     try {
-      request.answer = message === null ? null : encodeResponse(api, request.apiVersion, request.correlationId, message)
+      request.outcome =
+        message === null ? null : encodeResponse(api, request.apiVersion, request.correlationId, message)
     } catch (error) {
-      request.answer = { closeReason: this.#toClientError(error, `encoding the response to ${api.name}`).message }
+      request.outcome = { closeReason: this.#toClientError(error, `encoding the response to ${api.name}`).message }
     }
   }
 
@@ -140,18 +141,18 @@ export class RequestQueue {
     const isExpected = error instanceof KafkaMessageError || isStratalogError(error)
     const reason = isExpected ? messageOf(error) : this.#toClientError(error, `Kafka's ${api.name}`).message
     if (this.#isClosed) request.sent()
-    else request.answer = { closeReason: `${api.name}: ${reason}` }
+    else request.outcome = { closeReason: `${api.name}: ${reason}` }
   }
 
-  #passOn(request: KafkaRequest): void {
-    const { answer } = request
+  #sendOutcome(request: KafkaRequest): void {
+    const { outcome } = request
     request.authorization?.release()
-    if (answer !== null && answer !== undefined && 'closeReason' in answer) {
+    if (outcome !== null && outcome !== undefined && 'closeReason' in outcome) {
       request.sent()
-      if (answer.isExpected) this.#sink.end(answer.closeReason)
-      else this.#sink.refuse(request, answer.closeReason)
-    } else if (answer) {
-      this.#sink.send(answer, request)
+      if (outcome.isExpected) this.#sink.end(outcome.closeReason)
+      else this.#sink.refuse(request, outcome.closeReason)
+    } else if (outcome) {
+      this.#sink.send(outcome, request)
     } else {
       request.sent()
     }

@@ -27,26 +27,26 @@ const EMPTY: Buffer = Buffer.alloc(0)
 const PRODUCE_KEY = 0
 const KEY_BYTES = 2
 /** A smaller remainder is read together with the bytes that follow it. */
-const PLACE_BYTES_MIN = 16 * 1024
+const DIRECT_READ_BYTES_MIN = 16 * 1024
 /** Maximum up-front allocation for a connection that has sent such requests before. */
-const USUAL_BYTES_MAX = 1024 * 1024
+const PREALLOCATED_BYTES_MAX = 1024 * 1024
 
 export class RequestReader {
   #limits: RequestSizeLimits
   readonly #sink: RequestSink
-  readonly #mayBeGenerous: () => boolean
+  readonly #canPreallocate: () => boolean
   readonly #sizeField: Buffer = Buffer.allocUnsafe(SIZE_BYTES)
   #sizeFilled = 0
   /** Size of the request being received; null between requests. */
   #size: number | null = null
   #request: Buffer = EMPTY
   #filled = 0
-  #usualBytes = 0
+  #preallocatedBytes = 0
 
-  /** @param mayBeGenerous whether memory may be allocated for bytes that have not arrived. */
-  constructor(limits: RequestSizeLimits, mayBeGenerous: () => boolean, sink: RequestSink) {
+  /** @param canPreallocate whether memory may be allocated for bytes that have not arrived. */
+  constructor(limits: RequestSizeLimits, canPreallocate: () => boolean, sink: RequestSink) {
     this.#limits = limits
-    this.#mayBeGenerous = mayBeGenerous
+    this.#canPreallocate = canPreallocate
     this.#sink = sink
   }
 
@@ -65,15 +65,15 @@ export class RequestReader {
     return this.#request.length
   }
 
-  /** Returns the buffer to read into, after which {@link placed} must be called; null means use {@link push}. */
-  place(): Buffer | null {
-    return this.#request.length - this.#filled < PLACE_BYTES_MIN ? null : this.#request.subarray(this.#filled)
+  /** Returns the buffer to read into, after which {@link commitRead} must be called; null means use {@link push}. */
+  readTarget(): Buffer | null {
+    return this.#request.length - this.#filled < DIRECT_READ_BYTES_MIN ? null : this.#request.subarray(this.#filled)
   }
 
-  /** Reports that `count` bytes were read into {@link place}. */
-  placed(count: number): void {
+  /** Reports that `count` bytes were read into {@link readTarget}. */
+  commitRead(count: number): void {
     this.#filled += count
-    if (this.#filled === this.#size) this.#passOn()
+    if (this.#filled === this.#size) this.#emitRequest()
   }
 
   /**
@@ -86,18 +86,18 @@ export class RequestReader {
         position = this.#takeSize(chunk, position)
         if (this.#sizeFilled < SIZE_BYTES) return null
         this.#size = this.#sizeField.readInt32BE(0)
-        if (this.#size < 1 || this.#size > this.#limits.produceBytesMax) return this.#refusal()
+        if (this.#size < 1 || this.#size > this.#limits.produceBytesMax) return this.#sizeError()
         continue
       }
       const count = Math.min(chunk.length - position, this.#size - this.#filled)
-      this.#makeRoom(this.#size, count)
+      this.#ensureCapacity(this.#size, count)
       chunk.copy(this.#request, this.#filled, position, position + count)
       this.#filled += count
       position += count
       if (this.#size > this.#limits.otherBytesMax && this.#filled >= KEY_BYTES) {
-        if (this.#request.readInt16BE(0) !== PRODUCE_KEY) return this.#refusal()
+        if (this.#request.readInt16BE(0) !== PRODUCE_KEY) return this.#sizeError()
       }
-      if (this.#filled === this.#size && !this.#passOn()) return null
+      if (this.#filled === this.#size && !this.#emitRequest()) return null
     }
     return null
   }
@@ -109,18 +109,18 @@ export class RequestReader {
     return end
   }
 
-  #makeRoom(size: number, count: number): void {
+  #ensureCapacity(size: number, count: number): void {
     const needed = this.#filled + count
     if (needed <= this.#request.length) return
-    const wanted = this.#mayBeGenerous() ? Math.max(2 * needed, this.#usualBytes) : needed
+    const wanted = this.#canPreallocate() ? Math.max(2 * needed, this.#preallocatedBytes) : needed
     const grown = Buffer.allocUnsafe(Math.min(size, wanted))
     this.#request.copy(grown, 0, 0, this.#filled)
     this.#request = grown
   }
 
-  #passOn(): boolean {
+  #emitRequest(): boolean {
     const request = this.#request
-    this.#usualBytes = Math.min(USUAL_BYTES_MAX, Math.max(this.#usualBytes, request.length))
+    this.#preallocatedBytes = Math.min(PREALLOCATED_BYTES_MAX, Math.max(this.#preallocatedBytes, request.length))
     this.#size = null
     this.#sizeFilled = 0
     this.#request = EMPTY
@@ -128,7 +128,7 @@ export class RequestReader {
     return this.#sink(request)
   }
 
-  #refusal(): string {
+  #sizeError(): string {
     const { produceBytesMax, otherBytesMax } = this.#limits
     return `invalid request size ${this.#size}; limits are ${produceBytesMax} for Produce, ${otherBytesMax} for others`
   }

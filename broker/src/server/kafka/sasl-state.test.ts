@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ApiVersions, Metadata, Produce, SaslAuthenticate, SaslHandshake } from '@stratalog/kafka'
 import { ANONYMOUS } from '../../service/request-context.ts'
-import { NO_LOGIN, type SaslSession, SaslState } from './sasl-state.ts'
+import { NOT_AUTHENTICATED, type SaslSession, SaslState } from './sasl-state.ts'
 
 const OFFERED = ['SCRAM-SHA-256', 'PLAIN']
 const OPEN: SaslSession = { principal: ANONYMOUS, mechanism: null, endsAtMs: null, isOver: false }
@@ -15,13 +15,13 @@ function loggedIn(facts: Partial<SaslSession> = {}): SaslState {
   const state = new SaslState(null, false)
   assert.equal(state.refusalOf(SaslHandshake.key), null)
   assert.deepEqual(state.handshake('PLAIN', OFFERED, 0), { error: 'NONE', begins: true })
-  assert.equal(state.loggedIn(session('alice', facts)), null)
+  assert.equal(state.authenticated(session('alice', facts)), null)
   return state
 }
 
 test('a client that must authenticate is served one ApiVersions, then the SASL requests in order', () => {
   const state = new SaslState(null, false)
-  assert.equal(state.refusalOf(Metadata.key), NO_LOGIN)
+  assert.equal(state.refusalOf(Metadata.key), NOT_AUTHENTICATED)
   assert.match(state.refusalOf(SaslAuthenticate.key)!, /without a handshake/)
   assert.equal(state.refusalOf(ApiVersions.key), null)
   assert.match(state.refusalOf(ApiVersions.key)!, /second/)
@@ -31,7 +31,7 @@ test('a client that must authenticate is served one ApiVersions, then the SASL r
     assert.match(state.refusalOf(key)!, /during authentication/)
   assert.equal(state.refusalOf(SaslAuthenticate.key), null)
   assert.equal(state.isServing, false)
-  assert.equal(state.loggedIn(session('alice')), null)
+  assert.equal(state.authenticated(session('alice')), null)
   assert.equal(state.isServing, true)
   for (const { key } of [ApiVersions, ApiVersions, Produce]) assert.equal(state.refusalOf(key), null)
 })
@@ -61,7 +61,7 @@ test('optional authentication must precede all other requests', () => {
   assert.equal(late.refusalOf(ApiVersions.key), null)
   assert.equal(late.handshake('PLAIN', OFFERED, 0).begins, true)
   assert.notEqual(late.refusalOf(Produce.key), null)
-  assert.equal(late.loggedIn(session('alice')), null)
+  assert.equal(late.authenticated(session('alice')), null)
   assert.equal(late.session?.principal.name, 'alice')
 })
 
@@ -76,7 +76,7 @@ test('a session without a limit is not renewed; one with a limit at most once a 
   assert.equal(loggedIn({ endsAtMs: null }).handshake('PLAIN', OFFERED, 5_000).error, 'ILLEGAL_SASL_STATE')
   const state = loggedIn()
   assert.equal(state.handshake('PLAIN', OFFERED, 100).begins, true)
-  assert.equal(state.loggedIn(session('alice')), null)
+  assert.equal(state.authenticated(session('alice')), null)
   assert.equal(state.handshake('PLAIN', OFFERED, 1_099).error, 'ILLEGAL_SASL_STATE')
   assert.equal(state.refusalOf(Produce.key), null)
   assert.equal(state.handshake('PLAIN', OFFERED, 1_100).begins, true)
@@ -85,15 +85,15 @@ test('a session without a limit is not renewed; one with a limit at most once a 
 test('re-authentication must use the same user and mechanism', () => {
   const state = loggedIn()
   state.handshake('PLAIN', OFFERED, 0)
-  assert.equal(state.changeOfMechanism, null)
+  assert.equal(state.mechanismChangeError, null)
   assert.match(
-    state.loggedIn(session('bob'))!,
+    state.authenticated(session('bob'))!,
     /Cannot change principals during re-authentication from User.alice: User.bob/,
   )
   assert.equal(state.session?.principal.name, 'alice')
   const other = loggedIn()
   assert.equal(other.handshake('SCRAM-SHA-256', OFFERED, 0).begins, true)
-  assert.match(other.changeOfMechanism!, /from PLAIN to SCRAM-SHA-256/)
+  assert.match(other.mechanismChangeError!, /from PLAIN to SCRAM-SHA-256/)
 })
 
 test('after a session expires only re-authentication is served', () => {

@@ -20,7 +20,7 @@ export interface SaslSession {
   readonly isOver: boolean
 }
 
-export interface HandshakeAnswer {
+export interface HandshakeResult {
   readonly error: KafkaErrorName
   /**
    * Whether authentication starts. If not, the connection closes after UNSUPPORTED_SASL_MECHANISM and stays open after
@@ -29,8 +29,8 @@ export interface HandshakeAnswer {
   readonly begins: boolean
 }
 
-export const NO_LOGIN = 'a request without authentication'
-const LOGIN_INTERVAL_MS_MIN = 1_000
+export const NOT_AUTHENTICATED = 'a request without authentication'
+const REAUTH_INTERVAL_MS_MIN = 1_000
 
 export class SaslState {
   /** The current session; null while unauthenticated. */
@@ -39,7 +39,7 @@ export class SaslState {
   #hasVersions = false
   /** Mechanism of the current or most recent authentication. */
   #mechanism = ''
-  #againAtMs = Number.NEGATIVE_INFINITY
+  #reauthenticatedAtMs = Number.NEGATIVE_INFINITY
 
   /**
    * @param session the session without SASL; null if authentication is required. @param isOff whether authentication is
@@ -68,20 +68,20 @@ export class SaslState {
     if (apiKey === SaslHandshake.key) return null
     if (apiKey === SaslAuthenticate.key) return 'SaslAuthenticate without a handshake'
     if (apiKey === ApiVersions.key) {
-      const isAgain = this.#hasVersions
+      const isRepeated = this.#hasVersions
       this.#hasVersions = true
-      return isAgain && this.#session === null ? 'a second ApiVersions before authentication' : null
+      return isRepeated && this.#session === null ? 'a second ApiVersions before authentication' : null
     }
-    if (this.#session === null) return NO_LOGIN
+    if (this.#session === null) return NOT_AUTHENTICATED
     this.#phase = 'serving'
     return null
   }
 
   /** @param offered the mechanisms available to this client. */
-  handshake(mechanism: string, offered: readonly string[], nowMs: number): HandshakeAnswer {
+  handshake(mechanism: string, offered: readonly string[], nowMs: number): HandshakeResult {
     if (this.#phase === 'serving') {
-      if (!this.#mayLogInAgain(nowMs)) return { error: 'ILLEGAL_SASL_STATE', begins: false }
-      this.#againAtMs = nowMs
+      if (!this.#mayReauthenticate(nowMs)) return { error: 'ILLEGAL_SASL_STATE', begins: false }
+      this.#reauthenticatedAtMs = nowMs
     }
     if (!offered.includes(mechanism)) {
       this.#phase = 'ended'
@@ -93,7 +93,7 @@ export class SaslState {
   }
 
   /** The error message for a re-authentication with a different mechanism, which always fails; otherwise null. */
-  get changeOfMechanism(): string | null {
+  get mechanismChangeError(): string | null {
     const before = this.#lastLogin?.mechanism ?? this.#mechanism
     if (before === this.#mechanism) return null
     return `Cannot change the SASL mechanism during re-authentication from ${before} to ${this.#mechanism}`
@@ -103,7 +103,7 @@ export class SaslState {
    * Records a successful authentication. @returns an error message for the client if it is rejected nonetheless, or
    * null.
    */
-  loggedIn(session: SaslSession): string | null {
+  authenticated(session: SaslSession): string | null {
     const before = this.#lastLogin?.principal
     const { kind, name } = session.principal
     if (before !== undefined && (before.kind !== kind || before.name !== name)) {
@@ -129,8 +129,8 @@ export class SaslState {
     return mechanism === 'certificate' ? null : this.#session
   }
 
-  #mayLogInAgain(nowMs: number): boolean {
+  #mayReauthenticate(nowMs: number): boolean {
     const isLimited = this.#lastLogin !== null && this.#lastLogin.endsAtMs !== null
-    return isLimited && nowMs - this.#againAtMs >= LOGIN_INTERVAL_MS_MIN
+    return isLimited && nowMs - this.#reauthenticatedAtMs >= REAUTH_INTERVAL_MS_MIN
   }
 }

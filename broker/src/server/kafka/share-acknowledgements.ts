@@ -4,7 +4,7 @@ import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { RequestContext } from '../../service/request-context.ts'
 import type { JobResult, ShareApi } from '../../service/share-groups/share-api.ts'
 import { errorMessageOf, kafkaErrorCode } from './error-codes.ts'
-import type { SharePlace, ShareSession } from './share-sessions.ts'
+import type { SharePartition, ShareSession } from './share-sessions.ts'
 
 export interface AcknowledgedTopic {
   readonly topicId: string
@@ -21,7 +21,7 @@ interface AcknowledgementBatch {
   readonly acknowledgeTypes: readonly number[]
 }
 
-export interface AcknowledgedPartition extends SharePlace {
+export interface AcknowledgedPartition extends SharePartition {
   readonly errorCode: number
   readonly errorMessage: string | null
 }
@@ -42,7 +42,7 @@ const OUTCOMES: readonly JobResult['outcome'][] = [
   { kind: 'extend' },
 ]
 
-interface Acknowledged extends SharePlace {
+interface Acknowledged extends SharePartition {
   readonly results: readonly JobResult[]
 }
 
@@ -55,38 +55,38 @@ export async function acknowledge(
   session: ShareSession,
   { topics, isRenewAck }: { readonly topics: readonly AcknowledgedTopic[]; readonly isRenewAck: boolean },
 ): Promise<readonly AcknowledgedPartition[]> {
-  const answers = topics.map(async ({ topicId, partitions }) => {
-    const asked = partitions.filter(({ acknowledgementBatches }) => acknowledgementBatches.length > 0)
-    const read = asked.map(({ partitionIndex: partition, acknowledgementBatches }) => {
-      const place = { topicId, partition }
-      const results = resultsOf(session, place, acknowledgementBatches, isRenewAck)
-      return typeof results === 'number' ? refused(place, results) : { ...place, results }
+  const topicResults = topics.map(async ({ topicId, partitions }) => {
+    const acknowledged = partitions.filter(({ acknowledgementBatches }) => acknowledgementBatches.length > 0)
+    const read = acknowledged.map(({ partitionIndex: partition, acknowledgementBatches }) => {
+      const topicPartition = { topicId, partition }
+      const results = resultsOf(session, topicPartition, acknowledgementBatches, isRenewAck)
+      return typeof results === 'number' ? partitionResult(topicPartition, results) : { ...topicPartition, results }
     })
     const valid = read.filter((each): each is Acknowledged => 'results' in each)
     const settled = valid.length === 0 ? [] : await settle(services, session, topicId, valid)
     return [...read.filter((each): each is AcknowledgedPartition => 'errorCode' in each), ...settled]
   })
-  return (await Promise.all(answers)).flat()
+  return (await Promise.all(topicResults)).flat()
 }
 
 /** @returns a Kafka error code if one of the batches is invalid. */
 function resultsOf(
   session: ShareSession,
-  place: SharePlace,
+  topicPartition: SharePartition,
   batches: readonly AcknowledgementBatch[],
   mayRenew: boolean,
 ): readonly JobResult[] | number {
   if (!areValid(batches, mayRenew)) return KAFKA_ERRORS.INVALID_REQUEST
   const results: JobResult[] = []
   for (const { firstOffset, lastOffset, acknowledgeTypes } of batches) {
-    if (lastOffset - firstOffset >= session.heldCount(place)) return KAFKA_ERRORS.INVALID_RECORD_STATE
+    if (lastOffset - firstOffset >= session.heldCount(topicPartition)) return KAFKA_ERRORS.INVALID_RECORD_STATE
     for (let offset = firstOffset; offset <= lastOffset; offset++) {
-      const held = session.find(place, offset)
+      const held = session.find(topicPartition, offset)
       if (held === null) return KAFKA_ERRORS.INVALID_RECORD_STATE
       const outcome = OUTCOMES[acknowledgeTypes[acknowledgeTypes.length === 1 ? 0 : offset - firstOffset]!]!
       if (outcome.kind === 'extend' && !session.allowsRenew) return KAFKA_ERRORS.INVALID_RECORD_STATE
       const { epoch, attempt } = held
-      results.push({ delivery: { partition: place.partition, offset, epoch, attempt }, outcome })
+      results.push({ delivery: { partition: topicPartition.partition, offset, epoch, attempt }, outcome })
     }
   }
   return results
@@ -111,31 +111,39 @@ async function settle(
 ): Promise<readonly AcknowledgedPartition[]> {
   const name = nameOf(topicId)
   if (isStratalogError(name))
-    return partitions.map((place) => refused(place, kafkaErrorCode(name), errorMessageOf(name)))
+    return partitions.map((topicPartition) =>
+      partitionResult(topicPartition, kafkaErrorCode(name), errorMessageOf(name)),
+    )
   const results = partitions.flatMap((partition) => partition.results)
   try {
     const errors = (await shares.settle(context, session.groupId, name, results)).values()
-    return partitions.map((place) => {
+    return partitions.map((topicPartition) => {
       let failed: AcknowledgedPartition | null = null
       const ended: number[] = []
-      for (const { delivery, outcome } of place.results) {
+      for (const { delivery, outcome } of topicPartition.results) {
         const error = errors.next().value ?? null
-        if (error !== null) failed ??= refused(place, kafkaErrorCode(error), errorMessageOf(error))
+        if (error !== null) failed ??= partitionResult(topicPartition, kafkaErrorCode(error), errorMessageOf(error))
         if (error === null && outcome.kind === 'extend') {
-          session.extend(place, delivery.offset, nowMs() + session.lockMs)
+          session.extend(topicPartition, delivery.offset, nowMs() + session.lockMs)
         } else {
           ended.push(delivery.offset)
         }
       }
-      session.drop(place, ended)
-      return failed ?? refused(place, KAFKA_ERRORS.NONE)
+      session.drop(topicPartition, ended)
+      return failed ?? partitionResult(topicPartition, KAFKA_ERRORS.NONE)
     })
   } catch (error) {
     if (!isStratalogError(error)) throw error
-    return partitions.map((place) => refused(place, kafkaErrorCode(error), errorMessageOf(error)))
+    return partitions.map((topicPartition) =>
+      partitionResult(topicPartition, kafkaErrorCode(error), errorMessageOf(error)),
+    )
   }
 }
 
-function refused({ topicId, partition }: SharePlace, errorCode: number, errorMessage: string | null = null) {
+function partitionResult(
+  { topicId, partition }: SharePartition,
+  errorCode: number,
+  errorMessage: string | null = null,
+) {
   return { topicId, partition, errorCode, errorMessage }
 }

@@ -11,7 +11,7 @@ import { pollSockets } from '../../service/queues/polled-takes.ts'
 import { interruptionOf, revocationOf, unlessInterrupted } from '../../service/request-context.ts'
 import type { JobResult, NamedTopic, SharedJobs } from '../../service/share-groups/share-api.ts'
 import type { KafkaContext } from './handler.ts'
-import type { SharePlace, ShareSession } from './share-sessions.ts'
+import type { SharePartition, ShareSession } from './share-sessions.ts'
 import { groupedBy, type ShareRecord, settleRecords } from './share-settlement.ts'
 
 export interface AcquiredRange {
@@ -23,8 +23,8 @@ export interface AcquiredRange {
 
 /** Receives the partitions of the response. */
 export interface ShareResponseSink {
-  deliver(place: SharePlace, batches: readonly Buffer[], acquired: readonly AcquiredRange[]): void
-  refuse(place: SharePlace, error: StratalogError): void
+  deliver(topicPartition: SharePartition, batches: readonly Buffer[], acquired: readonly AcquiredRange[]): void
+  refuse(topicPartition: SharePartition, error: StratalogError): void
 }
 
 type Services = Pick<ClientServices, 'shares' | 'topicNames'>
@@ -37,7 +37,7 @@ interface AcquiredRecord extends ShareRecord {
   readonly deliveryCount: number
 }
 
-interface ReadPartition extends SharePlace {
+interface ReadPartition extends SharePartition {
   readonly batches: readonly Buffer[]
   readonly sizeBytes: number
   /** The acquired records in these batches, in ascending order. */
@@ -74,7 +74,7 @@ export class ShareDelivery {
     const untilMs = shares.nowMs() + request.maxWaitMs
     try {
       for (let isFirstTry = true; ; isFirstTry = false) {
-        await this.#session.givingBack
+        await this.#session.pendingRelease
         const topics = this.#readableTopics()
         if (topics.length === 0 || this.#session.isClosed) return
         const waitMs = isFirstTry && mayWait() ? Math.max(0, request.maxWaitMs) : 0
@@ -104,9 +104,9 @@ export class ShareDelivery {
       if (!session.isClosed) this.#send(read)
       session.noteResponse(wantedCount, wantedCount - this.#pending.size)
     } finally {
-      session.givingBack = this.#settle([...this.#pending], { kind: 'give-back' })
+      session.pendingRelease = this.#settle([...this.#pending], { kind: 'give-back' })
       // The next request reports an unexpected error, if there is one.
-      session.givingBack.catch(() => undefined)
+      session.pendingRelease.catch(() => undefined)
       this.#pending.clear()
     }
   }
@@ -180,15 +180,19 @@ export class ShareDelivery {
     const { shares } = this.#services
     const lockedUntilMs = shares.nowMs() + this.#session.lockMs
     let sentBytes = 0
-    for (const { batches, sizeBytes, records, ...place } of read) {
-      const denial = this.#denialOf(place.topicId)
-      if (denial?.code === 'TOPIC_AUTHORIZATION_FAILED') this.#sink.refuse(place, denial)
+    for (const { batches, sizeBytes, records, ...topicPartition } of read) {
+      const denial = this.#denialOf(topicPartition.topicId)
+      if (denial?.code === 'TOPIC_AUTHORIZATION_FAILED') this.#sink.refuse(topicPartition, denial)
       if (denial !== null) continue
       for (const record of records) {
         this.#pending.delete(record)
-        this.#session.add(place, record.offset, { epoch: record.epoch, attempt: record.attempt, lockedUntilMs })
+        this.#session.add(topicPartition, record.offset, {
+          epoch: record.epoch,
+          attempt: record.attempt,
+          lockedUntilMs,
+        })
       }
-      this.#sink.deliver(place, batches, rangesOf(records))
+      this.#sink.deliver(topicPartition, batches, rangesOf(records))
       sentBytes += sizeBytes
     }
     shares.spend(this.#context, sentBytes)

@@ -8,7 +8,7 @@
 import { KAFKA_ERRORS } from '@stratalog/kafka'
 import type { ShareRecord } from './share-settlement.ts'
 
-export interface SharePlace {
+export interface SharePartition {
   /** 32 hexadecimal digits. */
   readonly topicId: string
   readonly partition: number
@@ -22,7 +22,7 @@ export interface HeldRecord {
   readonly lockedUntilMs: number
 }
 
-interface SessionPartition extends SharePlace {
+interface SessionPartition extends SharePartition {
   /** Whether the member still fetches the partition. If not, it only acknowledges the records that it holds. */
   isRead: boolean
   /** By offset, in order of lock expiry. */
@@ -53,7 +53,7 @@ export class ShareSession {
    * Resolves when the records that did not fit into the last response are released at the coordinator, so that newer
    * ones do not overtake them.
    */
-  givingBack: Promise<unknown> = Promise.resolve()
+  pendingRelease: Promise<unknown> = Promise.resolve()
   /** Response counter, used to rotate which partition comes first. */
   turn = 0
   readonly #partitions = new Map<string, SessionPartition>()
@@ -64,24 +64,24 @@ export class ShareSession {
   }
 
   /** Returns the partitions that the member fetches. */
-  partitions(): readonly SharePlace[] {
+  partitions(): readonly SharePartition[] {
     return [...this.#partitions.values()].filter(({ isRead }) => isRead)
   }
 
-  want(place: SharePlace): void {
-    this.#partition(place).isRead = true
+  want(topicPartition: SharePartition): void {
+    this.#partition(topicPartition).isRead = true
   }
 
-  forget(place: SharePlace): void {
-    const partition = this.#partitions.get(keyOf(place))
+  forget(topicPartition: SharePartition): void {
+    const partition = this.#partitions.get(keyOf(topicPartition))
     if (partition === undefined) return
     partition.isRead = false
-    if (partition.held.size === 0) this.#partitions.delete(keyOf(place))
+    if (partition.held.size === 0) this.#partitions.delete(keyOf(topicPartition))
   }
 
   /** Tracks a record that is being sent. */
-  add(place: SharePlace, offset: number, record: HeldRecord): void {
-    const { held } = this.#partition(place)
+  add(topicPartition: SharePartition, offset: number, record: HeldRecord): void {
+    const { held } = this.#partition(topicPartition)
     held.delete(offset)
     held.set(offset, record)
   }
@@ -97,39 +97,39 @@ export class ShareSession {
   }
 
   /** Returns null if the member does not hold the record. */
-  find(place: SharePlace, offset: number): HeldRecord | null {
-    return this.#partitions.get(keyOf(place))?.held.get(offset) ?? null
+  find(topicPartition: SharePartition, offset: number): HeldRecord | null {
+    return this.#partitions.get(keyOf(topicPartition))?.held.get(offset) ?? null
   }
 
-  heldCount(place: SharePlace): number {
-    return this.#partitions.get(keyOf(place))?.held.size ?? 0
+  heldCount(topicPartition: SharePartition): number {
+    return this.#partitions.get(keyOf(topicPartition))?.held.size ?? 0
   }
 
   /** Extends the lock of a record. */
-  extend(place: SharePlace, offset: number, lockedUntilMs: number): void {
-    const held = this.#partitions.get(keyOf(place))?.held
+  extend(topicPartition: SharePartition, offset: number, lockedUntilMs: number): void {
+    const held = this.#partitions.get(keyOf(topicPartition))?.held
     const record = held?.get(offset)
     if (held === undefined || record === undefined) return
     held.delete(offset)
     held.set(offset, { ...record, lockedUntilMs })
   }
 
-  drop(place: SharePlace, offsets: Iterable<number>): void {
-    const partition = this.#partitions.get(keyOf(place))
+  drop(topicPartition: SharePartition, offsets: Iterable<number>): void {
+    const partition = this.#partitions.get(keyOf(topicPartition))
     if (partition === undefined) return
     for (const offset of offsets) partition.held.delete(offset)
-    if (!partition.isRead && partition.held.size === 0) this.#partitions.delete(keyOf(place))
+    if (!partition.isRead && partition.held.size === 0) this.#partitions.delete(keyOf(topicPartition))
   }
 
   /** Drops records whose locks have expired, because other members may hold them now. */
   expire(nowMs: number): void {
     for (const partition of this.#partitions.values()) {
-      const over: number[] = []
+      const expired: number[] = []
       for (const [offset, { lockedUntilMs }] of partition.held) {
         if (lockedUntilMs > nowMs) break
-        over.push(offset)
+        expired.push(offset)
       }
-      if (over.length > 0) this.drop(partition, over)
+      if (expired.length > 0) this.drop(partition, expired)
     }
   }
 
@@ -142,11 +142,11 @@ export class ShareSession {
     return released
   }
 
-  #partition(place: SharePlace): SessionPartition {
-    const key = keyOf(place)
+  #partition(topicPartition: SharePartition): SessionPartition {
+    const key = keyOf(topicPartition)
     const known = this.#partitions.get(key)
     if (known !== undefined) return known
-    const { topicId, partition } = place
+    const { topicId, partition } = topicPartition
     const added: SessionPartition = { topicId, partition, isRead: false, held: new Map() }
     this.#partitions.set(key, added)
     return added
@@ -206,6 +206,6 @@ export class ShareSessions {
   }
 }
 
-function keyOf({ topicId, partition }: SharePlace): string {
+function keyOf({ topicId, partition }: SharePartition): string {
   return `${topicId}/${partition}`
 }

@@ -1,6 +1,6 @@
 /** Translates the partitions that a Fetch request lists and forgets. */
 import type { FetchRequest } from '@stratalog/kafka'
-import type { SessionRequest, WantedPartition } from '../../service/fetch-sessions/session-fetcher.ts'
+import type { RequestedPartition, SessionRequest } from '../../service/fetch-sessions/session-fetcher.ts'
 import { ANY_TOPIC_ID } from './named-topic.ts'
 
 const TOPIC_IDS_SINCE = 13
@@ -11,17 +11,17 @@ export function wantedPartitions(
   apiVersion: number,
 ): Pick<SessionRequest, 'usesTopicIds' | 'wanted' | 'forgotten'> {
   const usesTopicIds = apiVersion >= TOPIC_IDS_SINCE
-  const wanted: WantedPartition[] = []
-  const placesByTopic = new Map<string, Map<number, number>>()
+  const wanted: RequestedPartition[] = []
+  const indexesByTopic = new Map<string, Map<number, number>>()
   for (const { topic: name, topicId, partitions } of request.topics) {
     const topicKey = usesTopicIds ? topicId : name
     const topic = usesTopicIds ? { name: null, id: idBytesOf(topicId) } : { name, id: ANY_TOPIC_ID }
-    const places = placesByTopic.get(topicKey) ?? new Map<number, number>()
-    placesByTopic.set(topicKey, places)
+    const indexes = indexesByTopic.get(topicKey) ?? new Map<number, number>()
+    indexesByTopic.set(topicKey, indexes)
     for (const { partition, fetchOffset, currentLeaderEpoch, lastFetchedEpoch, partitionMaxBytes } of partitions) {
-      const place = places.get(partition) ?? wanted.length
-      places.set(partition, place)
-      wanted[place] = {
+      const index = indexes.get(partition) ?? wanted.length
+      indexes.set(partition, index)
+      wanted[index] = {
         topicKey,
         topic,
         partition,

@@ -13,14 +13,18 @@ import { createServer, type Server, type Socket } from 'node:net'
 import type { HostPort } from '../../config/host-port.ts'
 import { SYSTEM_CLOCK } from '../../runtime/clock.ts'
 import type { Logger } from '../../runtime/logger.ts'
-import { RareWarnings } from '../../runtime/rare-warnings.ts'
+import { RateLimitedWarnings } from '../../runtime/rate-limited-warnings.ts'
 import { StartupError } from '../../runtime/startup-error.ts'
 import type { ConnectionFigures } from '../../service/metrics/client-readings.ts'
-import { type ClientConnection, defaultListener, type Listener, OWN_PROGRAM } from '../../service/request-context.ts'
+import {
+  type ClientConnection,
+  defaultListener,
+  IN_PROCESS_PRINCIPAL,
+  type Listener,
+} from '../../service/request-context.ts'
 import { ConnectionCounts, type ConnectionLimits } from './connection-counts.ts'
 import { endConnection } from './end-connection.ts'
 import { type Protocol, protocolOf } from './first-bytes.ts'
-import type { Newcomers } from './newcomers.ts'
 import {
   type ConnectionBudgets,
   type ConnectionEnds,
@@ -28,6 +32,7 @@ import {
   PortConnection,
   withoutIpv4Mapping,
 } from './port-connection.ts'
+import type { PreAuthConnections } from './pre-auth-connections.ts'
 import { type ClientTls, TlsHandshakes } from './tls-handshakes.ts'
 
 export interface PortLimits extends ConnectionLimits, ConnectionBudgets {
@@ -70,13 +75,13 @@ export class ClientPort {
   readonly #connections = new Map<string, PortConnection>()
   readonly #emptyListeners: Array<() => void> = []
   readonly #timer: NodeJS.Timeout
-  readonly #warnings: RareWarnings
+  readonly #warnings: RateLimitedWarnings
   readonly #tls: ClientTls | null
   readonly #handshakes: TlsHandshakes | null
   /** Connections whose protocol is not identified yet. */
   readonly #unidentified = new Set<PortConnection>()
   #connectionWaitMs: ConnectionRate = () => 0
-  #newcomers: Newcomers | null = null
+  #preAuthConnections: PreAuthConnections | null = null
   #isAdmitting = false
   #stopping: Promise<void> | null = null
 
@@ -84,11 +89,11 @@ export class ClientPort {
   constructor(limits: PortLimits, logger: Logger, tls: ClientTls | null = null) {
     this.#limits = limits
     this.#logger = logger
-    this.#warnings = new RareWarnings(logger, SYSTEM_CLOCK)
+    this.#warnings = new RateLimitedWarnings(logger, SYSTEM_CLOCK)
     this.#tls = tls
     this.#handshakes = tls === null ? null : this.#newHandshakes(tls)
     this.#counts = new ConnectionCounts(limits, logger)
-    this.#timer = setInterval(() => this.#closeSilent(), (limits.silenceMs ?? SILENCE_MS) / CHECKS).unref()
+    this.#timer = setInterval(() => this.#closeUnresponsive(), (limits.silenceMs ?? SILENCE_MS) / CHECKS).unref()
   }
 
   /** Number of open connections. */
@@ -141,8 +146,8 @@ export class ClientPort {
   }
 
   /** Requires every connection to authenticate. Call it before {@link admit}. */
-  requireLogins(newcomers: Newcomers): void {
-    this.#newcomers = newcomers
+  requireLogins(preAuthConnections: PreAuthConnections): void {
+    this.#preAuthConnections = preAuthConnections
   }
 
   /** Serves all connections from now on. */
@@ -169,7 +174,7 @@ export class ClientPort {
   /** Creates an in-process connection without a socket. @param address the address advertised to its client. */
   localConnection(address: HostPort): ClientConnection {
     const connection = new PortConnection(null, defaultListener(address), this.#limits)
-    connection.certificatePrincipal = OWN_PROGRAM
+    connection.certificatePrincipal = IN_PROCESS_PRINCIPAL
     return connection
   }
 
@@ -228,8 +233,8 @@ export class ClientPort {
 
   #begin(connection: PortConnection): void {
     if (connection.socket?.destroyed !== false) return
-    if (this.#newcomers !== null) {
-      connection.awaitLogin(this.#newcomers, (reason) => {
+    if (this.#preAuthConnections !== null) {
+      connection.awaitAuthentication(this.#preAuthConnections, (reason) => {
         this.#logger.debug({ peer: connection.clientAddress, reason }, 'closed an unauthenticated connection')
         connection.destroy()
       })
@@ -242,19 +247,19 @@ export class ClientPort {
     const { socket } = connection
     if (socket === null) return
     let head: Buffer = Buffer.alloc(0)
-    const look = (): void => {
+    const detect = (): void => {
       const chunk = socket.read() as Buffer | null
       if (chunk === null) return
       head = head.length === 0 ? chunk : Buffer.concat([head, chunk])
       const protocol = protocolOf(head)
       if (protocol === 'unclear') return
-      socket.off('readable', look)
+      socket.off('readable', detect)
       socket.unshift(head)
       if (protocol === 'tls' && this.#handshakes !== null && !connection.isEncrypted) this.#handshakes.accept(socket)
       else if (protocol === 'tls' || protocol === null) this.#refuseBytes(connection, socket, head)
       else this.#serve(connection, socket, protocol)
     }
-    socket.on('readable', look)
+    socket.on('readable', detect)
   }
 
   #serve(connection: PortConnection, socket: Socket, protocol: Protocol): void {
@@ -272,7 +277,7 @@ export class ClientPort {
       if (this.#tls !== null && !connection.isEncrypted) {
         this.#warnings.warn({ peer: connection.clientAddress, protocol }, 'a client still connects without TLS')
       }
-      connection.mustTalk = server.hasPings
+      connection.hasLivenessCheck = server.hasPings
       server.accept(socket, connection)
     }
   }
@@ -304,12 +309,12 @@ export class ClientPort {
     })
   }
 
-  #closeSilent(): void {
+  #closeUnresponsive(): void {
     // Before the broker is ready no client gets pings.
     if (!this.#isAdmitting) return
     for (const connection of this.#connections.values()) {
       const isLate = this.#unidentified.has(connection) && ++connection.unidentifiedChecks > UNIDENTIFIED_CHECKS
-      if (!isLate && (!connection.mustTalk || connection.checkSilence() <= CHECKS)) continue
+      if (!isLate && (!connection.hasLivenessCheck || connection.checkActivity() <= CHECKS)) continue
       this.#logger.debug({ peer: connection.clientAddress }, 'closed the connection of an unresponsive client')
       connection.destroy()
     }

@@ -8,9 +8,9 @@ import { FetchAccount, FetchMemory } from '../../runtime/fetch-memory.ts'
 import { IN_PROCESS_ADDRESS } from '../../runtime/in-process-client.ts'
 import type { Live } from '../../runtime/live.ts'
 import { sentBytesOf } from '../../runtime/socket-progress.ts'
-import type { ClientConnection, Listener, Newcomer, Principal } from '../../service/request-context.ts'
+import type { ClientConnection, Listener, Principal, UnauthenticatedConnection } from '../../service/request-context.ts'
 import type { Protocol } from './first-bytes.ts'
-import type { Newcomers, WaitingClient } from './newcomers.ts'
+import type { PreAuthConnection, PreAuthConnections } from './pre-auth-connections.ts'
 import type { SecureClient } from './tls-handshakes.ts'
 
 export interface ConnectionBudgets {
@@ -50,14 +50,14 @@ export class PortConnection implements ClientConnection {
   /**
    * Whether the connection is closed when it receives nothing. True if its protocol has pings or is not identified yet.
    */
-  mustTalk = true
+  hasLivenessCheck = true
   /** Number of liveness checks at which the protocol was still unidentified. */
   unidentifiedChecks = 0
   readonly #tcpSocket: Socket | null
-  #newcomer: WaitingClient | null = null
+  #preAuth: PreAuthConnection | null = null
   #socket: Socket | null
   #receivedBytes = 0
-  #silentChecks = 0
+  #idleChecks = 0
 
   /** @param onStall is called before the connection is closed for holding fetch memory that others wait for. */
   constructor(socket: Socket | null, listener: Listener, budgets: ConnectionBudgets, onStall: () => void = () => {}) {
@@ -80,18 +80,18 @@ export class PortConnection implements ClientConnection {
     return this.#socket
   }
 
-  get newcomer(): Newcomer | null {
-    return this.#newcomer
+  get newcomer(): UnauthenticatedConnection | null {
+    return this.#preAuth
   }
 
   /** Requires the connection to authenticate in time. @param close closes the connection. */
-  awaitLogin(newcomers: Newcomers, close: (reason: string) => void): void {
-    const newcomer = newcomers.add(close)
-    this.#newcomer = newcomer
+  awaitAuthentication(preAuthConnections: PreAuthConnections, close: (reason: string) => void): void {
+    const newcomer = preAuthConnections.add(close)
+    this.#preAuth = newcomer
     newcomer.onLogin(() => {
-      this.#newcomer = null
+      this.#preAuth = null
     })
-    this.#tcpSocket?.once('close', () => newcomer.left())
+    this.#tcpSocket?.once('close', () => newcomer.onClosed())
   }
 
   /** Called when the TLS handshake is complete. */
@@ -101,7 +101,7 @@ export class PortConnection implements ClientConnection {
     this.isEncrypted = true
     this.certificatePrincipal = principal
     this.certificateExpiresAtMs = expiresAtMs
-    if (principal !== null) this.#newcomer?.loggedIn()
+    if (principal !== null) this.#preAuth?.loggedIn()
   }
 
   destroy(): void {
@@ -109,12 +109,12 @@ export class PortConnection implements ClientConnection {
   }
 
   /** @returns the number of consecutive checks that found no new input. */
-  checkSilence(): number {
+  checkActivity(): number {
     // HTTP/2 and TLS read directly from the socket's handle without `data` events, but the handle counts the bytes.
     const receivedBytes = this.#tcpSocket?.bytesRead ?? 0
-    this.#silentChecks = receivedBytes === this.#receivedBytes ? this.#silentChecks + 1 : 0
+    this.#idleChecks = receivedBytes === this.#receivedBytes ? this.#idleChecks + 1 : 0
     this.#receivedBytes = receivedBytes
-    return this.#silentChecks
+    return this.#idleChecks
   }
 }
 

@@ -83,7 +83,7 @@ export class BackupApi {
     checkRange('cursor.partition', partition, partitionCount - 1)
     const denied = new Set<string>()
     for (let { after } = request; ; ) {
-      const page = await coordinators.askPartition(partition, EXPORT_GROUPS, { ...request, after })
+      const page = await coordinators.sendToPartition(partition, EXPORT_GROUPS, { ...request, after })
       const isUnknown = ({ state }: GroupStateEntry): boolean =>
         'topicId' in state && !image().topicsById.has(state.topicId)
       if (page.entries.some(isUnknown)) await lookup.catchUp()
@@ -107,7 +107,7 @@ export class BackupApi {
     const { access, coordinators } = this.#options
     access.assertOnCluster(context, 'alter')
     checkState(request.state)
-    await coordinators.ask(request.groupId, IMPORT_GROUP_STATE, request)
+    await coordinators.send(request.groupId, IMPORT_GROUP_STATE, request)
   }
 
   /** Errors: TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION; those of the coordinator. */
@@ -116,7 +116,7 @@ export class BackupApi {
     access.assert(context, 'read', 'topic', request.queue)
     await lookup.topic(request.queue)
     if ((await this.#offsetsPartitionCount()) === 0) return { jobs: [], afterId: null }
-    const read = (): Promise<DelayedJobPage> => coordinators.ask(request.queue, EXPORT_DELAYED_JOBS, request)
+    const read = (): Promise<DelayedJobPage> => coordinators.send(request.queue, EXPORT_DELAYED_JOBS, request)
     const page = await quotas.meterRead(context, read, ({ jobs }) => sizeOf(jobs))
     // Owners are user names and client addresses, which Read on the topic does not authorize the caller to see.
     return access.allows(context, 'describe', 'cluster', CLUSTER) ? page : { ...page, jobs: withoutOwners(page.jobs) }
@@ -140,7 +140,7 @@ export class BackupApi {
       for (const { value } of jobs) checkRange('priority', value.priority, partitions.length - 1)
     }
     const stored = this.#options.scheduleOwners.areStored ? jobs : withoutOwners(jobs)
-    return await coordinators.ask(queue, IMPORT_DELAYED_JOBS, {
+    return await coordinators.send(queue, IMPORT_DELAYED_JOBS, {
       ...request,
       jobs: stored,
       importId: `${topicId}/${importId}`,

@@ -5,7 +5,7 @@ import type { StagedListing } from '../../coordinator/consumer-groups/group-type
 import type { ActiveCoordinator } from '../../coordinator/group-host/active-coordinator.ts'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
-import { type Clock, pauseOn } from '../../runtime/clock.ts'
+import { type Clock, sleepOn } from '../../runtime/clock.ts'
 import type { DelayedJobs } from '../queues/delayed-jobs.ts'
 import type { QueueHost } from '../queues/queue-host.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
@@ -60,7 +60,7 @@ async function awaitStagedTransactions(active: ActiveCoordinator, clock: Clock, 
     clock.monotonicMs() < deadlineMs &&
     active.staged().some((each) => awaited.has(keyOf(each)))
   ) {
-    await pauseOn(clock, POLL_MS)
+    await sleepOn(clock, POLL_MS)
   }
 }
 

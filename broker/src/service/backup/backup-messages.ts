@@ -139,7 +139,7 @@ export const EXPORT_GROUPS: PeerRequestType<GroupExport, GroupStatePage> = {
     encode: ({ transactionWaitMs, ...cursor }) => bytesOf(v1.ExportGroupsRequest.encode({ cursor, transactionWaitMs })),
     decode: (bytes) => groupExportOf(v1.ExportGroupsRequest.decode(bytes)),
   },
-  answer: {
+  response: {
     encode: ({ entries, after }) => {
       const next = after === null ? null : { after }
       return bytesOf(v1.ExportGroupsResponse.encode({ entries: entries.map(entryMessage), next }))
@@ -162,7 +162,7 @@ export const IMPORT_GROUP_STATE: PeerRequestType<GroupImport, null> = {
     encode: (entry) => bytesOf(v1.GroupStateEntry.encode(entryMessage(entry))),
     decode: (bytes) => groupImportOf(v1.GroupStateEntry.decode(bytes)),
   },
-  answer: EMPTY_BODY,
+  response: EMPTY_BODY,
 }
 
 export const EXPORT_DELAYED_JOBS: PeerRequestType<QueueExport, DelayedJobPage> = {
@@ -172,7 +172,7 @@ export const EXPORT_DELAYED_JOBS: PeerRequestType<QueueExport, DelayedJobPage> =
     encode: (request) => bytesOf(v1.ExportDelayedJobsRequest.encode(request)),
     decode: (bytes) => v1.ExportDelayedJobsRequest.decode(bytes),
   },
-  answer: {
+  response: {
     encode: (page) => bytesOf(v1.ExportDelayedJobsResponse.encode(jobPageMessage(page))),
     decode: (bytes) => {
       const { jobs, nextAfterId } = v1.ExportDelayedJobsResponse.decode(bytes)
@@ -189,7 +189,7 @@ export const IMPORT_DELAYED_JOBS: PeerRequestType<QueueImport, ImportProgress> =
       bytesOf(v1.ImportDelayedJobsRequest.encode({ ...request, jobs: request.jobs.map(jobMessage) })),
     decode: (bytes) => queueImportOf(v1.ImportDelayedJobsRequest.decode(bytes)),
   },
-  answer: {
+  response: {
     encode: (progress) => bytesOf(v1.ImportDelayedJobsResponse.encode(progress)),
     decode: (bytes) => {
       const { hasBegun, importedCount } = v1.ImportDelayedJobsResponse.decode(bytes)

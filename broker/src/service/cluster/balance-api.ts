@@ -49,7 +49,7 @@ export interface BalancePlan {
 /** Maximum steps listed in a plan; the rest are only counted. */
 export const PLANNED_STEPS_MAX = 1000
 /** Steps to plan before yielding to other requests. */
-const SLICE = 50
+const STEPS_PER_TURN = 50
 
 export interface BalanceApiOptions {
   readonly access: AccessControl
@@ -70,7 +70,7 @@ export class BalanceApi {
     const { access, image, cluster } = this.#options
     access.assertOnCluster(context, 'describe')
     const [brokers, partitions] = await Promise.all([cluster.brokerStatuses(), cluster.partitionStatuses()])
-    const survey = surveyOf({ image: image(), brokers, partitions, givenUp: null })
+    const survey = surveyOf({ image: image(), brokers, partitions, abandonedBrokerId: null })
     const loads = new Map(brokerLoads(survey.brokers, survey.partitions).map((load) => [load.brokerId, load]))
     return {
       state: stateOf(image(), survey),
@@ -115,7 +115,7 @@ async function planOf({ brokers, partitions }: BalanceSurvey): Promise<BalancePl
   for (let step = planner.next(); step !== null; step = planner.next()) {
     if (steps.length < PLANNED_STEPS_MAX) steps.push(step)
     bytes += step.bytes
-    if (++stepCount % SLICE === 0) await setImmediate()
+    if (++stepCount % STEPS_PER_TURN === 0) await setImmediate()
   }
   return { steps, stepCount, bytes }
 }

@@ -71,7 +71,7 @@ export interface BrokerDescription extends BrokerStatus {
 }
 
 /** The time at which each unreachable broker was lost, and the number of replicas assigned to each broker. */
-interface AbsenceFacts {
+interface BrokerFacts {
   readonly lostAtMs: ReadonlyMap<number, number>
   readonly assignedCounts: ReadonlyMap<number, number>
 }
@@ -101,7 +101,7 @@ export interface MovePartition extends PartitionName {
   readonly keepsReplicaCount?: boolean
 }
 
-export interface PlacedReplicas {
+export interface ReplicaAssignment {
   readonly replicas: number[]
   /** Empty if no move is in progress. */
   readonly targetReplicas: number[]
@@ -179,13 +179,13 @@ export class ClusterApi {
    */
   async describe(context: RequestContext): Promise<ClusterDescription> {
     const { brokerId, version, controller, cluster, access } = this.#options
-    const isOpen = access.allows(context, 'describe', 'cluster', CLUSTER)
+    const mayDescribe = access.allows(context, 'describe', 'cluster', CLUSTER)
     const [brokers, partitions] = await Promise.all([
       cluster.brokerStatuses(),
       cluster.partitionStatuses(),
-      isOpen ? this.#health.askGroups() : null,
+      mayDescribe ? this.#health.refreshGroups() : null,
     ])
-    const facts = this.#absenceFacts(brokers)
+    const facts = this.#brokerFacts(brokers)
     const { clusterId, metadataOffset, featureLevel } = controller().image
     return {
       clusterId: clusterId ?? '',
@@ -194,10 +194,10 @@ export class ClusterApi {
       brokerId,
       version,
       brokers: brokers.map((status) =>
-        this.#withEndpoint(context, isOpen ? status : withoutParticulars(status), facts),
+        this.#withEndpoint(context, mayDescribe ? status : withoutDetails(status), facts),
       ),
-      causes: isOpen ? this.#health.find(brokers, partitions) : [],
-      ...(isOpen ? problemsOf(brokers, partitions) : HIDDEN_PROBLEMS),
+      causes: mayDescribe ? this.#health.find(brokers, partitions) : [],
+      ...(mayDescribe ? problemsOf(brokers, partitions) : HIDDEN_PROBLEMS),
       metadataOffset,
       partitions: countPartitions(partitions),
       featureLevel,
@@ -210,7 +210,7 @@ export class ClusterApi {
     const [brokers, partitions] = await Promise.all([
       cluster.brokerStatuses(),
       cluster.partitionStatuses(),
-      this.#health.askGroups(),
+      this.#health.refreshGroups(),
     ])
     return this.#health.find(brokers, partitions)
   }
@@ -237,7 +237,7 @@ export class ClusterApi {
     return await this.#options.cluster.quorum()
   }
 
-  async movePartition(context: RequestContext, request: MovePartition): Promise<PlacedReplicas> {
+  async movePartition(context: RequestContext, request: MovePartition): Promise<ReplicaAssignment> {
     const { controller, lookup, access } = this.#options
     access.assertOnCluster(context, 'alter')
     const { topic, partition, replicas, validateOnly, keepsReplicaCount = false } = request
@@ -247,17 +247,17 @@ export class ClusterApi {
       throw new StratalogError('INVALID_REPLICATION_FACTOR', text, { topic, partition })
     }
     await this.#changeAs(context, () => controller().movePartition(topic, partition, replicas, validateOnly))
-    const placed = placedReplicas(await lookup.partition(topic, partition))
+    const placed = replicaAssignment(await lookup.partition(topic, partition))
     return validateOnly ? { ...placed, targetReplicas: replicas } : placed
   }
 
-  async cancelMove(context: RequestContext, target: PartitionName, commandId: string): Promise<PlacedReplicas> {
+  async cancelMove(context: RequestContext, target: PartitionName, commandId: string): Promise<ReplicaAssignment> {
     const { controller, lookup, access } = this.#options
     access.assertOnCluster(context, 'alter')
     const { topic, partition } = target
     await lookup.partition(topic, partition)
     await this.#changeAs(context, () => controller().cancelMove(topic, partition, commandId))
-    return placedReplicas(await lookup.partition(topic, partition))
+    return replicaAssignment(await lookup.partition(topic, partition))
   }
 
   /** @param brokerId null = the preferred leader; if it is already the leader or is ineligible, any eligible broker. */
@@ -326,10 +326,10 @@ export class ClusterApi {
   async #describeBroker(context: RequestContext, brokerId: number): Promise<BrokerDescription | null> {
     const statuses = await this.#options.cluster.brokerStatuses()
     const status = statuses.find((broker) => broker.brokerId === brokerId)
-    return status === undefined ? null : this.#withEndpoint(context, status, this.#absenceFacts(statuses))
+    return status === undefined ? null : this.#withEndpoint(context, status, this.#brokerFacts(statuses))
   }
 
-  #absenceFacts(brokers: readonly BrokerStatus[]): AbsenceFacts {
+  #brokerFacts(brokers: readonly BrokerStatus[]): BrokerFacts {
     const assignedCounts = new Map<number, number>()
     for (const { partitions } of this.#options.controller().image.topicsByName.values()) {
       for (const { brokerId } of partitions.flatMap(({ replicas }) => replicas)) {
@@ -339,7 +339,7 @@ export class ClusterApi {
     return { lostAtMs: lossTimes(brokers), assignedCounts }
   }
 
-  #withEndpoint(context: RequestContext, status: BrokerStatus, facts: AbsenceFacts): BrokerDescription {
+  #withEndpoint(context: RequestContext, status: BrokerStatus, facts: BrokerFacts): BrokerDescription {
     const { brokerId, isUp } = status
     return {
       ...status,
@@ -357,15 +357,19 @@ const HIDDEN_PROBLEMS: Pick<ClusterDescription, 'problems' | 'untoldProblemCount
 }
 
 /** Removes the details but keeps the broker's state, which clients need. */
-function withoutParticulars({ report, ...status }: BrokerStatus): BrokerStatus {
+function withoutDetails({ report, ...status }: BrokerStatus): BrokerStatus {
   const hidden: Partial<BrokerReport> = {
-    ...{ pid: 0, startedAtMs: 0, logBytes: 0, problems: [] },
-    ...{ disk: undefined, health: undefined },
+    pid: 0,
+    startedAtMs: 0,
+    logBytes: 0,
+    problems: [],
+    disk: undefined,
+    health: undefined,
   }
   return { ...status, report: report === null ? null : { ...report, ...hidden } }
 }
 
-function placedReplicas({ replicas, target }: PartitionImage): PlacedReplicas {
+function replicaAssignment({ replicas, target }: PartitionImage): ReplicaAssignment {
   return {
     replicas: replicas.map(({ brokerId }) => brokerId),
     targetReplicas: (target ?? []).map(({ brokerId }) => brokerId),
@@ -398,15 +402,15 @@ export function problemsOf(
   brokers: readonly BrokerStatus[],
   partitions: readonly PartitionStatus[],
 ): Pick<ClusterDescription, 'problems' | 'untoldProblemCount' | 'notices'> {
-  const ofBrokers = brokers.flatMap(({ brokerId, isUp, report }) => {
+  const brokerSentences = brokers.flatMap(({ brokerId, isUp, report }) => {
     if (!isUp || report === null) return [`broker ${brokerId} cannot be reached`]
     return report.problems.map((problem) => `broker ${brokerId}: ${problem}`)
   })
   const faulty = partitions.filter(({ problems }) => problems.length > 0)
-  const ofPartitions = faulty.slice(0, PARTITION_SENTENCES_MAX).map(partitionSentence)
+  const partitionSentences = faulty.slice(0, PARTITION_SENTENCES_MAX).map(partitionSentence)
   return {
-    problems: [...ofBrokers, ...ofPartitions],
-    untoldProblemCount: faulty.length - ofPartitions.length,
+    problems: [...brokerSentences, ...partitionSentences],
+    untoldProblemCount: faulty.length - partitionSentences.length,
     notices: noticesOf(brokers),
   }
 }

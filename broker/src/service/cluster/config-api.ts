@@ -44,7 +44,7 @@ export interface ConfigApiOptions {
   readonly brokerSettings: Live<readonly DescribedSetting[]>
   /** Available once the broker has opened its metadata replica. */
   readonly controller: () => Pick<ControllerClient, 'changeBrokerSettings'>
-  readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
+  readonly requests: Pick<PeerRequests, 'send' | 'serve'>
   readonly groupSettings: Pick<GroupSettings, 'of' | 'overrides' | 'describe' | 'change' | 'list'>
   readonly revocations: Pick<RevocationGuard, 'check'>
 }
@@ -100,7 +100,7 @@ export class ConfigApi {
     if (brokerId !== null) {
       const found = findBroker(image(), brokerId)
       if (found instanceof StratalogError) throw found
-      return await requests.ask(brokerId, BROKER_SETTINGS, null)
+      return await requests.send(brokerId, BROKER_SETTINGS, null)
     }
     const described = new Map(this.#ownSettings().map((setting) => [setting.name, setting]))
     return [...(image().brokerSettings.get('all') ?? [])].sort().flatMap(([name, value]): DescribedSetting[] => {
@@ -123,9 +123,9 @@ export class ConfigApi {
     const { brokerSettings, topics } = this.#options
     const name = 'default.replication.factor'
     const text = 'Replication factor of topics that are created without one.'
-    const copies = String(topics.defaultReplicationFactor())
+    const replicationFactorText = String(topics.defaultReplicationFactor())
     const others = current(brokerSettings).filter((setting) => setting.name !== name)
-    const factor = { ...fixedSetting(name, copies, 'default', 'int', text), isReadOnly: false }
+    const factor = { ...fixedSetting(name, replicationFactorText, 'default', 'int', text), isReadOnly: false }
     return [...others, factor].sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
@@ -158,7 +158,7 @@ export class ConfigApi {
   }
 
   /** Sets these values and resets all others to their defaults. Errors: as for {@link changeGroup}. */
-  async replaceOfGroup(
+  async replaceGroupSettings(
     context: RequestContext,
     groupId: string,
     values: readonly ConfigChange[],
@@ -224,7 +224,7 @@ export class ConfigApi {
    * Sets these values and resets all others to the brokers' startup values. Certificate revocations are kept unless
    * they are specified.
    */
-  async replaceOfBroker(
+  async replaceBrokerSettings(
     context: RequestContext,
     brokerId: number | null,
     values: readonly ConfigChange[],

@@ -11,7 +11,7 @@ import type { Clock } from '../../runtime/clock.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
-import type { PartitionName, PlacedReplicas } from './cluster-api.ts'
+import type { PartitionName, ReplicaAssignment } from './cluster-api.ts'
 
 export interface ReplicaApiOptions {
   readonly access: AccessControl
@@ -25,7 +25,7 @@ export interface ReplicaApiOptions {
   readonly dataDirectory: string | null
 }
 
-export interface MovingPartition extends PartitionName, PlacedReplicas {}
+export interface MovingPartition extends PartitionName, ReplicaAssignment {}
 
 export interface StoredPartition extends PartitionName {
   /** Total size of the segment files. */
@@ -124,7 +124,7 @@ export class ReplicaApi {
    * Serves an unclean leader election, which is never performed. Succeeds if the partition has a leader.
    * Errors: UNKNOWN_TOPIC_OR_PARTITION, ELIGIBLE_LEADERS_NOT_AVAILABLE.
    */
-  async assertLed(context: RequestContext, { topic, partition }: PartitionName): Promise<void> {
+  async assertHasLeader(context: RequestContext, { topic, partition }: PartitionName): Promise<void> {
     this.#options.access.assertOnCluster(context, 'alter')
     const { topicId } = await this.#options.lookup.partition(topic, partition)
     if (this.#options.cluster.leaderOf(topicId, partition).leaderId !== null) return

@@ -65,7 +65,7 @@ export class SessionCache<Session extends CachedSession> {
   /** @returns the session's id; null if it is not admitted. */
   add(session: Session, owner: string, nowMs: number): number | null {
     const { size } = session
-    if (!this.#makeRoom(size, nowMs)) return null
+    if (!this.#evictFor(size, nowMs)) return null
     let id = this.#randomId()
     while (this.#slots.has(id)) id = this.#randomId()
     this.#insert({ id, owner, session, createdMs: nowMs, usedMs: nowMs, size })
@@ -81,7 +81,7 @@ export class SessionCache<Session extends CachedSession> {
     this.#unlink(slot)
     slot.usedMs = nowMs
     slot.size = slot.session.size
-    if (this.#makeRoom(slot.size, nowMs)) {
+    if (this.#evictFor(slot.size, nowMs)) {
       this.#insert(slot)
       return true
     }
@@ -99,7 +99,7 @@ export class SessionCache<Session extends CachedSession> {
   }
 
   /** Frees capacity for one more session of `size` partitions. Evicts nothing if it cannot free enough. */
-  #makeRoom(size: number, nowMs: number): boolean {
+  #evictFor(size: number, nowMs: number): boolean {
     let excessSessions = this.#slots.size + 1 - this.#limits.sessionCountMax
     let excessPartitions = this.#partitionCount + size - this.#limits.partitionCountMax
     const fits = (): boolean => excessSessions <= 0 && excessPartitions <= 0

@@ -21,14 +21,14 @@ import type { TopicNames } from '../topics/topic-names.ts'
 import { FetchSession, type SessionKey, type SessionOutcome, type SessionRound } from './fetch-session.ts'
 import { SessionCache, type SessionLimits } from './session-cache.ts'
 
-export interface WantedPartition
+export interface RequestedPartition
   extends SessionKey,
     Pick<BatchQuery, 'offset' | 'leaderEpoch' | 'lastEpoch' | 'maxBytes'> {
   /** Shared by the partitions of a topic in one request. */
-  readonly topic: WantedTopic
+  readonly topic: RequestedTopic
 }
 
-export interface WantedTopic {
+export interface RequestedTopic {
   /** Null until the id is resolved. The name is kept from then on, also if the topic is deleted. */
   name: string | null
   /** Empty in a request that uses names. */
@@ -41,14 +41,14 @@ export interface SessionRequest extends Omit<BatchRequest, 'queries' | 'idle'> {
   readonly usesTopicIds: boolean
   readonly isolation: Isolation
   /** Each partition once. */
-  readonly wanted: readonly WantedPartition[]
+  readonly wanted: readonly RequestedPartition[]
   readonly forgotten: readonly SessionKey[]
 }
 
 export type SessionError = 'FETCH_SESSION_ID_NOT_FOUND' | 'INVALID_FETCH_SESSION_EPOCH' | 'FETCH_SESSION_TOPIC_ID_ERROR'
 
 export interface FetchedPartition {
-  readonly wanted: WantedPartition
+  readonly wanted: RequestedPartition
   readonly found: PartitionBatches
 }
 
@@ -81,7 +81,7 @@ const RECHECK_MS = 30_000
 /** The interval for a client with a rack, because a follower may have become eligible or lost its leader. */
 const RACK_RECHECK_MS = 2000
 
-class ClientSession extends FetchSession<WantedPartition> {
+class ClientSession extends FetchSession<RequestedPartition> {
   readonly usesTopicIds: boolean
   /** The inputs that a read's result depends on, apart from the partition itself. */
   #conditions: readonly unknown[] = []
@@ -155,7 +155,7 @@ export class SessionFetcher {
     return session.size === 0 ? NO_SESSION : 'FETCH_SESSION_ID_NOT_FOUND'
   }
 
-  #begin(context: RequestContext, request: SessionRequest, session: ClientSession): SessionRound<WantedPartition> {
+  #begin(context: RequestContext, request: SessionRequest, session: ClientSession): SessionRound<RequestedPartition> {
     const { fetch, access, clock } = this.#options
     const { isolation, rack = '', isFollower } = request
     const token = this.#connectionTokens.get(context.connection) ?? {}
@@ -174,12 +174,12 @@ export class SessionFetcher {
   async #read(
     context: RequestContext,
     request: SessionRequest,
-    first: readonly WantedPartition[],
-    round?: SessionRound<WantedPartition>,
+    first: readonly RequestedPartition[],
+    round?: SessionRound<RequestedPartition>,
   ): Promise<Omit<SessionResponse, 'sessionId'>> {
     const taken = [...first]
-    const errors = new Map<WantedPartition, StratalogError>()
-    const queriesOf = (partitions: readonly WantedPartition[]): BatchQuery[] => {
+    const errors = new Map<RequestedPartition, StratalogError>()
+    const queriesOf = (partitions: readonly RequestedPartition[]): BatchQuery[] => {
       const queries: BatchQuery[] = []
       for (const wanted of partitions) {
         const name = this.#nameOf(context, wanted.topic, wanted.topicKey)
@@ -209,7 +209,7 @@ export class SessionFetcher {
     return { partitions: fetched, release }
   }
 
-  #nameOf(context: RequestContext, topic: WantedTopic, topicKey: string): string | StratalogError {
+  #nameOf(context: RequestContext, topic: RequestedTopic, topicKey: string): string | StratalogError {
     const name = topic.name ?? this.#options.topicNames.of(context, 'read', topicKey)
     if (!isStratalogError(name)) topic.name = name
     return name
@@ -220,7 +220,7 @@ function isCacheable({ topicKey }: SessionKey): boolean {
   return topicKey.length <= TOPIC_KEY_LENGTH_MAX
 }
 
-function queryOf(name: string, wanted: WantedPartition, isolation: Isolation): BatchQuery {
+function queryOf(name: string, wanted: RequestedPartition, isolation: Isolation): BatchQuery {
   const { topic, partition, offset, leaderEpoch, lastEpoch, maxBytes } = wanted
   return { topic: name, topicId: topic.id, partition, offset, leaderEpoch, lastEpoch, maxBytes, isolation }
 }

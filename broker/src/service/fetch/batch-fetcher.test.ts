@@ -7,7 +7,7 @@ import { FetchMemory } from '../../runtime/fetch-memory.ts'
 import { Listeners } from '../../runtime/listeners.ts'
 import { ManualClock, settled } from '../../testing/manual-clock.ts'
 import { memoryConnection, memoryContext } from '../../testing/memory-stream-call.ts'
-import { type BatchAnswer, BatchFetcher, type BatchRequest } from './batch-fetcher.ts'
+import { BatchFetcher, type BatchRequest, type BatchResponse } from './batch-fetcher.ts'
 import type { FetchablePartition } from './partition-fetch.ts'
 
 /** Batches of one offset each, of the given sizes. */
@@ -34,7 +34,7 @@ class MemoryRecords implements FetchablePartition, RecordReads {
   }
 
   range = () => ({ start: 0, end: this.sizes.length, stableEnd: this.sizes.length, leaderEpoch: 3 })
-  isBehind = (offset: number) => offset < this.sizes.length
+  hasRecordsAt = (offset: number) => offset < this.sizes.length
   fault = () => this.error
   positionFault = async (offset: number) =>
     offset > this.sizes.length ? new StratalogError('OFFSET_OUT_OF_RANGE') : null
@@ -89,7 +89,7 @@ function fetcherOf(...partitions: MemoryRecords[]) {
   return { clock, memory, connection, abortion, fetcher, fetch }
 }
 
-const bytesOf = ({ partitions }: BatchAnswer): number[] =>
+const bytesOf = ({ partitions }: BatchResponse): number[] =>
   partitions.map(({ chunks }) => chunks.reduce((sum, { length }) => sum + length, 0))
 
 test('partitions are read in request order until the response is full; the first batch may have any size', async () => {
@@ -113,7 +113,7 @@ test('a partition stays within its own limit, unless its first batch is the firs
 test('a request waits for its bytes, over all partitions, and reads nothing twice', async () => {
   const partitions = [new MemoryRecords(100), new MemoryRecords()]
   const { fetch, clock } = fetcherOf(...partitions)
-  let answer: BatchAnswer | null = null
+  let answer: BatchResponse | null = null
   void fetch({ minBytes: 300 }).then((found) => (answer = found))
   await settled()
   partitions[1]!.add(100)
@@ -123,7 +123,7 @@ test('a request waits for its bytes, over all partitions, and reads nothing twic
   await settled()
   assert.deepEqual(bytesOf(answer!), [200, 100])
   assert.deepEqual([partitions[0]!.readCount, partitions[1]!.readCount], [2, 1])
-  assert.equal(clock.alarmCount, 0)
+  assert.equal(clock.timerCount, 0)
   for (const { listeners } of partitions) {
     const before = partitions[0]!.readCount
     listeners.notify()
@@ -134,7 +134,7 @@ test('a request waits for its bytes, over all partitions, and reads nothing twic
 
 test('a fetch returns the available data when it times out', async () => {
   const { fetch, clock } = fetcherOf(new MemoryRecords(100))
-  let answer: BatchAnswer | null = null
+  let answer: BatchResponse | null = null
   void fetch({ minBytes: 300 }).then((found) => (answer = found))
   await settled()
   await clock.advance(499)
@@ -147,7 +147,7 @@ test('a fetch returns the available data when it times out', async () => {
 test('errors are returned immediately, including those that occur during the wait', async () => {
   const partitions = [new MemoryRecords(), new MemoryRecords()]
   const { fetch } = fetcherOf(...partitions)
-  const codes = async (answer: Promise<BatchAnswer>) =>
+  const codes = async (answer: Promise<BatchResponse>) =>
     (await answer).partitions.map(({ error }) => error?.code ?? null)
   assert.deepEqual(await codes(fetch({}, [0, 0, 0])), [null, null, 'UNKNOWN_TOPIC_OR_PARTITION'])
   assert.deepEqual(await codes(fetch({}, [0, 7])), [null, 'OFFSET_OUT_OF_RANGE'])

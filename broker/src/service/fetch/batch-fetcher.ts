@@ -48,7 +48,7 @@ export interface IdlePartitions {
   readonly onDue: (listener: () => void) => () => void
 }
 
-export interface BatchAnswer {
+export interface BatchResponse {
   /** In the order of the queries, followed by the idle partitions that were taken. */
   readonly partitions: readonly PartitionBatches[]
   /** Must be called once, when the chunks are no longer in use. */
@@ -64,7 +64,7 @@ export interface BatchFetcherOptions {
 }
 
 /** Maximum response size, regardless of the client's limit. */
-const ANSWER_BYTES_MAX = 56 * 1024 * 1024
+const RESPONSE_BYTES_MAX = 56 * 1024 * 1024
 /** A request that asks for an immediate response still waits this long for memory, so that its client does not spin. */
 export const MEMORY_WAIT_MS_MIN = 100
 
@@ -87,7 +87,7 @@ export class BatchFetcher {
     { connection, signal }: RequestContext,
     request: BatchRequest,
     interruption?: Interruption,
-  ): Promise<BatchAnswer> {
+  ): Promise<BatchResponse> {
     const { clock, find, errorOf } = this.#options
     const { queries, minBytes, maxWaitMs, idle, rack = '' } = request
     const { memory } = connection.fetchAccount
@@ -106,7 +106,7 @@ export class BatchFetcher {
         wait?.watch(read)
         if (read.needsCheck) await read.check()
       }
-      const bytesMax = Math.min(request.maxBytes, ANSWER_BYTES_MAX, bytes + memory.responseBytesMax)
+      const bytesMax = Math.min(request.maxBytes, RESPONSE_BYTES_MAX, bytes + memory.responseBytesMax)
       const read = await this.#readAll(reads, bytesMax - bytes, bytes === 0, reservation, costOf)
       bytes += read.bytes
       reservation.trim()
@@ -123,7 +123,7 @@ export class BatchFetcher {
         if (idle !== undefined) wait.watchIdle(idle)
         this.#waits.add(wait)
       }
-      if (!needsMemory) await wait.forNews(bytes > 0 ? memory : null)
+      if (!needsMemory) await wait.forChange(bytes > 0 ? memory : null)
       else if (!(await wait.forMemory(reservation))) break
     }
     reservation.markSending()
@@ -132,7 +132,7 @@ export class BatchFetcher {
       this.#waits.delete(wait)
     }
     return {
-      partitions: reads.map((read) => read.answer()),
+      partitions: reads.map((read) => read.response()),
       release: () => {
         for (const read of reads) read.release()
         reservation.release()
@@ -160,12 +160,12 @@ export class BatchFetcher {
     const { throttle } = this.#options
     let bytes = 0
     let isRefused = false
-    for (let place = 0; bytes < bytesMax; ) {
+    for (let position = 0; bytes < bytesMax; ) {
       const group: PartitionFetch[] = []
       const left = bytesMax - bytes
       // Read concurrently only as many partitions as are sure to fit within the limit.
-      for (let wanted = 0; place < reads.length; place++) {
-        const read = reads[place]!
+      for (let wanted = 0; position < reads.length; position++) {
+        const read = reads[position]!
         if (!read.hasMore) continue
         wanted += read.wantedBytes
         if (group.length > 0 && wanted > left) break
@@ -178,16 +178,16 @@ export class BatchFetcher {
       await Promise.all(group.map((read, index) => read.read(left, charges[index]!)))
       throttle.liveEnded()
       isRefused = charges.some((charge) => charge.isRefused)
-      let isUsedUp = false
+      let isLimitReached = false
       for (const read of group) {
         const accepted = read.accept(isFirst && bytes === 0)
-        if (accepted === null) isUsedUp = true
+        if (accepted === null) isLimitReached = true
         else bytes += accepted
       }
-      if (!isUsedUp) continue
+      if (!isLimitReached) continue
       if (bytes > 0 || !isFirst || !isRefused || reservation.isRefused) break
       // The read that was guaranteed memory found nothing, so retry with one of the refused reads in its role.
-      place = reads.indexOf(group[0]!) + 1
+      position = reads.indexOf(group[0]!) + 1
     }
     return { bytes, isRefused }
   }
@@ -197,7 +197,7 @@ export class BatchFetcher {
 class Wait {
   readonly #stops: Array<() => void>
   #wake: (() => void) | null = null
-  #hasNews = false
+  #hasChange = false
   #isOver = false
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #endMs: number
@@ -229,8 +229,8 @@ class Wait {
 
   watch(read: PartitionFetch): void {
     // Records may have arrived while other partitions were being read.
-    this.#hasNews ||= read.hasMore
-    this.#stops.push(read.onNews(() => this.#notify()))
+    this.#hasChange ||= read.hasMore
+    this.#stops.push(read.onChange(() => this.#notify()))
   }
 
   watchIdle(idle: IdlePartitions): void {
@@ -241,15 +241,15 @@ class Wait {
    * Resolves when a partition has changed since the last call, or the wait times out.
    * @param memory if given, also resolves when another reader starts to wait for it.
    */
-  async forNews(memory: FetchMemory | null): Promise<void> {
-    if (!this.#hasNews) {
+  async forChange(memory: FetchMemory | null): Promise<void> {
+    if (!this.#hasChange) {
       const stopListening = memory?.onContention(() => this.#notify())
       await new Promise<void>((resolve) => {
         this.#wake = resolve
       })
       stopListening?.()
     }
-    this.#hasNews = false
+    this.#hasChange = false
   }
 
   /** @returns whether the refused read was admitted in time. */
@@ -276,7 +276,7 @@ class Wait {
   }
 
   #notify(): void {
-    this.#hasNews = true
+    this.#hasChange = true
     this.#wake?.()
     this.#wake = null
   }

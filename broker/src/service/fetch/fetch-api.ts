@@ -27,18 +27,18 @@ import { type RecordFacts, VALUE_BYTES_MAX } from '../record-search/record-facts
 import { type PartialActivity, RecordQueries, type RecordQueriesOptions } from '../record-search/record-queries.ts'
 import { RecordTail, type TailRequest } from '../record-search/record-tail.ts'
 import { sizeOf as sizeOfRecord } from '../record-search/search-progress.ts'
-import { MATCH_BYTES_MAX, type SearchAnswer, type SearchRequest } from '../record-search/topic-search.ts'
+import { MATCH_BYTES_MAX, type SearchRequest, type SearchResponse } from '../record-search/topic-search.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { Quotas } from '../security/quotas.ts'
 import { TopicAuthorizer } from '../security/topic-authorizer.ts'
-import { type BatchAnswer, BatchFetcher, type BatchRequest, type IdlePartitions } from './batch-fetcher.ts'
+import { BatchFetcher, type BatchRequest, type BatchResponse, type IdlePartitions } from './batch-fetcher.ts'
 import {
-  type OffsetAnswer,
   OffsetQueries,
   type OffsetQuery,
+  type OffsetResponse,
   type SearchablePartition,
-  type SplitAnswer,
   type SplitQuery,
+  type SplitResponse,
 } from './offset-queries.ts'
 import { type BatchQuery, type FetchablePartition, failedBatches, type PartitionBatches } from './partition-fetch.ts'
 import { type FetchPosition, PartitionReader, type ReadablePartition } from './partition-reader.ts'
@@ -95,12 +95,12 @@ export class FetchApi {
   readonly #selector: ReplicaSelector
   readonly #queries: RecordQueries
   /** A placeholder connection for the broker's internal reads. */
-  readonly #own: Reader['connection']
+  readonly #internalConnection: Reader['connection']
 
   constructor(options: FetchApiOptions) {
     const { registry, errors, toClientError, clock, writeCount } = options
     this.#options = options
-    this.#own = {
+    this.#internalConnection = {
       fetchBudget: new ByteBudget(Number.POSITIVE_INFINITY),
       fetchAccount: new FetchAccount(options.fetchMemory),
     }
@@ -139,8 +139,8 @@ export class FetchApi {
     }
     if (endOffset < 0) return invalidField('end_offset', `end_offset is ${endOffset}; it must be 0 or more`)
     const { quotas, clock } = this.#options
-    const rights = this.#rightsTo('read', context)
-    const permission = { refusal: () => rights.refusal(start.topic), onLost: rights.interruption([start]) }
+    const authorizer = this.#authorizerFor('read', context)
+    const permission = { refusal: () => authorizer.refusal(start.topic), onLost: authorizer.interruption([start]) }
     const found = permission.refusal() ?? this.#options.registry.get(start.topic, start.partition, topicId)
     if (isStratalogError(found)) return found
     const { rack = '', redirectEpoch, anyReplica } = start
@@ -163,8 +163,8 @@ export class FetchApi {
   }
 
   /** Request-level errors: INVALID_REQUEST. */
-  listOffsets(context: RequestContext, queries: readonly OffsetQuery[]): Promise<readonly OffsetAnswer[]> {
-    return this.#rightsTo('describe', context).answerAllowed(
+  listOffsets(context: RequestContext, queries: readonly OffsetQuery[]): Promise<readonly OffsetResponse[]> {
+    return this.#authorizerFor('describe', context).serveAllowed(
       queries,
       (allowed) => this.#offsets.listOffsets(allowed),
       ({ topic, partition }, error) => ({ topic, partition, offset: -1, timestampMs: -1, error }),
@@ -172,8 +172,8 @@ export class FetchApi {
   }
 
   /** Plans splits. Requires Read, like the fetches that follow. Request-level errors: INVALID_REQUEST. */
-  planSplits(context: RequestContext, queries: readonly SplitQuery[]): Promise<readonly SplitAnswer[]> {
-    return this.#rightsTo('read', context).answerAllowed(
+  planSplits(context: RequestContext, queries: readonly SplitQuery[]): Promise<readonly SplitResponse[]> {
+    return this.#authorizerFor('read', context).serveAllowed(
       queries,
       (allowed) => this.#offsets.planSplits(allowed),
       ({ topic, partition }, error) => ({ topic, partition, error }),
@@ -185,7 +185,7 @@ export class FetchApi {
     context: RequestContext,
     queries: readonly RecordOffsetQuery[],
   ): Promise<readonly (RecordOffset | StratalogError)[]> {
-    return this.#rightsTo('describe', context).answerAllowed<RecordOffsetQuery, RecordOffset | StratalogError>(
+    return this.#authorizerFor('describe', context).serveAllowed<RecordOffsetQuery, RecordOffset | StratalogError>(
       queries,
       (allowed) => this.#recordOffsets.offsets(allowed),
       (_, error) => error,
@@ -197,7 +197,7 @@ export class FetchApi {
     context: RequestContext,
     queries: readonly EpochEndQuery[],
   ): Promise<readonly (EpochEnd | null | StratalogError)[]> {
-    return this.#rightsTo('describe', context).answerAllowed<EpochEndQuery, EpochEnd | null | StratalogError>(
+    return this.#authorizerFor('describe', context).serveAllowed<EpochEndQuery, EpochEnd | null | StratalogError>(
       queries,
       (allowed) => this.#recordOffsets.epochEnds(allowed),
       (_, error) => error,
@@ -211,45 +211,45 @@ export class FetchApi {
     const { quotas } = this.#options
     checkRecordRequest(request)
     const isCounted = quotas.read.isUsed && request.isProbe !== true
-    const rights = this.#rightsTo('read', context)
+    const authorizer = this.#authorizerFor('read', context)
     if (isCounted) {
       // End the quota wait only if all topics are denied, so that including a denied topic cannot bypass the quota.
-      const hasLostAll = (): boolean => request.queries.every(({ topic }) => rights.refusal(topic) !== null)
+      const hasLostAll = (): boolean => request.queries.every(({ topic }) => authorizer.refusal(topic) !== null)
       await unlessInterrupted(interruptionOf(context, hasLostAll), quotas.whenWithin(quotas.read, context))
     }
-    const answers = await rights.answerAllowed(
+    const responses = await authorizer.serveAllowed(
       request.queries,
       (queries, isPart, interruption) =>
         this.#records.fetch(context, isPart ? { ...request, queries, maxWaitMs: 0 } : request, interruption),
       refusedRecords,
     )
     assertAuthorized(context)
-    if (isCounted) quotas.read.spend(context, sizeOf(answers.map(({ records }) => records)))
-    return answers
+    if (isCounted) quotas.read.spend(context, sizeOf(responses.map(({ records }) => records)))
+    return responses
   }
 
   /**
    * An internal read. Errors: as for {@link fetchRecords}, except for authorization and quotas.
    * @param signal releases the memory of the response.
    */
-  fetchOwn(request: RecordRequest, signal: AbortSignal): Promise<readonly PartitionRecords[]> {
-    return this.#records.fetch({ connection: this.#own, signal }, request)
+  fetchInternal(request: RecordRequest, signal: AbortSignal): Promise<readonly PartitionRecords[]> {
+    return this.#records.fetch({ connection: this.#internalConnection, signal }, request)
   }
 
   /**
    * The newest records of a topic that match a filter. Errors: TOPIC_AUTHORIZATION_FAILED, OVERLOADED; see
    * {@link RecordQueries.search}.
    */
-  async searchRecords(context: RequestContext, request: SearchRequest): Promise<SearchAnswer> {
+  async searchRecords(context: RequestContext, request: SearchRequest): Promise<SearchResponse> {
     const { quotas, access } = this.#options
     access.assert(context, 'read', 'topic', request.topic)
     if (quotas.read.isUsed) await quotas.whenWithin(quotas.read, context)
     const reservation = await reserveResponse(context, MATCH_BYTES_MAX)
-    const answer = await this.#queries.search(request, context.signal)
-    const bytes = answer.matches.reduce((sum, { record }) => sum + sizeOfRecord(record), 0)
+    const response = await this.#queries.search(request, context.signal)
+    const bytes = response.matches.reduce((sum, { record }) => sum + sizeOfRecord(record), 0)
     keepForSending(reservation, bytes)
     if (quotas.read.isUsed) quotas.read.spend(context, bytes)
-    return answer
+    return response
   }
 
   /** One record and its batch. Errors: TOPIC_AUTHORIZATION_FAILED; see {@link RecordQueries.describe}. */
@@ -298,20 +298,20 @@ export class FetchApi {
    * Fetches whole batches of several partitions in one response; see {@link BatchFetcher}. A client that is over its
    * quota receives no batches and a throttle time.
    */
-  async fetchBatches(context: RequestContext, request: BatchRequest): Promise<BatchAnswer> {
+  async fetchBatches(context: RequestContext, request: BatchRequest): Promise<BatchResponse> {
     const { read } = this.#options.quotas
     if (!read.isUsed) return await this.#fetchAllowed(context, request)
     if (read.waitMs(context) === 0) {
-      const maxBytes = Math.min(request.maxBytes, Math.floor(read.freeMax(context)))
-      const answer = await this.#fetchAllowed(context, { ...request, maxBytes })
+      const maxBytes = Math.min(request.maxBytes, Math.floor(read.burstMax(context)))
+      const response = await this.#fetchAllowed(context, { ...request, maxBytes })
       // Other connections of the client may have used the quota up in the meantime.
       if (read.waitMs(context) === 0) {
-        context.throttle?.(read.spend(context, sizeOf(answer.partitions.map(({ chunks }) => chunks))))
-        return answer
+        context.throttle?.(read.spend(context, sizeOf(response.partitions.map(({ chunks }) => chunks))))
+        return response
       }
-      answer.release()
+      response.release()
       context.throttle?.(read.waitMs(context))
-      return { partitions: answer.partitions.map(withoutRecords), release: () => undefined }
+      return { partitions: response.partitions.map(withoutRecords), release: () => undefined }
     }
     context.throttle?.(read.waitMs(context))
     return await this.#fetchAllowed(context, { ...request, maxBytes: 0, maxWaitMs: 0 })
@@ -328,35 +328,35 @@ export class FetchApi {
   }
 
   /** Fetches the partitions that the client may read. */
-  async #fetchAllowed(context: RequestContext, request: BatchRequest): Promise<BatchAnswer> {
+  async #fetchAllowed(context: RequestContext, request: BatchRequest): Promise<BatchResponse> {
     const { queries } = request
     if (request.isFollower === true && this.#options.access.isEnforced) {
-      return { partitions: queries.map((query) => failedBatches(noFollower(query))), release: () => undefined }
+      return { partitions: queries.map((query) => failedBatches(followerFetchError(query))), release: () => undefined }
     }
     let release = (): void => undefined
     const { access, internalTopics } = this.#options
     const { version } = access
-    const rights = this.#rightsTo('read', context)
+    const authorizer = this.#authorizerFor('read', context)
     const woken: BatchQuery[] = []
-    let wokenAnswers: readonly PartitionBatches[] = []
+    let wokenResponses: readonly PartitionBatches[] = []
     const idle = request.idle && recording(request.idle, woken)
-    const partitions = await rights.answerAllowed(
+    const partitions = await authorizer.serveAllowed(
       queries,
       async (allowed, isPart, interruption) => {
         const part = { ...request, queries: allowed, maxWaitMs: isPart ? 0 : request.maxWaitMs, idle }
         // Any change of the ACLs may concern an idle partition. The session's next request checks them all.
-        const stop = idle === undefined ? interruption : interruptionOf(context, () => access.version !== version)
-        const answer = await this.#batches.fetch(context, part, stop)
-        release = answer.release
-        wokenAnswers = answer.partitions.slice(allowed.length)
-        return answer.partitions.slice(0, allowed.length)
+        const interrupt = idle === undefined ? interruption : interruptionOf(context, () => access.version !== version)
+        const response = await this.#batches.fetch(context, part, interrupt)
+        release = response.release
+        wokenResponses = response.partitions.slice(allowed.length)
+        return response.partitions.slice(0, allowed.length)
       },
       (_, error) => failedBatches(error),
     )
     if (woken.length === 0) return await internalTopics.present(context, queries, { partitions, release })
     const checked = woken.map(({ topic }, index) => {
-      const refusal = rights.refusal(topic)
-      return refusal === null ? wokenAnswers[index]! : failedBatches(refusal)
+      const refusal = authorizer.refusal(topic)
+      return refusal === null ? wokenResponses[index]! : failedBatches(refusal)
     })
     const all = { partitions: [...partitions, ...checked], release }
     return await internalTopics.present(context, [...queries, ...woken], all)
@@ -390,7 +390,7 @@ export class FetchApi {
     return isStratalogError(found) ? found : new PartitionReader(start, found, this.#throttle)
   }
 
-  #rightsTo(operation: 'read' | 'describe', context: RequestContext): TopicAuthorizer {
+  #authorizerFor(operation: 'read' | 'describe', context: RequestContext): TopicAuthorizer {
     return new TopicAuthorizer(this.#options.access, context, operation)
   }
 }
@@ -411,9 +411,9 @@ function keepForSending(reservation: Reservation, bytes: number): void {
   reservation.markSending()
 }
 
-function sizeOf(answers: readonly (readonly Uint8Array[])[]): number {
+function sizeOf(responses: readonly (readonly Uint8Array[])[]): number {
   let bytes = 0
-  for (const pieces of answers) for (const { length } of pieces) bytes += length
+  for (const pieces of responses) for (const { length } of pieces) bytes += length
   return bytes
 }
 
@@ -436,7 +436,7 @@ function recording(idle: IdlePartitions, taken: BatchQuery[]): IdlePartitions {
   return { takeDue, onDue: idle.onDue }
 }
 
-function noFollower({ topic }: BatchQuery): StratalogError {
+function followerFetchError({ topic }: BatchQuery): StratalogError {
   const text = 'fetching as a follower is not allowed: brokers replicate over their own protocol'
   return new StratalogError('TOPIC_AUTHORIZATION_FAILED', text, { topic })
 }

@@ -19,7 +19,7 @@ export interface OffsetQuery {
   readonly timestampMs: number | null
 }
 
-export interface OffsetAnswer extends Partial<PartitionBounds> {
+export interface OffsetResponse extends Partial<PartitionBounds> {
   readonly topic: string
   readonly partition: number
   /** -1 when there is none. */
@@ -38,7 +38,7 @@ export interface SplitQuery extends NamedPartition {
   readonly targetBytes: number
 }
 
-export interface SplitAnswer extends Partial<PartitionBounds> {
+export interface SplitResponse extends Partial<PartitionBounds> {
   readonly topic: string
   readonly partition: number
   readonly topicId?: Buffer
@@ -52,8 +52,8 @@ const SPLIT_QUERIES_MAX = 10_000
 /** Maximum splits per response; each takes 40 bytes. */
 const SPLITS_MAX = 100_000
 /** Maximum concurrent queries per request, because each may read from disk. */
-const OFFSETS_AT_ONCE = 8
-const SPLITS_AT_ONCE = 4
+const CONCURRENT_OFFSET_QUERIES = 8
+const CONCURRENT_SPLIT_QUERIES = 4
 
 export class OffsetQueries {
   readonly #find: (topic: string, partition: number, topicId?: Uint8Array) => SearchablePartition | StratalogError
@@ -69,29 +69,33 @@ export class OffsetQueries {
   }
 
   /** Returns results in query order. Request-level errors: INVALID_REQUEST. */
-  async listOffsets(queries: readonly OffsetQuery[]): Promise<readonly OffsetAnswer[]> {
-    const answers: OffsetAnswer[] = []
-    for await (const group of inGroups(queries, OFFSET_QUERIES_MAX, OFFSETS_AT_ONCE, (query) => this.#offset(query))) {
-      answers.push(...group)
+  async listOffsets(queries: readonly OffsetQuery[]): Promise<readonly OffsetResponse[]> {
+    const responses: OffsetResponse[] = []
+    for await (const group of inGroups(queries, OFFSET_QUERIES_MAX, CONCURRENT_OFFSET_QUERIES, (query) =>
+      this.#offset(query),
+    )) {
+      responses.push(...group)
     }
-    return answers
+    return responses
   }
 
   /** Returns results in query order. Request-level errors: INVALID_REQUEST. */
-  async planSplits(queries: readonly SplitQuery[]): Promise<readonly SplitAnswer[]> {
-    const answers: SplitAnswer[] = []
+  async planSplits(queries: readonly SplitQuery[]): Promise<readonly SplitResponse[]> {
+    const responses: SplitResponse[] = []
     let splitCount = 0
-    for await (const group of inGroups(queries, SPLIT_QUERIES_MAX, SPLITS_AT_ONCE, (query) => this.#splits(query))) {
+    for await (const group of inGroups(queries, SPLIT_QUERIES_MAX, CONCURRENT_SPLIT_QUERIES, (query) =>
+      this.#splits(query),
+    )) {
       for (const { splits } of group) splitCount += splits?.length ?? 0
       if (splitCount > SPLITS_MAX) {
         throw invalidField('queries', `more than ${SPLITS_MAX} splits: ask for fewer partitions, or larger splits`)
       }
-      answers.push(...group)
+      responses.push(...group)
     }
-    return answers
+    return responses
   }
 
-  async #offset(query: OffsetQuery): Promise<OffsetAnswer> {
+  async #offset(query: OffsetQuery): Promise<OffsetResponse> {
     const { topic, partition } = query
     try {
       const found = this.#serving(topic, partition)
@@ -103,7 +107,7 @@ export class OffsetQueries {
     }
   }
 
-  async #splits(query: SplitQuery): Promise<SplitAnswer> {
+  async #splits(query: SplitQuery): Promise<SplitResponse> {
     const { topic, partition, topicId, targetBytes } = query
     try {
       const found = this.#serving(topic, partition, topicId)
@@ -132,21 +136,21 @@ export class OffsetQueries {
 }
 
 /** Runs the queries a few at a time. */
-async function* inGroups<Query, Answer>(
+async function* inGroups<Query, Result>(
   queries: readonly Query[],
   countMax: number,
-  atOnce: number,
-  answer: (query: Query) => Promise<Answer>,
-): AsyncGenerator<readonly Answer[]> {
+  concurrency: number,
+  runQuery: (query: Query) => Promise<Result>,
+): AsyncGenerator<readonly Result[]> {
   if (queries.length > countMax) {
     throw invalidField('queries', `${queries.length} queries exceed the limit of ${countMax} per call`)
   }
-  for (let first = 0; first < queries.length; first += atOnce) {
-    yield await Promise.all(queries.slice(first, first + atOnce).map(answer))
+  for (let first = 0; first < queries.length; first += concurrency) {
+    yield await Promise.all(queries.slice(first, first + concurrency).map(runQuery))
   }
 }
 
-type Hit = Pick<OffsetAnswer, 'offset' | 'timestampMs'> & { readonly leaderEpoch: number }
+type Hit = Pick<OffsetResponse, 'offset' | 'timestampMs'> & { readonly leaderEpoch: number }
 
 async function search(
   partition: SearchablePartition,

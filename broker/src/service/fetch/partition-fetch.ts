@@ -88,7 +88,7 @@ export class PartitionFetch {
     this.#position = query.offset
     this.#partition = isStratalogError(found) ? null : found
     this.#error = isStratalogError(found) ? errorOf(found) : null
-    this.#lookForFault()
+    this.#checkForFault()
     this.#readReplica = this.#error === null ? (this.#partition!.selectReplica?.(query.offset) ?? null) : null
   }
 
@@ -107,7 +107,7 @@ export class PartitionFetch {
   /** Whether a read may return data. */
   get hasMore(): boolean {
     const mayRead = !this.isOver && !this.#isFull && !this.#isCaughtUp
-    return mayRead && this.#partition!.records.isBehind(this.#position, this.#query.isolation)
+    return mayRead && this.#partition!.records.hasRecordsAt(this.#position, this.#query.isolation)
   }
 
   async check(): Promise<void> {
@@ -184,16 +184,16 @@ export class PartitionFetch {
    * Calls `listener` when there may be more to read, or an error.
    * @returns a function that removes the listener.
    */
-  onNews(listener: () => void): () => void {
+  onChange(listener: () => void): () => void {
     if (this.#partition === null) return () => {}
     return this.#partition.onAdvance(() => {
       this.#isCaughtUp = false
-      if (this.#bytes === 0) this.#lookForFault()
+      if (this.#bytes === 0) this.#checkForFault()
       if (this.isOver || this.hasMore) listener()
     })
   }
 
-  answer(): PartitionBatches {
+  response(): PartitionBatches {
     if (this.#error !== null) return failedBatches(this.#error)
     const { records } = this.#partition!
     return {
@@ -203,7 +203,7 @@ export class PartitionFetch {
       aborted: this.#aborted,
       divergence: this.#divergence,
       readReplica: this.#readReplica,
-      isCaughtUp: !records.isBehind(this.#position, this.#query.isolation),
+      isCaughtUp: !records.hasRecordsAt(this.#position, this.#query.isolation),
     }
   }
 
@@ -219,7 +219,7 @@ export class PartitionFetch {
     this.#aborted = [...this.#aborted, ...added].sort((left, right) => left.firstOffset - right.firstOffset)
   }
 
-  #lookForFault(): void {
+  #checkForFault(): void {
     if (this.#partition === null || this.#error !== null) return
     const fault = this.#partition.records.fault(this.#query.leaderEpoch)
     if (fault !== null) this.#error = this.#errorOf(fault)

@@ -22,7 +22,7 @@ export class ReadLimit {
   /** The maximum size of one read. */
   get readBytesMax(): number {
     return this.#meters.isUsed
-      ? Math.max(1, Math.floor(this.#meters.freeMax(this.#client) * READ_SHARE))
+      ? Math.max(1, Math.floor(this.#meters.burstMax(this.#client) * READ_SHARE))
       : Number.POSITIVE_INFINITY
   }
 

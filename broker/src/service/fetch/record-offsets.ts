@@ -38,7 +38,7 @@ export interface EpochEndQuery extends EpochAwareQuery {
 }
 
 /** Maximum concurrent queries, because each may read from disk. */
-const AT_ONCE = 8
+const CONCURRENT_QUERIES = 8
 const NOT_FOUND: RecordOffset = { offset: -1, timestampMs: -1, leaderEpoch: -1 }
 
 export class RecordOffsets {
@@ -64,23 +64,23 @@ export class RecordOffsets {
     return this.#all(queries, ({ records }, { epoch }) => records.endOfEpoch(epoch))
   }
 
-  async #all<Query extends EpochAwareQuery, Answer>(
+  async #all<Query extends EpochAwareQuery, Result>(
     queries: readonly Query[],
-    answer: (partition: DatedPartition, query: Query) => Promise<Answer>,
-  ): Promise<(Answer | StratalogError)[]> {
-    const answers: (Answer | StratalogError)[] = []
-    await runBounded(queries.entries(), AT_ONCE, async ([index, query]) => {
+    runQuery: (partition: DatedPartition, query: Query) => Promise<Result>,
+  ): Promise<(Result | StratalogError)[]> {
+    const results: (Result | StratalogError)[] = []
+    await runBounded(queries.entries(), CONCURRENT_QUERIES, async ([index, query]) => {
       try {
         const partition = this.#find(query)
         if (isStratalogError(partition)) throw partition
         const fault = partition.records.fault(query.leaderEpoch)
         if (fault !== null) throw fault
-        answers[index] = await answer(partition, query)
+        results[index] = await runQuery(partition, query)
       } catch (error) {
-        answers[index] = this.#errorOf(error)
+        results[index] = this.#errorOf(error)
       }
     })
-    return answers
+    return results
   }
 }
 

@@ -17,7 +17,7 @@ import type { TokenBucket } from '../../runtime/token-bucket.ts'
 const READS_MAX = 2
 /** Maximum bytes per read. The limit during live work is lower, so that one read barely delays the event loop. */
 const READ_BYTES_MAX = 256 * 1024
-const READ_BYTES_BESIDE_LIVE_MAX = 64 * 1024
+const BUSY_READ_BYTES_MAX = 64 * 1024
 const LIVE_FIRST_MS = 50
 /** The time for which the broker counts as busy after its last live work. */
 const LIVE_WORK_MS = 1000
@@ -51,7 +51,7 @@ export class ReplayThrottle {
 
   /** The maximum size of one replay read. */
   get readBytesMax(): number {
-    return this.#hasLiveWork() ? READ_BYTES_BESIDE_LIVE_MAX : READ_BYTES_MAX
+    return this.#hasLiveWork() ? BUSY_READ_BYTES_MAX : READ_BYTES_MAX
   }
 
   /** Records the start of a live read. */

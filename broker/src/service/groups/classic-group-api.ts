@@ -13,8 +13,8 @@ import type {
   ClassicJoin,
   ClassicLeave,
   ClassicSync,
-  JoinAnswer,
-  SyncAnswer,
+  JoinResponse,
+  SyncResponse,
 } from '../../coordinator/classic-groups/classic-types.ts'
 import { union } from '../../coordinator/consumer-groups/assignment.ts'
 import { checkGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
@@ -43,8 +43,8 @@ export type { ClassicDescription } from '../../coordinator/classic-groups/classi
 export type {
   ClassicIdentity,
   ClassicLeave,
-  JoinAnswer,
-  SyncAnswer,
+  JoinResponse,
+  SyncResponse,
 } from '../../coordinator/classic-groups/classic-types.ts'
 export type { GroupSummary, MemberIdentity } from '../../coordinator/consumer-groups/group-types.ts'
 export type { OffsetResult, TopicPartitions } from './group-topics.ts'
@@ -67,7 +67,7 @@ export type SyncRequest = ClassicSync
 export interface ClassicGroupApiOptions {
   readonly coordinator: GroupCoordinator
   readonly positions: Pick<LogPositions, 'ask'>
-  readonly rights: GroupAuthorizer
+  readonly authorizer: GroupAuthorizer
 }
 
 /** Maximum length of the client id within a member id, where it is only informational. */
@@ -81,9 +81,9 @@ export class ClassicGroupApi {
   }
 
   /** Waits until all members have joined. Errors: MEMBER_ID_REQUIRED with `memberId`, and others. */
-  async join(context: RequestContext, request: JoinRequest): Promise<JoinAnswer> {
+  async join(context: RequestContext, request: JoinRequest): Promise<JoinResponse> {
     const { clientId, connection, signal } = context
-    this.#options.rights.assert(context, 'read', request.groupId)
+    this.#options.authorizer.assert(context, 'read', request.groupId)
     const newMemberId = `${(request.instanceId ?? clientId).slice(0, NAME_CHARS_MAX)}-${randomUUID()}`
     const join = { ...request, newMemberId, clientId, address: connection.clientAddress }
     return await this.#options.coordinator.join(join, (listener) => {
@@ -93,13 +93,13 @@ export class ClassicGroupApi {
   }
 
   /** Waits until the group's leader has assigned the partitions. */
-  async sync(context: RequestContext, request: SyncRequest): Promise<SyncAnswer> {
-    this.#options.rights.assert(context, 'read', request.groupId)
+  async sync(context: RequestContext, request: SyncRequest): Promise<SyncResponse> {
+    this.#options.authorizer.assert(context, 'read', request.groupId)
     return await this.#options.coordinator.sync(request)
   }
 
   async heartbeat(context: RequestContext, groupId: string, identity: ClassicIdentity): Promise<void> {
-    this.#options.rights.assert(context, 'read', groupId)
+    this.#options.authorizer.assert(context, 'read', groupId)
     await this.#options.coordinator.run(groupId, (shard, nowMs) => shard.classic.heartbeat(groupId, identity, nowMs))
   }
 
@@ -109,8 +109,8 @@ export class ClassicGroupApi {
     groupId: string,
     leaves: readonly ClassicLeave[],
   ): Promise<readonly (StratalogError | null)[]> {
-    const { coordinator, rights } = this.#options
-    rights.assert(context, 'read', groupId)
+    const { coordinator, authorizer } = this.#options
+    authorizer.assert(context, 'read', groupId)
     return await coordinator.run(groupId, (shard, nowMs) => shard.classic.leave(groupId, leaves, nowMs))
   }
 
@@ -128,9 +128,9 @@ export class ClassicGroupApi {
     offsets: readonly NamedOffset[],
     join: (() => Promise<TransactionId>) | null = null,
   ): Promise<readonly OffsetResult[]> {
-    const { coordinator, rights } = this.#options
-    rights.assert(context, 'read', groupId)
-    const divided = await rights.divide(context, 'read', offsets)
+    const { coordinator, authorizer } = this.#options
+    authorizer.assert(context, 'read', groupId)
+    const divided = await authorizer.divide(context, 'read', offsets)
     return await commitAllowed(coordinator.topics, offsets, divided, async (commits) => {
       if (commits.length === 0) return []
       const committed = await resultOrError(async () => {
@@ -159,15 +159,15 @@ export class ClassicGroupApi {
     partitions: readonly TopicPartitions[] | null,
     isStable: boolean,
   ): Promise<readonly OffsetResult[]> {
-    const { coordinator, positions, rights } = this.#options
-    rights.assert(context, 'describe', groupId)
-    const { allowed, refused } = await rights.divide(context, 'describe', partitions ?? [])
+    const { coordinator, positions, authorizer } = this.#options
+    authorizer.assert(context, 'describe', groupId)
+    const { allowed, refused } = await authorizer.divide(context, 'describe', partitions ?? [])
     const { topics } = coordinator
     const { found, unknown } = findPartitions(topics, allowed)
     const wanted = partitions === null ? null : found
     const all = await coordinator.run(groupId, (shard) => shard.classic.fetch(groupId, member, wanted, isStable))
     const isVisible = ({ topicId }: { readonly topicId: string }): boolean =>
-      rights.isVisible(context, { topicId: Buffer.from(topicId, 'hex') })
+      authorizer.isVisible(context, { topicId: Buffer.from(topicId, 'hex') })
     const offsets = wanted === null ? all.filter(isVisible) : all
     const committed = offsets.filter(({ offset }) => offset >= 0)
     const ends = await positions.ask(
@@ -184,14 +184,14 @@ export class ClassicGroupApi {
 
   /** The groups that this broker coordinates. Errors: COORDINATOR_LOAD_IN_PROGRESS. */
   list(context: RequestContext): readonly GroupSummary[] {
-    const { coordinator, rights } = this.#options
+    const { coordinator, authorizer } = this.#options
     if (coordinator.loadingPartitions().length > 0) throw new StratalogError('COORDINATOR_LOAD_IN_PROGRESS')
-    return rights.visible(context, coordinator.list())
+    return authorizer.visible(context, coordinator.list())
   }
 
   /** Errors: GROUP_ID_NOT_FOUND, also if it is not a classic group; those of the coordinator. */
   async describe(context: RequestContext, groupId: string): Promise<ClassicDescription> {
-    this.#options.rights.assert(context, 'describe', groupId)
+    this.#options.authorizer.assert(context, 'describe', groupId)
     return await this.#options.coordinator.read(groupId, (shard) => shard.classic.describe(groupId))
   }
 
@@ -200,8 +200,8 @@ export class ClassicGroupApi {
    * protocol.
    */
   async describeCoordinated(context: RequestContext, groupId: string): Promise<CoordinatedGroup> {
-    const { coordinator, rights } = this.#options
-    rights.assert(context, 'describe', groupId)
+    const { coordinator, authorizer } = this.#options
+    authorizer.assert(context, 'describe', groupId)
     const invalid = checkGroupId(groupId)
     if (invalid !== null) throw invalid
     const group = await coordinator.read(groupId, (shard, nowMs) => shard.describe(groupId, nowMs))
@@ -213,7 +213,7 @@ export class ClassicGroupApi {
       assigned: namedAssignment(union(member.assigned, member.revoking), topics).partitions,
       target: namedAssignment(member.target, topics).partitions,
     }))
-    rights.assertVisible(
+    authorizer.assertVisible(
       context,
       groupId,
       members.flatMap(({ assigned, target }) => [...assigned, ...target]),

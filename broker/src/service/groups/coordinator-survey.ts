@@ -17,7 +17,7 @@ import {
   type PeerRequests,
   type PeerRequestType,
 } from '../../peer/peer-requests.ts'
-import { type Clock, pauseOn } from '../../runtime/clock.ts'
+import { type Clock, sleepOn } from '../../runtime/clock.ts'
 
 /** A partition of the offsets topic, and the leader epoch in which a broker coordinates it. */
 export type Term = readonly [partition: number, epoch: number]
@@ -27,7 +27,7 @@ export interface CoordinatorSurveyOptions {
   readonly leaders: () => readonly (number | null)[]
   /** This broker's coordinator terms. */
   readonly terms: () => readonly Term[]
-  readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
+  readonly requests: Pick<PeerRequests, 'send' | 'serve'>
   readonly clock: Pick<Clock, 'schedule'>
 }
 
@@ -51,7 +51,7 @@ const COORDINATOR_TERMS: PeerRequestType<null, readonly Term[]> = {
   kind: 'coordinator-terms',
   timeoutMs: 3000,
   request: EMPTY_BODY,
-  answer: jsonBody(v.array(v.tuple([v.number(), v.number()]))),
+  response: jsonBody(v.array(v.tuple([v.number(), v.number()]))),
 }
 
 /** A broker that was just elected usually loads its groups within these attempts. */
@@ -67,31 +67,31 @@ export class CoordinatorSurvey {
   }
 
   /**
-   * @param ask queries one broker for the groups that it coordinates. If it throws a StratalogError, that is added to
+   * @param query queries one broker for the groups that it coordinates. If it throws a StratalogError, that is added to
    * `errors`.
    */
   async groups<Group extends { readonly groupId: string }>(
-    ask: (brokerId: number) => Promise<readonly Group[]>,
+    query: (brokerId: number) => Promise<readonly Group[]>,
   ): Promise<Survey<Group>> {
     for (let attempt = 1; ; attempt++) {
       const leaders = this.#options.leaders()
       const brokerIds = [...new Set(leaders)].filter((id) => id !== null)
-      const responses = await Promise.all(brokerIds.map((id) => this.#askBroker(id, leaders, ask)))
+      const responses = await Promise.all(brokerIds.map((id) => this.#queryBroker(id, leaders, query)))
       const survey = surveyOf(leaders, responses)
       const isLoading = ({ code }: StratalogError): boolean => code === 'COORDINATOR_LOAD_IN_PROGRESS'
       if (attempt === ATTEMPTS_MAX || survey.errors.length === 0 || !survey.errors.every(isLoading)) return survey
-      await pauseOn(this.#options.clock, RETRY_MS)
+      await sleepOn(this.#options.clock, RETRY_MS)
     }
   }
 
-  async #askBroker<Group>(
+  async #queryBroker<Group>(
     brokerId: number,
     leaders: readonly (number | null)[],
-    ask: (brokerId: number) => Promise<readonly Group[]>,
+    query: (brokerId: number) => Promise<readonly Group[]>,
   ): Promise<Response<Group>> {
     try {
       const before = await this.#termsOf(brokerId)
-      const groups = await ask(brokerId)
+      const groups = await query(brokerId)
       if (before === null) {
         const presumed = leaders.flatMap((id, partition): Term[] => (id === brokerId ? [[partition, -1]] : []))
         return { brokerId, terms: presumed, groups, error: null }
@@ -113,7 +113,7 @@ export class CoordinatorSurvey {
   /** Null for a broker before release 0.3.0. */
   async #termsOf(brokerId: number): Promise<readonly Term[] | null> {
     try {
-      return await this.#options.requests.ask(brokerId, COORDINATOR_TERMS, null)
+      return await this.#options.requests.send(brokerId, COORDINATOR_TERMS, null)
     } catch (error) {
       if (isUnknownRequest(error, COORDINATOR_TERMS)) return null
       throw error
@@ -146,14 +146,14 @@ function surveyOf<Group extends { readonly groupId: string }>(
 }
 
 function uncovered(partition: number, leaderId: number | null): StratalogError {
-  const place = { topic: OFFSETS_TOPIC, partition }
+  const location = { topic: OFFSETS_TOPIC, partition }
   if (leaderId === null) {
     return new StratalogError(
       'COORDINATOR_NOT_AVAILABLE',
       `${OFFSETS_TOPIC}-${partition} has no leader at the moment`,
-      place,
+      location,
     )
   }
   const text = `the coordinator of the groups in ${OFFSETS_TOPIC}-${partition} is changing, or is still loading them`
-  return new StratalogError('COORDINATOR_LOAD_IN_PROGRESS', text, place)
+  return new StratalogError('COORDINATOR_LOAD_IN_PROGRESS', text, location)
 }

@@ -84,7 +84,7 @@ export interface PartitionReaders {
 }
 
 /** Maximum concurrent requests to coordinators, each for the offsets of one group. */
-const ASKED_AT_ONCE = 8
+const CONCURRENT_REQUESTS = 8
 
 export class GroupApi {
   /** Group changes for clients that may contact any broker. */
@@ -96,7 +96,7 @@ export class GroupApi {
   readonly #brokerId: number
   readonly #options: GroupApiOptions
   readonly #resets: OffsetResets
-  readonly #rights: GroupAuthorizer
+  readonly #authorizer: GroupAuthorizer
   readonly #stable: StableOffsets
 
   constructor(context: BrokerContext, options: GroupApiOptions) {
@@ -107,27 +107,27 @@ export class GroupApi {
     this.positions = positions
     this.locator = new GroupLocator(context, { ...options, positions })
     this.#resets = new OffsetResets(coordinator, this.locator, positions)
-    this.#rights = new GroupAuthorizer(options)
+    this.#authorizer = new GroupAuthorizer(options)
     this.#stable = new StableOffsets(context.clock)
-    const parts = { locator: this.locator, resets: this.#resets, rights: this.#rights }
+    const parts = { locator: this.locator, resets: this.#resets, authorizer: this.#authorizer }
     this.changes = new GroupChanges({ ...options, ...parts, requests: context.requests })
-    this.classic = new ClassicGroupApi({ coordinator, positions, rights: this.#rights })
+    this.classic = new ClassicGroupApi({ coordinator, positions, authorizer: this.#authorizer })
   }
 
   /** Creates the offsets topic on first use. Errors: COORDINATOR_NOT_AVAILABLE. */
   async findCoordinator(context: RequestContext, groupId: string): Promise<CoordinatorLocation> {
-    refuse(checkOptionalGroupId(groupId))
-    this.#rights.assert(context, 'describe', groupId)
-    const place = await this.locator.findCoordinator(groupId)
-    return { coordinator: this.#options.addresses.leader(context, place), partition: place.partition }
+    throwIfError(checkOptionalGroupId(groupId))
+    this.#authorizer.assert(context, 'describe', groupId)
+    const location = await this.locator.findCoordinator(groupId)
+    return { coordinator: this.#options.addresses.leader(context, location), partition: location.partition }
   }
 
   async heartbeat(context: RequestContext, request: GroupHeartbeat): Promise<GroupHeartbeatResult> {
     const { coordinator } = this.#options
     const { groupId, memberId, memberEpoch, instanceId, subscription, changes, isKafka = false, maxWaitMs } = request
-    refuse(checkGroupId(groupId))
-    this.#rights.assert(context, 'read', groupId)
-    this.#rights.assertSubscribable(context, [...(subscription?.topics ?? []), ...(changes?.topics ?? [])])
+    throwIfError(checkGroupId(groupId))
+    this.#authorizer.assert(context, 'read', groupId)
+    this.#authorizer.assertSubscribable(context, [...(subscription?.topics ?? []), ...(changes?.topics ?? [])])
     const heartbeat = {
       groupId,
       memberId,
@@ -142,12 +142,12 @@ export class GroupApi {
       }),
       address: context.connection.clientAddress,
     }
-    const onGone = (listener: () => void): void => {
+    const onDisconnect = (listener: () => void): void => {
       if (context.signal.aborted) listener()
       else context.signal.addEventListener('abort', listener, { once: true })
     }
-    const answer = coordinator.heartbeat(heartbeat, { maxWaitMs, onGone })
-    const response = await this.withCoordinator(context, groupId, answer)
+    const pending = coordinator.heartbeat(heartbeat, { maxWaitMs, onGone: onDisconnect })
+    const response = await this.withCoordinator(context, groupId, pending)
     const { assignment } = response
     return {
       memberEpoch: response.memberEpoch,
@@ -174,7 +174,7 @@ export class GroupApi {
     const { coordinator } = this.#options
     const refusals = commits.map(({ groupId }) => this.#commitRefusal(context, groupId))
     const allowed = commits.filter((_, index) => refusals[index] === null)
-    const { refused } = await this.#rights.divide(
+    const { refused } = await this.#authorizer.divide(
       context,
       'read',
       allowed.flatMap(({ offsets }) => offsets),
@@ -186,8 +186,8 @@ export class GroupApi {
       )
     }
     const run = () => commits.map((each, index) => refusals[index] ?? commit(each))
-    const answers = commits.length === 1 ? run() : coordinator.together(run)
-    return await Promise.all(answers.map((answer) => resultOrError(() => answer)))
+    const pendingResults = commits.length === 1 ? run() : coordinator.batched(run)
+    return await Promise.all(pendingResults.map((pending) => resultOrError(() => pending)))
   }
 
   /** See {@link StableOffsets}. @param partitions empty = all that the group has committed. */
@@ -197,9 +197,9 @@ export class GroupApi {
     member: MemberIdentity | null,
     partitions: readonly TopicPartitions[],
   ): Promise<readonly OffsetResult[]> {
-    refuse(checkOptionalGroupId(groupId))
-    this.#rights.assert(context, 'describe', groupId)
-    const { allowed, refused } = await this.#rights.divide(context, 'describe', partitions)
+    throwIfError(checkOptionalGroupId(groupId))
+    this.#authorizer.assert(context, 'describe', groupId)
+    const { allowed, refused } = await this.#authorizer.divide(context, 'describe', partitions)
     const { topics } = this.#options.coordinator
     const { found, unknown } = findPartitions(topics, allowed)
     const wanted = partitions.length === 0 ? null : found
@@ -207,7 +207,7 @@ export class GroupApi {
       shard.offsets.fetch(groupId, member, wanted, true)
     const offsets = await this.#stable.fetch(context, groupId, fetch, (command) => this.#run(context, groupId, command))
     const results = offsets.map((each) => offsetResult(each, topics))
-    const shown = wanted === null ? results.filter((each) => this.#rights.isVisible(context, each)) : results
+    const shown = wanted === null ? results.filter((each) => this.#authorizer.isVisible(context, each)) : results
     return [...shown, ...unknown, ...refusedOffsets(refused)]
   }
 
@@ -225,46 +225,46 @@ export class GroupApi {
       const text = 'no partitions are specified for the offset deletion'
       throw invalidField('partitions', text)
     }
-    refuse(checkGroupId(groupId))
-    this.#rights.assert(context, 'delete', groupId)
-    const { allowed, refused } = await this.#rights.divide(context, 'read', partitions)
+    throwIfError(checkGroupId(groupId))
+    this.#authorizer.assert(context, 'delete', groupId)
+    const { allowed, refused } = await this.#authorizer.divide(context, 'read', partitions)
     const { topics } = this.#options.coordinator
     const { found, unknown } = findPartitions(topics, allowed)
     const offsets = await this.#run(context, groupId, (shard, nowMs) => {
       return shard.offsets.delete(groupId, found, nowMs, isKafka)
     })
-    this.locator.forgetProgress()
+    this.locator.invalidateProgress()
     return [...offsets.map((each) => offsetResult(each, topics)), ...unknown, ...refusedOffsets(refused)]
   }
 
   async resetOffsets(context: RequestContext, request: ResetOffsets): Promise<readonly OffsetResetResult[]> {
     const { groupId, partitions, to } = request
-    refuse(checkGroupId(groupId))
-    this.#rights.assert(context, 'read', groupId)
-    if (to.kind === 'group') this.#rights.assert(context, 'describe', to.groupId)
-    const { allowed, refused } = await this.#rights.divide(context, 'read', partitions)
+    throwIfError(checkGroupId(groupId))
+    this.#authorizer.assert(context, 'read', groupId)
+    if (to.kind === 'group') this.#authorizer.assert(context, 'describe', to.groupId)
+    const { allowed, refused } = await this.#authorizer.divide(context, 'read', partitions)
     const refusals = refusedOffsets(refused).map((each) => ({ ...each, fromOffset: -1, toOffset: -1 }))
     // An empty list would mean all partitions with a committed offset.
     if (allowed.length === 0 && partitions.length > 0) return refusals
-    const readRefusal = (topicId: string): StratalogError | null => this.#rights.readRefusal(context, topicId)
+    const readRefusal = (topicId: string): StratalogError | null => this.#authorizer.readRefusal(context, topicId)
     const reset = this.#resets.reset({ ...request, partitions: allowed }, readRefusal)
     const results = await this.withCoordinator(context, groupId, reset)
-    if (!request.dryRun) this.locator.forgetProgress()
-    return [...results.filter((each) => this.#rights.isVisible(context, each)), ...refusals]
+    if (!request.dryRun) this.locator.invalidateProgress()
+    return [...results.filter((each) => this.#authorizer.isVisible(context, each)), ...refusals]
   }
 
   /** @param keepsSettings see GroupShard.deleteGroup. */
   async delete(context: RequestContext, groupId: string, keepsSettings = false): Promise<void> {
-    this.#rights.assert(context, 'delete', groupId)
+    this.#authorizer.assert(context, 'delete', groupId)
     await this.#run(context, groupId, (shard, nowMs) => shard.deleteGroup(groupId, nowMs, keepsSettings))
-    this.locator.forgetProgress()
+    this.locator.invalidateProgress()
   }
 
   /** @param states null = groups in any state. */
   async list(context: RequestContext, states: ReadonlySet<GroupStateName | null> | null): Promise<GroupList> {
     const { groups, errors } = await this.locator.list()
     const wanted = groups.filter(({ state }) => states?.has(state) ?? true)
-    return { groups: this.#rights.visible(context, wanted), errors }
+    return { groups: this.#authorizer.visible(context, wanted), errors }
   }
 
   /** The number of rebalances on this broker since it started. */
@@ -287,7 +287,7 @@ export class GroupApi {
     const { groups, errors } = await this.locator.listProgress()
     const { access } = this.#options
     const isVisible = (topic: string): boolean => access.allows(context, 'describe', 'topic', topic)
-    const visible = this.#rights.visible(context, groups)
+    const visible = this.#authorizer.visible(context, groups)
     return { groups: access.isEnforced ? visible.map((each) => visiblePart(each, isVisible)) : visible, errors }
   }
 
@@ -300,7 +300,7 @@ export class GroupApi {
     const readers: PartitionReaders['readers'][number][] = []
     const problems = [...errors]
     const reading = groups.filter(({ topics }) => topics.some((each) => each.topic === topic))
-    await runBounded(reading, ASKED_AT_ONCE, async ({ groupId }) => {
+    await runBounded(reading, CONCURRENT_REQUESTS, async ({ groupId }) => {
       try {
         const offsets = await this.locator.offsetsOf(groupId)
         const own = offsets.find((each) => each.topic === topic && each.partition === partition)
@@ -318,12 +318,12 @@ export class GroupApi {
    * GroupAuthorizer.assertVisible}.
    */
   async describe(context: RequestContext, groupId: string): Promise<GroupDetails> {
-    refuse(checkOptionalGroupId(groupId))
-    this.#rights.assert(context, 'describe', groupId)
+    throwIfError(checkOptionalGroupId(groupId))
+    this.#authorizer.assert(context, 'describe', groupId)
     const details = await this.locator.describe(groupId)
-    this.#rights.assertVisible(context, groupId, details.partitions)
-    const place = this.locator.placeOf(groupId)
-    return Object.assign(details, place && { coordinator: this.#options.addresses.leader(context, place) })
+    this.#authorizer.assertVisible(context, groupId, details.partitions)
+    const location = this.locator.locate(groupId)
+    return Object.assign(details, location && { coordinator: this.#options.addresses.leader(context, location) })
   }
 
   /**
@@ -339,14 +339,14 @@ export class GroupApi {
    * unread.
    */
   #visible(context: RequestContext, { partitions }: NamedAssignment): NamedAssignment {
-    return { partitions: partitions.filter((topic) => this.#rights.isVisible(context, topic)) }
+    return { partitions: partitions.filter((topic) => this.#authorizer.isVisible(context, topic)) }
   }
 
   #commitRefusal(context: RequestContext, groupId: string): StratalogError | null {
     const error = checkGroupId(groupId)
     if (error !== null) return error
     try {
-      this.#rights.assert(context, 'read', groupId)
+      this.#authorizer.assert(context, 'read', groupId)
       return null
     } catch (refusal) {
       if (!isStratalogError(refusal)) throw refusal
@@ -355,29 +355,29 @@ export class GroupApi {
   }
 
   async #run<Response>(context: RequestContext, groupId: string, command: ShardCommand<Response>): Promise<Response> {
-    refuse(checkOptionalGroupId(groupId))
+    throwIfError(checkOptionalGroupId(groupId))
     return await this.withCoordinator(context, groupId, this.#options.coordinator.run(groupId, command))
   }
 
   /** Adds the coordinator's address to the error NOT_COORDINATOR, which never names this broker. */
-  async withCoordinator<Answer>(context: RequestContext, groupId: string, answer: Promise<Answer>): Promise<Answer> {
+  async withCoordinator<Result>(context: RequestContext, groupId: string, pending: Promise<Result>): Promise<Result> {
     try {
-      return await answer
+      return await pending
     } catch (error) {
-      const place = isStratalogError(error, 'NOT_COORDINATOR') ? this.locator.placeOf(groupId) : null
-      if (place === null) throw error
-      const { leaderId, leaderEpoch, partition } = place
+      const location = isStratalogError(error, 'NOT_COORDINATOR') ? this.locator.locate(groupId) : null
+      if (location === null) throw error
+      const { leaderId, leaderEpoch, partition } = location
       const metadata = { group: groupId, partition: String(partition) }
       if (leaderId === this.#brokerId) {
         const text = `this broker coordinates group ${groupId}, but is not ready yet`
         throw new StratalogError('COORDINATOR_LOAD_IN_PROGRESS', text, { cause: error, metadata })
       }
-      const { host = null, port = null } = this.#options.addresses.leader(context, place).endpoint ?? {}
-      const who =
+      const { host = null, port = null } = this.#options.addresses.leader(context, location).endpoint ?? {}
+      const detail =
         leaderId === null
           ? 'it currently has no coordinator'
           : `broker ${leaderId} does, since leader epoch ${leaderEpoch}`
-      throw new StratalogError('NOT_COORDINATOR', `this broker does not coordinate group ${groupId}: ${who}`, {
+      throw new StratalogError('NOT_COORDINATOR', `this broker does not coordinate group ${groupId}: ${detail}`, {
         cause: error,
         leader: { leaderId, leaderEpoch, host, port },
         metadata,
@@ -393,6 +393,6 @@ function ownedPartitions({ topicId, partitions }: TopicPartitions): readonly [st
   throw invalidField('owned', text)
 }
 
-function refuse(error: StratalogError | null): void {
+function throwIfError(error: StratalogError | null): void {
   if (error !== null) throw error
 }

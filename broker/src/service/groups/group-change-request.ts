@@ -50,7 +50,7 @@ export const CHANGE_GROUP: PeerRequestType<GroupChange, readonly GroupChangeResu
       dryRun: v.boolean(),
     }),
   ),
-  answer: jsonBody(
+  response: jsonBody(
     list(
       v.object({
         topicId: text,

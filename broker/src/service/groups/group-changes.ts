@@ -22,7 +22,7 @@ export interface GroupChangesOptions {
   readonly coordinator: GroupCoordinator
   readonly locator: GroupLocator
   readonly resets: OffsetResets
-  readonly rights: GroupAuthorizer
+  readonly authorizer: GroupAuthorizer
   readonly lookup: TopicLookup
 }
 
@@ -42,7 +42,7 @@ export interface OffsetChange {
   readonly error: StratalogError | null
 }
 
-type Places = GroupChange['partitions']
+type PartitionsByTopic = GroupChange['partitions']
 
 export class GroupChanges {
   readonly #options: GroupChangesOptions
@@ -51,9 +51,9 @@ export class GroupChanges {
     this.#options = options
     options.requests.serve(CHANGE_GROUP, async (change) => {
       try {
-        return await this.#make(change)
+        return await this.#apply(change)
       } finally {
-        options.locator.progress.forget()
+        options.locator.progress.invalidate()
       }
     })
   }
@@ -93,14 +93,14 @@ export class GroupChanges {
       )
     }
     const committed = await this.#committed(to.kind === 'group' ? [groupId, to.groupId] : [groupId])
-    const { rights } = this.#options
-    const partitions = committed.filter(([id]) => rights.readRefusal(context, id) === null)
+    const { authorizer } = this.#options
+    const partitions = committed.filter(([id]) => authorizer.readRefusal(context, id) === null)
     const results =
       partitions.length === 0 ? [] : await this.#forward({ kind: 'reset', groupId, partitions, to, dryRun })
     const refused = committed.flatMap(([id, list]) => {
-      const refusal = rights.readRefusal(context, id)
-      const isTold = refusal !== null && rights.isVisible(context, { topicId: Buffer.from(id, 'hex') })
-      return isTold ? list.map((partition) => resultOf(id, partition, -1, -1, refusal)) : []
+      const refusal = authorizer.readRefusal(context, id)
+      const isReported = refusal !== null && authorizer.isVisible(context, { topicId: Buffer.from(id, 'hex') })
+      return isReported ? list.map((partition) => resultOf(id, partition, -1, -1, refusal)) : []
     })
     return [...results, ...refused].map((each) => this.#changeOf(each))
   }
@@ -108,14 +108,14 @@ export class GroupChanges {
   #check(context: RequestContext, operation: 'read' | 'describe' | 'delete', groupId: string): void {
     const error = checkOptionalGroupId(groupId)
     if (error !== null) throw error
-    this.#options.rights.assert(context, operation, groupId)
+    this.#options.authorizer.assert(context, operation, groupId)
   }
 
   /** Partitions by topic id. */
-  async #find(context: RequestContext, topics: readonly SelectedTopic[]): Promise<Places> {
-    const { coordinator, lookup, rights } = this.#options
+  async #find(context: RequestContext, topics: readonly SelectedTopic[]): Promise<PartitionsByTopic> {
+    const { coordinator, lookup, authorizer } = this.#options
     const named = topics.map(({ topic, partitions }) => ({ topic, topicId: new Uint8Array(), partitions }))
-    rights.assertReadable(context, topics)
+    authorizer.assertReadable(context, topics)
     await awaitTopics(coordinator, lookup, named)
     return named.map(({ partitions, ...name }) => {
       const topic = findTopic(coordinator.topics, name)
@@ -129,7 +129,7 @@ export class GroupChanges {
     })
   }
 
-  async #committed(groupIds: readonly string[]): Promise<Places> {
+  async #committed(groupIds: readonly string[]): Promise<PartitionsByTopic> {
     const byTopic = new Map<string, Set<number>>()
     for (const groupId of groupIds) {
       for (const { topicId, partition } of await this.#options.locator.offsetsOf(groupId)) {
@@ -144,7 +144,7 @@ export class GroupChanges {
     const { locator, requests } = this.#options
     const coordinatorId = locator.coordinatorOf(change.groupId)
     try {
-      return await requests.ask(coordinatorId, CHANGE_GROUP, change)
+      return await requests.send(coordinatorId, CHANGE_GROUP, change)
     } catch (error) {
       if (!isUnknownRequest(error, CHANGE_GROUP)) throw error
       const text = `broker ${coordinatorId}, which coordinates group ${change.groupId}, runs an older release that does not accept forwarded changes`
@@ -154,7 +154,7 @@ export class GroupChanges {
   }
 
   /** Applies a change on the coordinator. */
-  async #make(change: GroupChange): Promise<readonly GroupChangeResult[]> {
+  async #apply(change: GroupChange): Promise<readonly GroupChangeResult[]> {
     const { coordinator, resets } = this.#options
     const { kind, groupId, to, dryRun } = change
     if (kind === 'delete') {
@@ -179,7 +179,8 @@ export class GroupChanges {
   #changeOf({ topicId, partition, fromOffset, toOffset, error }: GroupChangeResult): OffsetChange {
     const topic = this.#options.coordinator.topics.byId.get(topicId)?.name ?? topicId
     return {
-      ...{ topic, partition },
+      topic,
+      partition,
       fromOffset: fromOffset < 0 ? null : fromOffset,
       toOffset: toOffset < 0 ? null : toOffset,
       error: error === null ? null : new StratalogError(error.code as ErrorName, error.text, { topic, partition }),

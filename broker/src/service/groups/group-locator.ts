@@ -36,7 +36,7 @@ export interface GroupLocatorOptions {
 }
 
 /** The partition of the offsets topic that stores a group. Its leader is the group's coordinator. */
-export interface CoordinatorPlace extends PartitionLeader {
+export interface CoordinatorPartitionLeader extends PartitionLeader {
   readonly partition: number
 }
 
@@ -81,7 +81,7 @@ export class GroupLocator {
   }
 
   /** Null while the offsets topic does not exist. */
-  placeOf(groupId: string): CoordinatorPlace | null {
+  locate(groupId: string): CoordinatorPartitionLeader | null {
     const topic = this.#context.image().topicsByName.get(OFFSETS_TOPIC)
     if (topic === undefined) return null
     const partition = partitionOfGroup(groupId, topic.partitions.length)
@@ -97,20 +97,20 @@ export class GroupLocator {
   /**
    * Waits until the group has a coordinator. Errors: COORDINATOR_NOT_AVAILABLE; those of creating the offsets topic.
    */
-  async findCoordinator(groupId: string): Promise<CoordinatorPlace> {
-    if (this.placeOf(groupId) === null) await this.#createOffsetsTopic()
-    const hasCoordinator = (): boolean => (this.placeOf(groupId)?.leaderId ?? null) !== null
+  async findCoordinator(groupId: string): Promise<CoordinatorPartitionLeader> {
+    if (this.locate(groupId) === null) await this.#createOffsetsTopic()
+    const hasCoordinator = (): boolean => (this.locate(groupId)?.leaderId ?? null) !== null
     await waitForCluster(this.#options.cluster, this.#context.clock, hasCoordinator, LEADERS_TIMEOUT_MS)
-    const place = this.placeOf(groupId)
-    if (place === null || place.leaderId === null) throw notAvailable(place?.partition ?? null)
-    return place
+    const location = this.locate(groupId)
+    if (location === null || location.leaderId === null) throw notAvailable(location?.partition ?? null)
+    return location
   }
 
   async list(): Promise<GroupList> {
     // A coordinator before release 0.3.0 reports the partitions that it is loading only in its response.
     const loading = new Map<number, readonly StratalogError[]>()
     const { groups, errors } = await this.survey.groups(async (brokerId) => {
-      const response = await this.#context.requests.ask(brokerId, LIST_GROUPS, null)
+      const response = await this.#context.requests.send(brokerId, LIST_GROUPS, null)
       loading.set(brokerId, response.errors)
       return response.groups
     })
@@ -120,29 +120,29 @@ export class GroupLocator {
   /** The lag of all groups, as fresh as the results of {@link GroupProgressReader.own}. */
   listProgress(): Promise<GroupProgressList> {
     if (this.#allProgress !== null) return this.#allProgress
-    const answer: Promise<GroupProgressList> = this.survey
+    const pending: Promise<GroupProgressList> = this.survey
       .groups((id) => this.#progressOf(id))
       .finally(() => {
-        if (this.#allProgress === answer) this.#allProgress = null
+        if (this.#allProgress === pending) this.#allProgress = null
       })
-    this.#allProgress = answer
-    return answer
+    this.#allProgress = pending
+    return pending
   }
 
   /** Invalidates the cached progress after a group was changed through this broker. */
-  forgetProgress(): void {
+  invalidateProgress(): void {
     this.#allProgress = null
-    this.progress.forget()
+    this.progress.invalidate()
   }
 
   /** Errors: GROUP_ID_NOT_FOUND, COORDINATOR_NOT_AVAILABLE; those of the coordinator and of the connection to it. */
   describe(groupId: string): Promise<GroupDetails> {
-    return this.#atCoordinator(groupId, DESCRIBE_GROUP)
+    return this.#requestFromCoordinator(groupId, DESCRIBE_GROUP)
   }
 
   /** All offsets that a group has committed. Errors: as {@link describe}. */
   offsetsOf(groupId: string): Promise<readonly OffsetResult[]> {
-    return this.#atCoordinator(groupId, GROUP_OFFSETS)
+    return this.#requestFromCoordinator(groupId, GROUP_OFFSETS)
   }
 
   /** The presumed coordinator of each partition of the offsets topic; null while one of them has none. */
@@ -160,27 +160,27 @@ export class GroupLocator {
 
   async #progressOf(brokerId: number): Promise<readonly GroupProgress[]> {
     try {
-      return await this.#context.requests.ask(brokerId, GROUP_PROGRESS, null)
+      return await this.#context.requests.send(brokerId, GROUP_PROGRESS, null)
     } catch (error) {
       if (!isUnknownRequest(error, GROUP_PROGRESS)) throw error
       // The broker runs release 0.1.0, which reports only names and members.
-      const { groups } = await this.#context.requests.ask(brokerId, LIST_GROUPS, null)
+      const { groups } = await this.#context.requests.send(brokerId, LIST_GROUPS, null)
       return groups.map((group) => ({ ...UNKNOWN_PROGRESS, ...summaryOf(group) }))
     }
   }
 
   /** Errors: GROUP_ID_NOT_FOUND while there are no groups at all, COORDINATOR_NOT_AVAILABLE. */
   coordinatorOf(groupId: string): number {
-    const place = this.placeOf(groupId)
-    if (place === null) {
+    const location = this.locate(groupId)
+    if (location === null) {
       throw new StratalogError('GROUP_ID_NOT_FOUND', `there is no group ${JSON.stringify(groupId)}`)
     }
-    if (place.leaderId === null) throw notAvailable(place.partition)
-    return place.leaderId
+    if (location.leaderId === null) throw notAvailable(location.partition)
+    return location.leaderId
   }
 
-  async #atCoordinator<Answer>(groupId: string, type: PeerRequestType<string, Answer>): Promise<Answer> {
-    return await this.#context.requests.ask(this.coordinatorOf(groupId), type, groupId)
+  async #requestFromCoordinator<Result>(groupId: string, type: PeerRequestType<string, Result>): Promise<Result> {
+    return await this.#context.requests.send(this.coordinatorOf(groupId), type, groupId)
   }
 
   #ownGroups(): GroupList {

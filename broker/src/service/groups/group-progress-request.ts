@@ -7,7 +7,7 @@ import type { GroupProgress } from './group-progress.ts'
 const count = v.number()
 const text = v.string()
 const lagFields = { lagRecords: count.nullable(), lagMs: count.nullable() }
-const placeFields = { topic: text, partition: count, offset: count, sinceAtMs: count }
+const locationFields = { topic: text, partition: count, offset: count, sinceAtMs: count }
 
 const groupProgress: v.Type<GroupProgress> = v.object({
   groupId: text,
@@ -16,8 +16,8 @@ const groupProgress: v.Type<GroupProgress> = v.object({
   memberCount: count,
   ...lagFields,
   topics: list(v.object({ topic: text, ...lagFields })),
-  stalls: list(v.object({ memberId: text, ...placeFields })),
-  stop: v.object(placeFields).nullable(),
+  stalls: list(v.object({ memberId: text, ...locationFields })),
+  stop: v.object(locationFields).nullable(),
   emptySinceMs: count.nullable(),
 })
 
@@ -25,5 +25,5 @@ export const GROUP_PROGRESS: PeerRequestType<null, readonly GroupProgress[]> = {
   kind: 'group-progress',
   timeoutMs: 5000,
   request: EMPTY_BODY,
-  answer: jsonBody(list(groupProgress)),
+  response: jsonBody(list(groupProgress)),
 }

@@ -19,7 +19,7 @@ export interface TopicLag {
   readonly lagMs: number | null
 }
 
-export interface RecordPlace {
+export interface RecordLocation {
   readonly topic: string
   readonly partition: number
   readonly offset: number
@@ -27,7 +27,7 @@ export interface RecordPlace {
   readonly sinceAtMs: number
 }
 
-export interface GroupStall extends RecordPlace {
+export interface GroupStall extends RecordLocation {
   readonly memberId: string
 }
 
@@ -42,7 +42,7 @@ export interface GroupProgress extends Pick<TopicLag, 'lagRecords' | 'lagMs'> {
   /** Records that members have been processing for more than a few seconds, longest first. */
   readonly stalls: readonly GroupStall[]
   /** The partition with lag whose committed offset has not moved for the longest time; null if there is no lag. */
-  readonly stop: RecordPlace | null
+  readonly stop: RecordLocation | null
   /** The time since which the group has been empty; null if it has members or never had any. */
   readonly emptySinceMs: number | null
 }
@@ -56,12 +56,12 @@ export interface GroupProgressOptions {
 }
 
 /** A partition that a group has not read to its end. */
-interface Waiting extends GroupOffset {
+interface LaggingPartition extends GroupOffset {
   readonly lagRecords: number
 }
 
 /** Cache lifetime of the result. */
-const VALID_MS = 3000
+const CACHE_TTL_MS = 3000
 /** Maximum stalls reported per group. */
 const STALLS_MAX = 10
 /** Maximum record timestamps read per pass, because each may need a disk read. The rest follow in the next pass. */
@@ -71,9 +71,9 @@ export class GroupProgressReader {
   readonly #options: GroupProgressOptions
   /** Timestamps of the records that groups read next, by {@link recordKey}. */
   #recordTimes = new Map<string, number | null>()
-  #answer: Promise<readonly GroupProgress[]> | null = null
-  #askedAtMs = 0
-  /** The coordinator terms that {@link #answer} covers. */
+  #cached: Promise<readonly GroupProgress[]> | null = null
+  #cachedAtMs = 0
+  /** The coordinator terms that {@link #cached} covers. */
   #terms: readonly object[] = []
 
   constructor(options: GroupProgressOptions) {
@@ -88,19 +88,19 @@ export class GroupProgressReader {
     const nowMs = this.#options.clock.monotonicMs()
     const terms = [...this.#options.coordinator.actives()]
     const isSame = terms.length === this.#terms.length && terms.every((term, i) => term === this.#terms[i])
-    if (this.#answer === null || !isSame || nowMs - this.#askedAtMs > VALID_MS) {
+    if (this.#cached === null || !isSame || nowMs - this.#cachedAtMs > CACHE_TTL_MS) {
       this.#terms = terms
-      this.#askedAtMs = nowMs
-      const answer = this.#read()
-      this.#answer = answer
-      answer.catch(() => this.forget())
+      this.#cachedAtMs = nowMs
+      const result = this.#read()
+      this.#cached = result
+      result.catch(() => this.invalidate())
     }
-    return this.#answer
+    return this.#cached
   }
 
   /** Invalidates the cached result after an operator has changed a group. */
-  forget(): void {
-    this.#answer = null
+  invalidate(): void {
+    this.#cached = null
   }
 
   async #read(): Promise<readonly GroupProgress[]> {
@@ -111,37 +111,37 @@ export class GroupProgressReader {
   async #readConsumerGroups(): Promise<readonly GroupProgress[]> {
     const { coordinator, clock } = this.#options
     const groups = coordinator.positions()
-    const ends = await this.#askEnds(groups)
-    const waiting = new Map(groups.map((group) => [group, waitingOf(group, ends)]))
-    await this.#readTimes([...waiting.values()].flat())
+    const ends = await this.#fetchEnds(groups)
+    const lagging = new Map(groups.map((group) => [group, laggingPartitionsOf(group, ends)]))
+    await this.#readTimes([...lagging.values()].flat())
     const nowMs = clock.nowMs()
-    return groups.map((group) => this.#progressOf(group, ends, waiting.get(group)!, nowMs))
+    return groups.map((group) => this.#progressOf(group, ends, lagging.get(group)!, nowMs))
   }
 
-  async #askEnds(groups: readonly GroupPosition[]): Promise<ReadonlyMap<string, LogPosition | null>> {
+  async #fetchEnds(groups: readonly GroupPosition[]): Promise<ReadonlyMap<string, LogPosition | null>> {
     const queries = new Map<string, PositionQuery>()
     for (const { offsets } of groups) {
       for (const { topicId, partition } of offsets) {
         queries.set(partitionKey({ topicId, partition }), { topicId, partition, offset: null, timestampMs: null })
       }
     }
-    const answers = await this.#options.positions.ask([...queries.values()])
-    return new Map([...queries.keys()].map((key, i) => [key, answers[i] ?? null]))
+    const results = await this.#options.positions.ask([...queries.values()])
+    return new Map([...queries.keys()].map((key, i) => [key, results[i] ?? null]))
   }
 
-  async #readTimes(waiting: readonly Waiting[]): Promise<void> {
+  async #readTimes(lagging: readonly LaggingPartition[]): Promise<void> {
     const times = new Map<string, number | null>()
     const missing = new Map<string, PositionQuery>()
-    for (const each of waiting) {
+    for (const each of lagging) {
       const key = recordKey(each)
       const known = this.#recordTimes.get(key)
       if (known !== undefined) times.set(key, known)
-      else if (missing.size < TIMES_MAX) missing.set(key, { ...placeOf(each), timestampMs: null })
+      else if (missing.size < TIMES_MAX) missing.set(key, { ...locationOf(each), timestampMs: null })
     }
-    const answers = missing.size === 0 ? [] : await this.#options.positions.ask([...missing.values()])
+    const results = missing.size === 0 ? [] : await this.#options.positions.ask([...missing.values()])
     for (const [i, key] of [...missing.keys()].entries()) {
-      const answer = answers[i] ?? null
-      if (answer !== null) times.set(key, answer.recordTimestampMs)
+      const result = results[i] ?? null
+      if (result !== null) times.set(key, result.recordTimestampMs)
     }
     this.#recordTimes = times
   }
@@ -149,7 +149,7 @@ export class GroupProgressReader {
   #progressOf(
     group: GroupPosition,
     ends: ReadonlyMap<string, LogPosition | null>,
-    waiting: readonly Waiting[],
+    lagging: readonly LaggingPartition[],
     nowMs: number,
   ): GroupProgress {
     const { groupId, state, memberCount, emptySinceMs, offsets, topicIds, stalls } = group
@@ -157,12 +157,12 @@ export class GroupProgressReader {
     const isKnown = (each: GroupOffset): boolean => (ends.get(partitionKey(each)) ?? null) !== null
     const lagOf = (isOf: (topicId: string) => boolean): Pick<TopicLag, 'lagRecords' | 'lagMs'> => {
       if (!offsets.some((each) => isOf(each.topicId) && isKnown(each))) return { lagRecords: null, lagMs: null }
-      const late = waiting.filter(({ topicId }) => isOf(topicId))
+      const late = lagging.filter(({ topicId }) => isOf(topicId))
       const times = late.flatMap((each) => this.#recordTimes.get(recordKey(each)) ?? [])
       const lagMs = late.length === 0 ? 0 : times.length === 0 ? null : Math.max(0, nowMs - least(times))
       return { lagRecords: late.reduce((sum, { lagRecords }) => sum + lagRecords, 0), lagMs }
     }
-    const place = <Place extends Pick<GroupOffset, 'topicId'>>({ topicId, ...rest }: Place) => {
+    const withTopicName = <Location extends Pick<GroupOffset, 'topicId'>>({ topicId, ...rest }: Location) => {
       return { topic: nameOf(topicId), ...rest }
     }
     return {
@@ -173,15 +173,15 @@ export class GroupProgressReader {
       topics: Array.from(topicIds, (topicId) => ({ topic: nameOf(topicId), ...lagOf((id) => id === topicId) })).sort(
         (a, b) => (a.topic < b.topic ? -1 : 1),
       ),
-      stalls: stalls.slice(0, STALLS_MAX).map(place),
-      stop: this.#stopOf(waiting, nameOf),
+      stalls: stalls.slice(0, STALLS_MAX).map(withTopicName),
+      stop: this.#stopOf(lagging, nameOf),
       emptySinceMs,
     }
   }
 
-  #stopOf(waiting: readonly Waiting[], nameOf: (topicId: string) => string): RecordPlace | null {
-    let longest: RecordPlace | null = null
-    for (const each of waiting) {
+  #stopOf(lagging: readonly LaggingPartition[], nameOf: (topicId: string) => string): RecordLocation | null {
+    let longest: RecordLocation | null = null
+    for (const each of lagging) {
       const recordAtMs = this.#recordTimes.get(recordKey(each)) ?? null
       if (recordAtMs === null) continue
       const sinceAtMs = Math.max(recordAtMs, each.committedAtMs)
@@ -193,7 +193,10 @@ export class GroupProgressReader {
 }
 
 /** Counts only records that can still be read. */
-function waitingOf({ offsets }: GroupPosition, ends: ReadonlyMap<string, LogPosition | null>): Waiting[] {
+function laggingPartitionsOf(
+  { offsets }: GroupPosition,
+  ends: ReadonlyMap<string, LogPosition | null>,
+): LaggingPartition[] {
   return offsets.flatMap((each) => {
     const end = ends.get(partitionKey(each)) ?? null
     if (end === null || each.offset < 0) return []
@@ -202,7 +205,11 @@ function waitingOf({ offsets }: GroupPosition, ends: ReadonlyMap<string, LogPosi
   })
 }
 
-function placeOf({ topicId, partition, offset }: GroupOffset): Pick<PositionQuery, 'topicId' | 'partition' | 'offset'> {
+function locationOf({
+  topicId,
+  partition,
+  offset,
+}: GroupOffset): Pick<PositionQuery, 'topicId' | 'partition' | 'offset'> {
   return { topicId, partition, offset }
 }
 

@@ -72,8 +72,8 @@ function planCommits(topics: TopicCatalog, offsets: readonly NamedOffset[]): Pla
   return {
     commits,
     resultsOf: (committed) => {
-      const answers = committed.values()
-      return results.map((result) => result ?? offsetResult(answers.next().value!, topics))
+      const remaining = committed.values()
+      return results.map((result) => result ?? offsetResult(remaining.next().value!, topics))
     },
   }
 }

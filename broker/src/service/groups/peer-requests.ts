@@ -22,7 +22,7 @@ export const LIST_GROUPS: PeerRequestType<null, GroupList> = {
   kind: 'list-groups',
   timeoutMs: GROUP_TIMEOUT_MS,
   request: EMPTY_BODY,
-  answer: {
+  response: {
     encode: (list) => bytesOf(ListGroupsResponse.encode(groupListMessage(list))),
     decode: (bytes) => {
       const { groups, errors } = ListGroupsResponse.decode(bytes)
@@ -38,7 +38,7 @@ export const DESCRIBE_GROUP: PeerRequestType<string, GroupDetails> = {
   kind: 'describe-group',
   timeoutMs: GROUP_TIMEOUT_MS,
   request: GROUP_ID,
-  answer: {
+  response: {
     encode: (details) => bytesOf(DescribeGroupResponse.encode(groupDetailsMessage(details))),
     decode: (bytes) => withStateName(DescribeGroupResponse.decode(bytes)) as unknown as GroupDetails,
   },
@@ -49,7 +49,7 @@ export const GROUP_OFFSETS: PeerRequestType<string, readonly OffsetResult[]> = {
   kind: 'group-offsets',
   timeoutMs: GROUP_TIMEOUT_MS,
   request: GROUP_ID,
-  answer: {
+  response: {
     encode: (offsets) => bytesOf(FetchOffsetsResponse.encode({ offsets: offsets.map(offsetMessage) })),
     decode: (bytes) => {
       const offsets = FetchOffsetsResponse.decode(bytes).offsets as CommittedOffset[]

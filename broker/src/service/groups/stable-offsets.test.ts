@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { CommittedOffset } from '../../coordinator/consumer-groups/group-types.ts'
-import type { CoordinatorPartition } from '../../coordinator/group-host/coordinator-partition.ts'
+import type { GroupCoordinatorPartition } from '../../coordinator/group-host/group-coordinator-partition.ts'
 import type { Outcome } from '../../coordinator/transactions/transaction-types.ts'
 import { ManualClock, settled } from '../../testing/manual-clock.ts'
 import { MemoryLogCluster } from '../../testing/memory-replicated-log.ts'
@@ -31,13 +31,13 @@ async function start(deadlineMs: number | null = null) {
   return { cluster, clock, partition, stable, client, fetching }
 }
 
-function stage(partition: CoordinatorPartition, producerId: number, offset: number) {
+function stage(partition: GroupCoordinatorPartition, producerId: number, offset: number) {
   const offsets = [{ topicId: TOPIC_ID, partition: 0, offset, leaderEpoch: -1, metadata: '' }]
   const transaction = { producerId, producerEpoch: 0 }
   return active(partition).run('h', (shard, nowMs) => shard.offsets.commit('h', null, offsets, nowMs, transaction))
 }
 
-function end(partition: CoordinatorPartition, producerId: number, outcome: Outcome) {
+function end(partition: GroupCoordinatorPartition, producerId: number, outcome: Outcome) {
   return active(partition).run('h', (shard, nowMs) => shard.offsets.endStaged('h', producerId, 1, outcome, nowMs))
 }
 
@@ -69,9 +69,9 @@ test('a response waits exactly until the last transaction that may change it has
   await end(partition, 2, 'abort')
   await settled()
   assert.equal(watched.answer, 10)
-  const alarmCount = clock.alarmCount
+  const alarmCount = clock.timerCount
   await fetching()
-  assert.equal(clock.alarmCount, alarmCount, 'nothing waits any more')
+  assert.equal(clock.timerCount, alarmCount, 'nothing waits any more')
 })
 
 test('the client gets UNSTABLE_OFFSET_COMMIT before its deadline', async () => {

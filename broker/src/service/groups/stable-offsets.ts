@@ -14,7 +14,7 @@ type Offsets = readonly CommittedOffset[]
 const WAIT_SHARE = 0.9
 const WAIT_MS_MAX = 60_000
 /** Polling interval, because there is no notification when the coordinator loses its term. */
-const ASK_AGAIN_MS = 1000
+const POLL_INTERVAL_MS = 1000
 
 export class StableOffsets {
   readonly #clock: Pick<Clock, 'nowMs' | 'monotonicMs' | 'schedule'>
@@ -38,8 +38,8 @@ export class StableOffsets {
     run: (command: ShardCommand<Offsets>) => Promise<Offsets>,
   ): Promise<Offsets> {
     const { deadlineMs } = context
-    const askedMs = deadlineMs === null ? WAIT_MS_MAX : (deadlineMs - this.#clock.nowMs()) * WAIT_SHARE
-    const endMs = this.#clock.monotonicMs() + Math.min(WAIT_MS_MAX, askedMs)
+    const requestedMs = deadlineMs === null ? WAIT_MS_MAX : (deadlineMs - this.#clock.nowMs()) * WAIT_SHARE
+    const endMs = this.#clock.monotonicMs() + Math.min(WAIT_MS_MAX, requestedMs)
     for (;;) {
       const end = withResolvers<void>()
       let stopListening = (): void => undefined
@@ -52,7 +52,7 @@ export class StableOffsets {
       })
       const leftMs = endMs - this.#clock.monotonicMs()
       const isDone = !offsets.some(isUnstable) || leftMs <= 0 || this.#isEnding || context.signal.aborted
-      if (!isDone) await this.#pause(end.promise, Math.ceil(Math.min(leftMs, ASK_AGAIN_MS)), context.signal)
+      if (!isDone) await this.#pause(end.promise, Math.ceil(Math.min(leftMs, POLL_INTERVAL_MS)), context.signal)
       stopListening()
       if (isDone) return offsets
     }

@@ -3,9 +3,9 @@
  * report themselves.
  */
 import { isCorrupt } from '../../cluster/broker-report.ts'
-import type { BrokerStatus, DamagedReplica } from '../../cluster/cluster-types.ts'
-import { brokersNamed, capitalised, counted, joined } from '../wording.ts'
-import { type Damage, isDown, type Outage, type PartitionCauses } from './partition-causes.ts'
+import type { BrokerStatus, UnservedReplica } from '../../cluster/cluster-types.ts'
+import { brokersNamed, capitalised, counted, joined } from '../format-text.ts'
+import { type Impact, isDown, type Outage, type PartitionCauses } from './partition-causes.ts'
 import type { Problem } from './problem.ts'
 
 const PARTITION_PROBLEMS = 'stratalog partition list --problems'
@@ -15,10 +15,10 @@ const NO_CONTROLLER = 'topics, settings and cluster membership cannot be changed
 export function brokerProblems(brokers: readonly BrokerStatus[], causes: PartitionCauses): Problem[] {
   const up = brokers.filter((broker) => !isDown(broker))
   return [
-    ...causes.outages.map((outage) => ofOutage(outage, lossTimes(brokers))),
-    ...up.flatMap((broker) => ofBroker(broker, causes.ofBrokers.get(broker.brokerId))),
-    ...ofRemarks(up),
-    ...ofUnexplained(causes),
+    ...causes.outages.map((outage) => outageProblem(outage, lossTimes(brokers))),
+    ...up.flatMap((broker) => replicaProblems(broker, causes.impactByBroker.get(broker.brokerId))),
+    ...reportedProblems(up),
+    ...unexplainedProblems(causes),
   ]
 }
 
@@ -33,12 +33,12 @@ export function lossTimes(brokers: readonly BrokerStatus[]): ReadonlyMap<number,
   return times
 }
 
-function ofOutage(outage: Outage, times: ReadonlyMap<number, number>): Problem {
+function outageProblem(outage: Outage, times: ReadonlyMap<number, number>): Problem {
   const { brokerIds, leaderless, lacking, stopsController } = outage
   const known = brokerIds.flatMap((id) => times.get(id) ?? [])
-  const who = brokersNamed(brokerIds)
+  const subject = brokersNamed(brokerIds)
   const isOne = brokerIds.length === 1
-  const cause = `${who} ${isOne ? 'is' : 'are'} unreachable`
+  const cause = `${subject} ${isOne ? 'is' : 'are'} unreachable`
   const back = isOne ? 'it is back' : 'enough of them are back'
   const further = `${leaderless > 0 ? 'A further ' : ''}${counted(lacking, 'partition')}`
   const common = {
@@ -67,9 +67,9 @@ function ofOutage(outage: Outage, times: ReadonlyMap<number, number>): Problem {
   return { kind: 'broker-unreachable', severity: 'warning', title: capitalised(cause), text, ...common }
 }
 
-function ofBroker({ brokerId, report }: BrokerStatus, damage: Damage | undefined): Problem[] {
+function replicaProblems({ brokerId, report }: BrokerStatus, impact: Impact | undefined): Problem[] {
   const { damagedCount = 0, damaged = [], rebuild = null } = report?.health ?? {}
-  const { leaderless = 0, lacking = 0 } = damage ?? {}
+  const { leaderless = 0, lacking = 0 } = impact ?? {}
   const problems: Problem[] = []
   const place = { brokerId }
   if (damagedCount > 0) {
@@ -105,7 +105,7 @@ function ofBroker({ brokerId, report }: BrokerStatus, damage: Damage | undefined
  * A suffix for the title, because several views show only the title.
  * @param count the number of failed replicas; `listed` may contain only the first ones.
  */
-function corruptionText(listed: readonly DamagedReplica[], count: number): string {
+function corruptionText(listed: readonly UnservedReplica[], count: number): string {
   const corrupt = listed.filter(isCorrupt)
   if (corrupt.length === 0) return ''
   if (count === 1) return ' because of corruption or data loss'
@@ -114,16 +114,16 @@ function corruptionText(listed: readonly DamagedReplica[], count: number): strin
 }
 
 /** Other problems that brokers report, deduplicated, each with the brokers that report it. */
-function ofRemarks(brokers: readonly BrokerStatus[]): Problem[] {
+function reportedProblems(brokers: readonly BrokerStatus[]): Problem[] {
   const byText = new Map<string, number[]>()
   for (const { brokerId, report } of brokers) {
     const { health, problems = [] } = report ?? {}
     // Release 0.1.0 reports only plain sentences, including one for each affected partition.
-    const remarks = health?.others ?? (problems.length === 0 ? [] : [joined(problems, 3)])
-    for (const text of remarks) byText.set(text, [...(byText.get(text) ?? []), brokerId])
+    const messages = health?.others ?? (problems.length === 0 ? [] : [joined(problems, 3)])
+    for (const text of messages) byText.set(text, [...(byText.get(text) ?? []), brokerId])
   }
-  return Array.from(byText, ([remark, ids]): Problem => {
-    const [head = remark, ...rest] = remark.split(': ')
+  return Array.from(byText, ([message, ids]): Problem => {
+    const [head = message, ...rest] = message.split(': ')
     return {
       kind: 'broker',
       severity: 'warning',
@@ -136,27 +136,31 @@ function ofRemarks(brokers: readonly BrokerStatus[]): Problem[] {
   })
 }
 
-function ofUnexplained({ leaderlessElse, behindElse, hasControllerElse }: PartitionCauses): Problem[] {
+function unexplainedProblems({
+  unexplainedLeaderless,
+  unexplainedLagging,
+  hasControllerOrOutage,
+}: PartitionCauses): Problem[] {
   const problems: Problem[] = []
   const common = { sinceAtMs: null, command: PARTITION_PROBLEMS }
-  const [first] = leaderlessElse
+  const [first] = unexplainedLeaderless
   if (first !== undefined) {
     const { topic, partition } = first
-    const isOne = leaderlessElse.length === 1
+    const isOne = unexplainedLeaderless.length === 1
     const title = isOne
       ? `Partition ${topic}-${partition} has no leader`
-      : `${counted(leaderlessElse.length, 'partition')} have no leader`
+      : `${counted(unexplainedLeaderless.length, 'partition')} have no leader`
     const text = `${isOne ? 'It is' : 'They are'} unavailable for reads and writes. The brokers are up, so an election is in progress. If this persists, check the broker logs.`
     const place = isOne ? { topic, partition } : {}
     problems.push({ kind: 'leaderless-partitions', severity: 'urgent', title, text, place, ...common })
   }
-  if (!hasControllerElse) {
+  if (!hasControllerOrOutage) {
     const title = 'The cluster has no active controller'
     const text = `Until one is elected, ${NO_CONTROLLER}. Records can still be written and read.`
     const command = 'stratalog cluster quorum'
     problems.push({ kind: 'no-controller', severity: 'urgent', title, text, place: {}, ...common, command })
   }
-  for (const [brokerId, count] of behindElse) {
+  for (const [brokerId, count] of unexplainedLagging) {
     const title = `${counted(count, 'replica')} on broker ${brokerId} ${count === 1 ? 'is' : 'are'} behind`
     const text = 'They are catching up. Their partitions can be written and read.'
     const place = { brokerId }

@@ -27,8 +27,8 @@ export interface ChangeWatchOptions {
 
 type Listener = (parts: readonly ChangedPart[]) => void
 
-const TELL_MS = 1000
-const LOOK_EVERY_TICKS = 5
+const NOTIFY_INTERVAL_MS = 1000
+const POLL_EVERY_TICKS = 5
 
 export class ChangeWatch {
   readonly #options: ChangeWatchOptions
@@ -37,7 +37,7 @@ export class ChangeWatch {
   readonly #seen = new Map<ChangedPart, unknown>()
   #stop: (() => void) | null = null
   #hasChanged = false
-  #isLooking = false
+  #isPolling = false
   #ticks = 0
 
   constructor(options: ChangeWatchOptions) {
@@ -56,7 +56,7 @@ export class ChangeWatch {
 
   #start(): void {
     const { clock, onChange } = this.#options
-    const stopTicking = clock.every(TELL_MS, () => this.#tick())
+    const stopTicking = clock.every(NOTIFY_INTERVAL_MS, () => this.#tick())
     const stopListening = onChange(() => {
       this.#hasChanged = true
     })
@@ -65,7 +65,7 @@ export class ChangeWatch {
       stopListening()
     }
     this.#compare()
-    void this.#look()
+    void this.#poll()
   }
 
   #end(): void {
@@ -78,11 +78,11 @@ export class ChangeWatch {
     this.#ticks++
     if (this.#hasChanged) {
       this.#hasChanged = false
-      this.#tell(this.#compare())
+      this.#notify(this.#compare())
       // Check for problems immediately when a broker is lost.
-      void this.#look()
-    } else if (this.#ticks % LOOK_EVERY_TICKS === 0) {
-      void this.#look()
+      void this.#poll()
+    } else if (this.#ticks % POLL_EVERY_TICKS === 0) {
+      void this.#poll()
     }
   }
 
@@ -94,9 +94,9 @@ export class ChangeWatch {
     return [...this.#differs('topics', topicsByName), ...this.#differs('brokers', brokers)]
   }
 
-  async #look(): Promise<void> {
-    if (this.#isLooking) return
-    this.#isLooking = true
+  async #poll(): Promise<void> {
+    if (this.#isPolling) return
+    this.#isPolling = true
     try {
       const { groups, problems } = this.#options
       const [allGroups, allProblems] = await Promise.all([groups(), problems()])
@@ -106,16 +106,16 @@ export class ChangeWatch {
       })
       // Ignore the texts, whose counts and times change constantly.
       const causes = allProblems.map(({ kind, severity, place }) => [kind, severity, place])
-      const isChanged = [
+      const changedParts = [
         ...this.#differs('groups', JSON.stringify(members)),
         ...this.#differs('problems', JSON.stringify(causes)),
       ]
-      this.#tell(isChanged)
+      this.#notify(changedParts)
     } catch (error) {
       // The brokers are not responding; the next poll retries.
       if (!isStratalogError(error)) throw error
     } finally {
-      this.#isLooking = false
+      this.#isPolling = false
     }
   }
 
@@ -126,7 +126,7 @@ export class ChangeWatch {
     return isFirst || isSame ? [] : [part]
   }
 
-  #tell(parts: readonly ChangedPart[]): void {
+  #notify(parts: readonly ChangedPart[]): void {
     if (parts.length > 0) for (const listener of this.#listeners) listener(parts)
   }
 }

@@ -31,7 +31,7 @@ export class ClusterHealth {
   }
 
   /** Must be called before {@link find}, concurrently with the other queries. Never rejects. */
-  async askGroups(): Promise<void> {
+  async refreshGroups(): Promise<void> {
     const { clock, groups } = this.#options
     await new Promise<void>((resolve) => {
       const cancel = clock.schedule(GROUPS_TIMEOUT_MS, resolve)

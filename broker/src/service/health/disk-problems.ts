@@ -1,7 +1,7 @@
 /** Finds disks that are full or filling up. Brokers that share a disk on one host are reported as one problem. */
-import type { BrokerStatus, DiskOutlook } from '../../cluster/cluster-types.ts'
-import { brokersNamed, counted, roughly, sizeText } from '../wording.ts'
-import { type Damage, hasFullDisk } from './partition-causes.ts'
+import type { BrokerStatus, DiskSpaceForecast } from '../../cluster/cluster-types.ts'
+import { brokersNamed, counted, roughly, sizeText } from '../format-text.ts'
+import { hasFullDisk, type Impact } from './partition-causes.ts'
 import type { Problem } from './problem.ts'
 
 /** A disk that will be full within this time causes a warning. */
@@ -16,11 +16,11 @@ const TOPIC_LIST = 'stratalog topic list'
  */
 export function diskProblems(
   brokers: readonly BrokerStatus[],
-  damages: ReadonlyMap<number, Damage>,
+  impacts: ReadonlyMap<number, Impact>,
   hostOf: (brokerId: number) => string | null,
   nowMs: number,
 ): Problem[] {
-  return disksOf(brokers, hostOf).flatMap((sharers) => ofDisk(sharers, damages, nowMs))
+  return disksOf(brokers, hostOf).flatMap((diskBrokers) => problemsOfDisk(diskBrokers, impacts, nowMs))
 }
 
 /** Groups brokers by disk. */
@@ -42,22 +42,26 @@ function shareDisk(a: BrokerStatus, b: BrokerStatus, hostOf: (brokerId: number) 
   return host !== null && host === hostOf(b.brokerId) && apartBytes <= one.totalBytes * FREE_TOLERANCE
 }
 
-function ofDisk(sharers: readonly BrokerStatus[], damages: ReadonlyMap<number, Damage>, nowMs: number): Problem[] {
-  const ids = sharers.map(({ brokerId }) => brokerId)
+function problemsOfDisk(
+  diskBrokers: readonly BrokerStatus[],
+  impacts: ReadonlyMap<number, Impact>,
+  nowMs: number,
+): Problem[] {
+  const ids = diskBrokers.map(({ brokerId }) => brokerId)
   const sumOf = (part: 'blocked' | 'lacking'): number =>
-    ids.reduce((sum, id) => sum + (damages.get(id)?.[part] ?? 0), 0)
+    ids.reduce((sum, id) => sum + (impacts.get(id)?.[part] ?? 0), 0)
   const [blocked, lacking] = [sumOf('blocked'), sumOf('lacking')]
-  const rooms = sharers.flatMap(({ report }) => report?.health?.room ?? [])
-  const space = sharers[0]?.report?.disk
+  const outlooks = diskBrokers.flatMap(({ report }) => report?.health?.room ?? [])
+  const space = diskBrokers[0]?.report?.disk
   const free = space === undefined ? '' : `It has ${sizeText(space.freeBytes)} of ${sizeText(space.totalBytes)} free. `
   const disk = `The disk of ${brokersNamed(ids)}`
   const common = {
     place: ids.length === 1 ? { brokerId: ids[0]! } : {},
     command: TOPIC_LIST,
-    sinceAtMs: least(rooms, ({ sinceMs }) => sinceMs),
+    sinceAtMs: least(outlooks, ({ sinceMs }) => sinceMs),
   }
   // A broker of release 0.1.0 reports a full disk only through its partitions.
-  if (sharers.some(hasFullDisk) || blocked > 0) {
+  if (diskBrokers.some(hasFullDisk) || blocked > 0) {
     const waiting =
       blocked === 0
         ? 'Writes still succeed because all partitions are led by brokers with free disk space.'
@@ -66,17 +70,20 @@ function ofDisk(sharers: readonly BrokerStatus[], damages: ReadonlyMap<number, D
     const text = `${free}${waiting}${behind} Delete records or topics, lower their retention, or add disk space.`
     return [{ kind: 'disk-full', severity: 'urgent', title: `${disk} is full`, text, ...common }]
   }
-  const fullAtMs = least(rooms, (room) => room.fullAtMs)
+  const fullAtMs = least(outlooks, (room) => room.fullAtMs)
   const leftMs = fullAtMs === null ? Number.POSITIVE_INFINITY : Math.max(0, fullAtMs - nowMs)
   const isFilling = leftMs < FILLING_MS
-  if (!isFilling && rooms.every(({ level }) => level !== 'low')) return []
+  if (!isFilling && outlooks.every(({ level }) => level !== 'low')) return []
   const title = isFilling ? `${disk} will be full in about ${roughly(leftMs)}` : `${disk} is nearly full`
   const text = `${free}A full disk rejects writes. Lower the retention of large topics, or add disk space.`
   return [{ kind: 'disk-filling', severity: 'warning', title, text, ...common }]
 }
 
 /** The earliest of the selected times; null if no outlook has one. */
-function least(rooms: readonly DiskOutlook[], timeOf: (room: DiskOutlook) => number | null): number | null {
-  const times = rooms.flatMap((room) => timeOf(room) ?? [])
+function least(
+  outlooks: readonly DiskSpaceForecast[],
+  timeOf: (room: DiskSpaceForecast) => number | null,
+): number | null {
+  const times = outlooks.flatMap((room) => timeOf(room) ?? [])
   return times.length === 0 ? null : Math.min(...times)
 }

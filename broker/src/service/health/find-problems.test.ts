@@ -17,7 +17,10 @@ function brokerOf(brokerId: number, health: Partial<BrokerHealth> | null = {}, i
   const disk = { freeBytes: 5 * 2 ** 30, totalBytes: 100 * 2 ** 30 }
   const process = { isStopping: false, pid: 1, version: '0.2.0', startedAtMs: 0 }
   const report = {
-    ...{ ...process, ...counts, problems: [], disk },
+    ...process,
+    ...counts,
+    problems: [],
+    disk,
     ...(health === null ? {} : { health: { ...well, ...health } }),
   }
   const flags = { isUp, isDrained: false, isDecommissioning: false, featureLevelMax: 1 }
@@ -39,8 +42,15 @@ function partitionOf(
   })
   const found = !isLed ? ['leaderless' as const] : good.length < brokerIds.length ? ['under-replicated' as const] : []
   return {
-    ...{ topic: 'orders', topicId: '0'.repeat(32), partition, leaderEpoch: 1, target: null, log: null },
-    ...{ leaderId: isLed ? good[0]! : null, replicas, problems: problems ?? found },
+    topic: 'orders',
+    topicId: '0'.repeat(32),
+    partition,
+    leaderEpoch: 1,
+    target: null,
+    log: null,
+    leaderId: isLed ? good[0]! : null,
+    replicas,
+    problems: problems ?? found,
   }
 }
 

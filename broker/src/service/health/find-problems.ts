@@ -29,7 +29,7 @@ export function findProblems(facts: ClusterFacts): Problem[] {
   const up = brokers.filter((broker) => !isDown(broker))
   const problems = [
     ...brokerProblems(brokers, causes),
-    ...diskProblems(up, causes.ofBrokers, hostOf, nowMs),
+    ...diskProblems(up, causes.impactByBroker, hostOf, nowMs),
     ...groupProblems(groups, nowMs),
   ]
   const urgency = ({ severity }: Problem): number => (severity === 'urgent' ? 0 : 1)

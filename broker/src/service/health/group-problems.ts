@@ -1,7 +1,7 @@
 /** Finds problems with consumer groups: stuck records, partitions without progress, and groups without members. */
 import { shellWord } from '@stratalog/proto/terminal-text'
+import { counted, grouped, joined, roughly } from '../format-text.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
-import { counted, grouped, joined, roughly } from '../wording.ts'
 import type { Problem } from './problem.ts'
 
 /** Consumers report a record as slow after 5 s, but many handlers legitimately take longer. */
@@ -14,7 +14,7 @@ const STOPPED_MS = 10 * 60_000
 /** Grace period, because a group has no members while its service is being deployed. */
 const EMPTY_MS = 60_000
 /** More problems of one kind than this are summarized as one. */
-const TOLD_MAX = 10
+const LISTED_MAX = 10
 
 export function groupProblems(groups: readonly GroupProgress[], nowMs: number): Problem[] {
   return [
@@ -100,7 +100,7 @@ function commandFor(group: string): string {
 /** Replaces a long list of problems with one summary. */
 function summarised(problems: readonly Problem[], predicate: string): readonly Problem[] {
   const [first] = problems
-  if (first === undefined || problems.length <= TOLD_MAX) return problems
+  if (first === undefined || problems.length <= LISTED_MAX) return problems
   const times = problems.flatMap(({ sinceAtMs }) => sinceAtMs ?? [])
   return [
     {

@@ -46,10 +46,17 @@ const HOST: PeerRequestType<null, HostFacts> = {
   kind: 'host',
   timeoutMs: 2000,
   request: EMPTY_BODY,
-  answer: jsonBody(
+  response: jsonBody(
     v.object({
-      ...{ nowMs: number, openFiles: number, openFilesMax: number, threadPoolSize: number, cpuCount: number },
-      ...{ nodeVersion: text, platform: text, processMemoryBytes: number, hostMemoryBytes: number },
+      nowMs: number,
+      openFiles: number,
+      openFilesMax: number,
+      threadPoolSize: number,
+      cpuCount: number,
+      nodeVersion: text,
+      platform: text,
+      processMemoryBytes: number,
+      hostMemoryBytes: number,
       certificates: list(v.object({ setting: text, expiresAtMs: number })),
       settings: v.record(text),
     }),
@@ -70,15 +77,15 @@ export class HostApi {
     const { access, cluster, brokerId, clock } = this.#options
     access.assertOnCluster(context, 'describe')
     const ids = [...cluster.liveness().keys()].sort((a, b) => a - b)
-    const hosts = await Promise.all(ids.map((id) => this.#ask(id)))
+    const hosts = await Promise.all(ids.map((id) => this.#requestHost(id)))
     return { brokerId, nowMs: clock.nowMs(), hosts }
   }
 
-  async #ask(brokerId: number): Promise<HostsDescription['hosts'][number]> {
+  async #requestHost(brokerId: number): Promise<HostsDescription['hosts'][number]> {
     const { requests, clock } = this.#options
     const startedMs = clock.monotonicMs()
     try {
-      const facts = await requests.ask(brokerId, HOST, null)
+      const facts = await requests.send(brokerId, HOST, null)
       const roundTripMs = clock.monotonicMs() - startedMs
       // A broker reads its clock just before it responds, so only the return trip has elapsed since.
       const clockAheadMs = facts.nowMs - (clock.nowMs() - roundTripMs / 2)

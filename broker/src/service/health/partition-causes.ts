@@ -10,7 +10,7 @@ import { topicPartitionKey } from '@stratalog/proto'
 import type { BrokerStatus, PartitionStatus, ReplicaStatus } from '../../cluster/cluster-types.ts'
 
 /** The impact of a problem on the partitions of one or more brokers. */
-export interface Damage {
+export interface Impact {
   /** Partitions without a leader. */
   leaderless: number
   /** Partitions that have a leader but are under-replicated. */
@@ -20,7 +20,7 @@ export interface Damage {
 }
 
 /** Brokers that are down. Several form one outage if together they leave partitions without a leader. */
-export interface Outage extends Damage {
+export interface Outage extends Impact {
   readonly brokerIds: readonly number[]
   /** Whether the metadata log has no leader because of them. */
   stopsController: boolean
@@ -29,11 +29,11 @@ export interface Outage extends Damage {
 export interface PartitionCauses {
   readonly outages: readonly Outage[]
   /** By broker: the impact of replicas that are corrupt, on a full disk, or being rebuilt. */
-  readonly ofBrokers: ReadonlyMap<number, Damage>
-  readonly leaderlessElse: readonly PartitionStatus[]
+  readonly impactByBroker: ReadonlyMap<number, Impact>
+  readonly unexplainedLeaderless: readonly PartitionStatus[]
   /** By broker: the number of partitions whose replica lags although the broker is healthy. */
-  readonly behindElse: ReadonlyMap<number, number>
-  readonly hasControllerElse: boolean
+  readonly unexplainedLagging: ReadonlyMap<number, number>
+  readonly hasControllerOrOutage: boolean
 }
 
 export interface Controllers {
@@ -57,47 +57,53 @@ export function findPartitionCauses(
 ): PartitionCauses {
   const down = new Set(brokers.filter(isDown).map(({ brokerId }) => brokerId))
   const full = new Set(brokers.filter(hasFullDisk).map(({ brokerId }) => brokerId))
-  const troubled = new Set(brokers.filter(hasOwnTrouble).map(({ brokerId }) => brokerId))
+  const impaired = new Set(brokers.filter(hasLocalProblem).map(({ brokerId }) => brokerId))
   const faulty = partitions.filter(({ problems }) => problems.length > 0)
   const leaderless = faulty.filter(({ problems }) => problems.includes('leaderless'))
   const lostControllers = controllers.leaderId === null ? controllers.brokerIds.filter((id) => down.has(id)) : []
   const outages = joinOutages(down, [...leaderless.map((each) => brokersOf(each, down)), lostControllers])
   for (const id of lostControllers) outages.get(id)!.stopsController = true
-  const ofBrokers = new Map<number, Damage>()
-  const damageOf = (brokerId: number): Damage => {
-    const damage = ofBrokers.get(brokerId) ?? noDamage()
-    ofBrokers.set(brokerId, damage)
-    return damage
+  const impactByBroker = new Map<number, Impact>()
+  const impactOf = (brokerId: number): Impact => {
+    const impact = impactByBroker.get(brokerId) ?? noImpact()
+    impactByBroker.set(brokerId, impact)
+    return impact
   }
   const failedOn = brokersByFailedPartition(brokers)
-  const leaderlessElse: PartitionStatus[] = []
-  const behindElse = new Map<number, number>()
+  const unexplainedLeaderless: PartitionStatus[] = []
+  const unexplainedLagging = new Map<number, number>()
   for (const partition of faulty) {
     if (partition.problems.includes('leaderless')) {
       const [lost] = brokersOf(partition, down)
-      const [broken] = brokersOf(partition, troubled)
+      const [broken] = brokersOf(partition, impaired)
       // A failed replica is a cause in addition to a broker that is down.
       const failed = failedOn.get(topicPartitionKey(partition.topic, partition.partition)) ?? []
-      for (const id of failed) damageOf(id).leaderless++
+      for (const id of failed) impactOf(id).leaderless++
       if (lost !== undefined) outages.get(lost)!.leaderless++
-      else if (broken === undefined) leaderlessElse.push(partition)
-      else if (failed.length === 0) damageOf(broken).leaderless++
+      else if (broken === undefined) unexplainedLeaderless.push(partition)
+      else if (failed.length === 0) impactOf(broken).leaderless++
       continue
     }
     if (partition.problems.includes('disk-full')) {
-      const [stuffed = partition.leaderId ?? -1] = brokersOf(partition, full)
-      damageOf(stuffed).blocked++
+      const [fullBrokerId = partition.leaderId ?? -1] = brokersOf(partition, full)
+      impactOf(fullBrokerId).blocked++
     }
     if (!partition.problems.includes('under-replicated')) continue
     const behind = [...new Set(partition.replicas.filter(isBehind).map(({ brokerId }) => brokerId))]
     for (const outage of new Set(behind.flatMap((id) => outages.get(id) ?? []))) outage.lacking++
     for (const id of behind.filter((each) => !down.has(each))) {
-      if (troubled.has(id) || full.has(id)) damageOf(id).lacking++
-      else behindElse.set(id, (behindElse.get(id) ?? 0) + 1)
+      if (impaired.has(id) || full.has(id)) impactOf(id).lacking++
+      else unexplainedLagging.set(id, (unexplainedLagging.get(id) ?? 0) + 1)
     }
   }
-  const hasControllerElse = controllers.leaderId !== null || lostControllers.length > 0
-  return { outages: [...new Set(outages.values())], ofBrokers, leaderlessElse, behindElse, hasControllerElse }
+  const hasControllerOrOutage = controllers.leaderId !== null || lostControllers.length > 0
+  return {
+    outages: [...new Set(outages.values())],
+    impactByBroker,
+    unexplainedLeaderless,
+    unexplainedLagging,
+    hasControllerOrOutage,
+  }
 }
 
 /** The brokers that report a failed replica of a partition, by its key. */
@@ -112,12 +118,12 @@ function brokersByFailedPartition(brokers: readonly BrokerStatus[]): ReadonlyMap
   return found
 }
 
-function noDamage(): Damage {
+function noImpact(): Impact {
   return { leaderless: 0, lacking: 0, blocked: 0 }
 }
 
 /** Whether a problem on the broker itself explains its missing replicas. */
-function hasOwnTrouble({ report }: BrokerStatus): boolean {
+function hasLocalProblem({ report }: BrokerStatus): boolean {
   const { damagedCount = 0, rebuild = null } = report?.health ?? {}
   return damagedCount > 0 || rebuild !== null
 }
@@ -149,7 +155,7 @@ function joinOutages(down: ReadonlySet<number>, groups: readonly (readonly numbe
   const outages = new Map<ReadonlySet<number>, Outage>()
   for (const members of memberships.values()) {
     const brokerIds = [...members].sort((a, b) => a - b)
-    if (!outages.has(members)) outages.set(members, { brokerIds, ...noDamage(), stopsController: false })
+    if (!outages.has(members)) outages.set(members, { brokerIds, ...noImpact(), stopsController: false })
   }
   return new Map(Array.from(memberships, ([id, members]) => [id, outages.get(members)!]))
 }

@@ -2,17 +2,17 @@
 import type { Problem } from './problem.ts'
 
 /** After a longer gap between checks, the start time of a new problem is unknown. */
-const LOOK_GAP_MS = 60_000
+const CHECK_GAP_MS = 60_000
 
 export class ProblemTimes {
   #sinceMs = new Map<string, number | null>()
-  #lookedAtMs = Number.NEGATIVE_INFINITY
+  #checkedAtMs = Number.NEGATIVE_INFINITY
 
   /** Adds start times. Must be called with the complete list of problems. */
   complete(problems: readonly Problem[], nowMs: number): readonly Problem[] {
-    const startedMs = nowMs - this.#lookedAtMs <= LOOK_GAP_MS ? nowMs : null
+    const startedMs = nowMs - this.#checkedAtMs <= CHECK_GAP_MS ? nowMs : null
     const before = this.#sinceMs
-    this.#lookedAtMs = nowMs
+    this.#checkedAtMs = nowMs
     this.#sinceMs = new Map()
     return problems.map((problem) => {
       if (problem.sinceAtMs !== null) return problem

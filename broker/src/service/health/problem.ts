@@ -18,7 +18,7 @@ export const PROBLEM_KINDS = [
 export type ProblemKind = (typeof PROBLEM_KINDS)[number]
 
 /** The affected resource. Only the fields that apply are set. */
-export interface ProblemPlace {
+export interface ProblemResource {
   readonly brokerId?: number
   readonly topic?: string
   readonly partition?: number
@@ -36,12 +36,12 @@ export interface Problem {
   readonly text: string
   /** ms since 1970; null when unknown. */
   readonly sinceAtMs: number | null
-  readonly place: ProblemPlace
+  readonly place: ProblemResource
   /** A CLI command that shows details or fixes the problem. */
   readonly command: string | null
 }
 
 /** Whether the problem concerns a consumer group. Such problems do not make the cluster unhealthy. */
-export function isOfGroup({ kind }: Pick<Problem, 'kind'>): boolean {
+export function isGroupProblem({ kind }: Pick<Problem, 'kind'>): boolean {
   return kind === 'stuck-group' || kind === 'lagging-group' || kind === 'group-without-members'
 }

@@ -61,7 +61,7 @@ function* workReadings({ traffic, meters, flusher, openFiles }: PartitionContext
   yield reading('stratalog_produce_duration_seconds', traffic.acknowledgements)
   yield reading('stratalog_fetch_duration_seconds', traffic.reads)
   yield reading('stratalog_replication_duration_seconds', meters.commits)
-  yield reading('stratalog_elections_total', meters.standCount)
+  yield reading('stratalog_elections_total', meters.campaignCount)
   yield reading('stratalog_elections_won_total', meters.winCount)
   if (flusher.times !== null) yield reading('stratalog_fsync_duration_seconds', flusher.times)
   yield reading('stratalog_log_files_open', openFiles.openCount)

@@ -33,7 +33,7 @@ interface Sample {
 }
 
 /** Omitted because they iterate over every handle or open file of the process, and there may be 100,000. */
-const LEFT_OUT = /^(nodejs_active_|process_open_fds$)/
+const OMITTED_METRICS = /^(nodejs_active_|process_open_fds$)/
 
 /** The prom-client module and its process metrics, which cover the whole process, even if it hosts several brokers. */
 interface ProcessClient {
@@ -44,7 +44,7 @@ interface ProcessClient {
 let loading: Promise<ProcessClient> | null = null
 
 export async function exposition(readings: Iterable<Reading>, format: MetricsFormat): Promise<MetricsText> {
-  const { client, registry: ofProcess } = await processClient()
+  const { client, registry: processRegistry } = await processClient()
   const registry = new client.Registry()
   if (format === 'openmetrics') registry.setContentType(client.Registry.OPENMETRICS_CONTENT_TYPE as never)
   const byName = new Map(Array.from(ALL_METRICS.keys(), (name) => [name, [] as Reading[]]))
@@ -57,7 +57,7 @@ export async function exposition(readings: Iterable<Reading>, format: MetricsFor
     if (found.length > 0) register(registry, samplesOf(name, ALL_METRICS.get(name)!, found))
   }
   // Register copies, because an OpenMetrics registry renames the counters that it is given.
-  for (const samples of await ofProcess.getMetricsAsJSON()) register(registry, samples as unknown as Samples)
+  for (const samples of await processRegistry.getMetricsAsJSON()) register(registry, samples as unknown as Samples)
   return { contentType: registry.contentType, text: await registry.metrics() }
 }
 
@@ -76,7 +76,7 @@ async function loadClient(): Promise<ProcessClient> {
   const { default: client } = (await import('prom-client')) as unknown as { readonly default: Client }
   const registry = new client.Registry()
   client.collectDefaultMetrics({ register: registry })
-  for (const { name } of registry.getMetricsAsArray()) if (LEFT_OUT.test(name)) registry.removeSingleMetric(name)
+  for (const { name } of registry.getMetricsAsArray()) if (OMITTED_METRICS.test(name)) registry.removeSingleMetric(name)
   return { client, registry }
 }
 

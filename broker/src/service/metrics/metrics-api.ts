@@ -50,7 +50,7 @@ export interface MetricsApiOptions {
   readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs'>
 }
 
-const VALID_MS = 1000
+const CACHE_TTL_MS = 1000
 
 export class MetricsApi {
   /** Request metrics for all protocols. */
@@ -72,7 +72,7 @@ export class MetricsApi {
     if (!settings.isOpen) access.assertOnCluster(context, 'describe')
     const time = reading('stratalog_clock_timestamp_seconds', clock.nowMs() / 1000)
     const nowMs = clock.monotonicMs()
-    if (this.#latest === null || (!this.#isReading && nowMs - this.#readAtMs >= VALID_MS)) {
+    if (this.#latest === null || (!this.#isReading && nowMs - this.#readAtMs >= CACHE_TTL_MS)) {
       this.#readAtMs = nowMs
       this.#isReading = true
       this.#latest = this.#readAll().finally(() => {

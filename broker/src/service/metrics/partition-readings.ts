@@ -45,15 +45,15 @@ export class PartitionReadings {
     if (clock.monotonicMs() < this.#validUntilMs) return this.#latest
     this.#tookMs = 0
     this.#turnBeganAtMs = clock.monotonicMs()
-    const ofCluster = await this.#ofCluster()
-    this.#latest = [...ofCluster, ...(await this.#ofReplicas())]
+    const ofCluster = await this.#clusterReadings()
+    this.#latest = [...ofCluster, ...(await this.#replicaReadings())]
     const nowMs = clock.monotonicMs()
     this.#tookMs += nowMs - this.#turnBeganAtMs
     this.#validUntilMs = nowMs + this.#tookMs / TIME_SHARE_MAX
     return this.#latest
   }
 
-  async #ofCluster(): Promise<readonly Reading[]> {
+  async #clusterReadings(): Promise<readonly Reading[]> {
     const { image, cluster } = this.#sources
     let count = 0
     let leaderlessCount = 0
@@ -69,7 +69,7 @@ export class PartitionReadings {
     ]
   }
 
-  async #ofReplicas(): Promise<readonly Reading[]> {
+  async #replicaReadings(): Promise<readonly Reading[]> {
     const { registry, image } = this.#sources
     const partitions = [...registry.all()]
     const logBytes = new Map<string, number>()

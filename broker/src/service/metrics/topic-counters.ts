@@ -23,9 +23,9 @@ export interface TopicCounts extends TrafficCounts {
 export const REST = '(other)'
 
 /** Decay factor that is applied to earlier traffic at each collection. */
-const MEMORY_SHARE = 0.9
+const DECAY_FACTOR = 0.9
 /** A topic needs this multiple of another topic's traffic to replace it. This keeps series from flapping. */
-const ADVANTAGE = 2
+const REPLACEMENT_FACTOR = 2
 
 interface Topic extends Record<keyof TrafficCounts, number> {
   /** Bytes of traffic, exponentially decayed. */
@@ -41,7 +41,7 @@ export class TopicCounters {
   readonly #last = new WeakMap<TrafficCounts, TrafficCounts>()
   readonly #topics = new Map<string, Topic>()
   readonly #rest: Record<keyof TrafficCounts, number> = { recordsIn: 0, bytesIn: 0, bytesOut: 0 }
-  #lookCount = 0
+  #collectionCount = 0
   #shownCount = 0
 
   /** @param topicsMax the maximum number of topics with their own counters. */
@@ -51,14 +51,14 @@ export class TopicCounters {
 
   /** @returns an entry for each topic with its own counters, and one for the rest, if any. */
   count(partitions: Iterable<CountedPartition>): readonly TopicCounts[] {
-    this.#lookCount++
+    this.#collectionCount++
     // Choose before adding: if a topic lost its counters afterwards, its traffic since the last collection would be
     // lost too.
     this.#choose()
-    for (const topic of this.#topics.values()) topic.activity *= MEMORY_SHARE
+    for (const topic of this.#topics.values()) topic.activity *= DECAY_FACTOR
     for (const partition of partitions) this.#add(partition)
     for (const [name, topic] of this.#topics) {
-      if (topic.seenAt === this.#lookCount) continue
+      if (topic.seenAt === this.#collectionCount) continue
       this.#topics.delete(name)
       if (topic.isShown) this.#shownCount--
     }
@@ -69,7 +69,7 @@ export class TopicCounters {
     const { recordsIn, bytesIn, bytesOut } = traffic
     const last = this.#last.get(traffic)
     const topic = this.#topicOf(name)
-    topic.seenAt = this.#lookCount
+    topic.seenAt = this.#collectionCount
     if (last?.recordsIn === recordsIn && last.bytesIn === bytesIn && last.bytesOut === bytesOut) return
     this.#last.set(traffic, { recordsIn, bytesIn, bytesOut })
     const counts = topic.isShown ? topic : this.#rest
@@ -97,7 +97,7 @@ export class TopicCounters {
     for (const busy of hidden) {
       const quiet = this.#shownCount < this.#topicsMax ? undefined : shown.pop()
       if (quiet === undefined && this.#shownCount >= this.#topicsMax) return
-      if (quiet !== undefined && busy.activity <= quiet.activity * ADVANTAGE) return
+      if (quiet !== undefined && busy.activity <= quiet.activity * REPLACEMENT_FACTOR) return
       if (quiet === undefined) this.#shownCount++
       else Object.assign(quiet, { isShown: false, recordsIn: 0, bytesIn: 0, bytesOut: 0 })
       busy.isShown = true

@@ -7,7 +7,7 @@ import type { ControllerClient } from '../../controller/controller-client.ts'
 import { OFFSETS_TOPIC } from '../../metadata/offsets-topic.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
 import { socketCost } from '../../runtime/read-charge.ts'
-import type { BatchAnswer } from '../fetch/batch-fetcher.ts'
+import type { BatchResponse } from '../fetch/batch-fetcher.ts'
 import { type BatchQuery, failedBatches, type PartitionBatches } from '../fetch/partition-fetch.ts'
 import type { RequestContext } from '../request-context.ts'
 import { OffsetsTranslator, type OffsetsTranslatorOptions } from './offsets-translator.ts'
@@ -44,16 +44,16 @@ export class InternalTopicReads {
   present(
     context: RequestContext,
     queries: readonly BatchQuery[],
-    stored: BatchAnswer,
-  ): BatchAnswer | Promise<BatchAnswer> {
+    stored: BatchResponse,
+  ): BatchResponse | Promise<BatchResponse> {
     return queries.some(({ topic }) => isInternalTopic(topic)) ? this.#presentAll(context, queries, stored) : stored
   }
 
   async #presentAll(
     { connection }: RequestContext,
     queries: readonly BatchQuery[],
-    stored: BatchAnswer,
-  ): Promise<BatchAnswer> {
+    stored: BatchResponse,
+  ): Promise<BatchResponse> {
     const reservation = connection.fetchAccount.open()
     const costOf = socketCost(connection.isEncrypted)
     const release = (): void => {

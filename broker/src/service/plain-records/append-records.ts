@@ -28,7 +28,7 @@ export interface PlainAppenderOptions {
   readonly isServing: IsServing
   readonly image: () => MetadataImage
   readonly errors: Pick<LeaderErrors, 'of' | 'otherLeaderOf'>
-  readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
+  readonly requests: Pick<PeerRequests, 'send' | 'serve'>
   /** Throws LEADER_NOT_AVAILABLE until the partitions are open. */
   readonly assertStarted: () => void
   readonly clock: Pick<Clock, 'nowMs'>
@@ -39,10 +39,10 @@ export interface PlainAppenderOptions {
 }
 
 /** The records of a request that go to one partition. */
-interface Share {
+interface PartitionBatch {
   readonly partition: number
   /** Indexes in the request. */
-  readonly places: number[]
+  readonly indexes: number[]
   readonly timestamps: number[]
   readonly builder: RecordBatchBuilder
 }
@@ -75,11 +75,11 @@ export class PlainAppender {
     if (isStratalogError(found)) throw found
     if (budget.isOver) throw new StratalogError('OVERLOADED')
     const results = new Array<RecordResult>(records.length)
-    const shares = this.#split(request, found.partitions.length)
+    const partitionBatches = this.#split(request, found.partitions.length)
     await Promise.all(
-      shares.map(async (share) => {
-        const written = await this.#write({ ...request, timeoutMs }, share, budget, mayForward)
-        for (const [i, place] of share.places.entries()) results[place] = written[i]!
+      partitionBatches.map(async (partitionBatch) => {
+        const written = await this.#write({ ...request, timeoutMs }, partitionBatch, budget, mayForward)
+        for (const [i, index] of partitionBatch.indexes.entries()) results[index] = written[i]!
       }),
     )
     return results
@@ -87,18 +87,18 @@ export class PlainAppender {
 
   async #write(
     request: PlainRecords,
-    share: Share,
+    partitionBatch: PartitionBatch,
     budget: ByteBudget,
     mayForward: boolean,
   ): Promise<readonly RecordResult[]> {
     const { acks, timeoutMs, topic } = request
-    const { partition, timestamps } = share
+    const { partition, timestamps } = partitionBatch
     const endMs = performance.now() + Math.min(timeoutMs, ELECTION_MS)
     for (;;) {
-      const forwarded = mayForward ? await this.#forward(request, share, budget) : null
+      const forwarded = mayForward ? await this.#forward(request, partitionBatch, budget) : null
       let results = forwarded === 'older leader' ? null : forwarded
       if (results === null) {
-        const outcome = await this.#produce(topic, share, { acks, timeoutMs, isEncoderTrusted: true }, budget)
+        const outcome = await this.#produce(topic, partitionBatch, { acks, timeoutMs, isEncoderTrusted: true }, budget)
         results = timestamps.map((timestampMs, i) => resultOf(partition, i, timestampMs, outcome))
       }
       const isOver = !mayForward || forwarded === 'older leader' || performance.now() >= endMs
@@ -107,24 +107,29 @@ export class PlainAppender {
     }
   }
 
-  #split({ topic, partition: wanted, records }: PlainRecords, partitionCount: number): Share[] {
+  #split({ topic, partition: wanted, records }: PlainRecords, partitionCount: number): PartitionBatch[] {
     const nowMs = this.#options.clock.nowMs()
     const keyless = this.#keylessPartition(topic, partitionCount)
-    const shares = new Map<number, Share>()
-    for (const [place, record] of records.entries()) {
+    const partitionBatches = new Map<number, PartitionBatch>()
+    for (const [index, record] of records.entries()) {
       const partition =
         wanted ?? record.partition ?? (record.key ? partitionForKey(record.key, partitionCount) : keyless)
-      let share = shares.get(partition)
-      if (share === undefined) {
-        share = { partition, places: [], timestamps: [], builder: new RecordBatchBuilder({ initialBytes: 1024 }) }
-        shares.set(partition, share)
+      let partitionBatch = partitionBatches.get(partition)
+      if (partitionBatch === undefined) {
+        partitionBatch = {
+          partition,
+          indexes: [],
+          timestamps: [],
+          builder: new RecordBatchBuilder({ initialBytes: 1024 }),
+        }
+        partitionBatches.set(partition, partitionBatch)
       }
-      const timestamp = timestampOf(record, place, nowMs)
-      share.places.push(place)
-      share.timestamps.push(timestamp)
-      share.builder.append(inputOf(record, timestamp))
+      const timestamp = timestampOf(record, index, nowMs)
+      partitionBatch.indexes.push(index)
+      partitionBatch.timestamps.push(timestamp)
+      partitionBatch.builder.append(inputOf(record, timestamp))
     }
-    return [...shares.values()]
+    return [...partitionBatches.values()]
   }
 
   /** Round robin over the partitions that this broker leads, or over all if it leads none. */
@@ -143,40 +148,45 @@ export class PlainAppender {
    */
   async #forward(
     request: PlainRecords,
-    share: Share,
+    partitionBatch: PartitionBatch,
     budget: ByteBudget,
   ): Promise<readonly RecordResult[] | 'older leader' | null> {
     const { errors, requests } = this.#options
-    const { partition, places, timestamps, builder } = share
+    const { partition, indexes, timestamps, builder } = partitionBatch
     const leaderId = errors.otherLeaderOf(request.topic, partition)
-    const bytes = builder.sizeBytes + RECORD_OVERHEAD_BYTES * places.length
+    const bytes = builder.sizeBytes + RECORD_OVERHEAD_BYTES * indexes.length
     if (leaderId === null || bytes > FORWARDED_BYTES_MAX) return null
-    const records = places.map((place, i) => ({ ...request.records[place], timestampMs: timestamps[i]! }))
+    const records = indexes.map((index, i) => ({ ...request.records[index], timestampMs: timestamps[i]! }))
     const timeoutMs = request.timeoutMs + PRODUCE_RECORDS.timeoutMs
-    budget.take(bytes)
+    budget.acquire(bytes)
     try {
-      return await requests.ask(leaderId, PRODUCE_RECORDS, { ...request, partition, records }, timeoutMs)
+      return await requests.send(leaderId, PRODUCE_RECORDS, { ...request, partition, records }, timeoutMs)
     } catch (error) {
       if (!isStratalogError(error)) throw error
       // The leader runs an older release, so the client must contact it directly.
       if (isUnknownRequest(error, PRODUCE_RECORDS)) return 'older leader'
       return timestamps.map((timestampMs) => ({ partition, offset: -1, timestampMs, durability: null, error }))
     } finally {
-      budget.give(bytes)
+      budget.release(bytes)
     }
   }
 
-  async #produce(topic: string, share: Share, options: ProduceOptions, budget: ByteBudget): Promise<ProduceOutcome> {
+  async #produce(
+    topic: string,
+    partitionBatch: PartitionBatch,
+    options: ProduceOptions,
+    budget: ByteBudget,
+  ): Promise<ProduceOutcome> {
     const { registry, errors } = this.#options
-    const partition = isInternalTopic(topic) ? internalTopic(topic) : registry.get(topic, share.partition)
+    const partition = isInternalTopic(topic) ? internalTopic(topic) : registry.get(topic, partitionBatch.partition)
     if (isStratalogError(partition)) return { kind: 'error', error: unwritten(errors.of(partition)) }
     const state = partition.state()
     if (state.kind === 'unavailable') return { kind: 'error', error: unwritten(errors.of(state.error)) }
-    const batch = share.builder.buildSync()
+    const batch = partitionBatch.builder.buildSync()
     const chargedBytes = batch.length
-    budget.take(chargedBytes)
+    budget.acquire(chargedBytes)
     const outcome = await new Promise<ProduceOutcome>((resolve) => partition.produce(batch, options, resolve))
-    budget.give(chargedBytes)
+    budget.release(chargedBytes)
     return outcome.kind === 'error' ? { kind: 'error', error: errors.of(outcome.error) } : outcome
   }
 }
@@ -186,7 +196,9 @@ function unwritten(error: StratalogError): StratalogError {
   if (!LEADERSHIP.has(error.code)) return error
   const { code, message, topic, partition, leader, hint, metadata } = error
   return StratalogError.answer(code, message, {
-    ...{ cause: error, hint, metadata: { ...metadata, written: 'no' } },
+    cause: error,
+    hint,
+    metadata: { ...metadata, written: 'no' },
     ...(topic === null ? {} : { topic }),
     ...(partition === null ? {} : { partition }),
     ...(leader === null ? {} : { leader }),
@@ -207,11 +219,11 @@ function resultOf(partition: number, delta: number, timestampMs: number, outcome
 }
 
 /** Errors: INVALID_TIMESTAMP. */
-function timestampOf({ timestampMs }: PlainRecord, place: number, nowMs: number): number {
+function timestampOf({ timestampMs }: PlainRecord, index: number, nowMs: number): number {
   const timestamp = timestampMs || nowMs
   if (Number.isSafeInteger(timestamp) && timestamp >= NO_TIMESTAMP) return timestamp
-  const text = `timestamp_ms of record ${place} is ${timestamp}; it must be ms since 1970, 0 for now or -1 for none`
-  throw new StratalogError('INVALID_TIMESTAMP', text, { metadata: { recordIndex: String(place) } })
+  const text = `timestamp_ms of record ${index} is ${timestamp}; it must be ms since 1970, 0 for now or -1 for none`
+  throw new StratalogError('INVALID_TIMESTAMP', text, { metadata: { recordIndex: String(index) } })
 }
 
 function inputOf({ key, value, headers }: PlainRecord, timestamp: number): RecordInput {

@@ -32,7 +32,7 @@ import {
 
 export interface RecordFetcherOptions extends LocalRecordsOptions, ServingOptions {
   readonly errors: Pick<LeaderErrors, 'otherLeaderOf'>
-  readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
+  readonly requests: Pick<PeerRequests, 'send' | 'serve'>
 }
 
 /** A client, or the broker itself. */
@@ -41,11 +41,11 @@ export interface Reader extends Pick<RequestContext, 'signal'> {
 }
 
 /** The partitions of a request that one broker serves. */
-interface Share {
+interface BrokerPart {
   /** Null for this broker. */
   readonly leaderId: number | null
   /** Indexes in the request. */
-  readonly places: number[]
+  readonly indexes: number[]
 }
 
 /** A request in flight. */
@@ -67,13 +67,13 @@ export class RecordFetcher {
   readonly #local: LocalRecords
   readonly #leaders: LeaderRecords
   readonly #waits = new Set<AbortController>()
-  readonly #endBrokersWaits: () => void
+  readonly #endPeerWaits: () => void
 
   constructor(options: RecordFetcherOptions) {
     this.#options = options
     this.#local = new LocalRecords(options)
     this.#leaders = new LeaderRecords(options.requests)
-    this.#endBrokersWaits = serveLeaderRecords(options, this.#local)
+    this.#endPeerWaits = serveLeaderRecords(options, this.#local)
   }
 
   /**
@@ -95,7 +95,7 @@ export class RecordFetcher {
       this.#waits.delete(wait)
       wait.abort()
       reservation.release()
-      fetchBudget.give(unsentBytes)
+      fetchBudget.release(unsentBytes)
     }
     this.#waits.add(wait)
     if (signal.aborted) end()
@@ -103,11 +103,11 @@ export class RecordFetcher {
     const stopListening = interruption?.(() => wait.abort())
     try {
       if (fetchBudget.isOver) await whenDrained(fetchBudget, wait.signal)
-      const answers = await this.#fetch(request, { reservation, signal: wait.signal, hasOlderLeader: false })
+      const responses = await this.#fetch(request, { reservation, signal: wait.signal, hasOlderLeader: false })
       reservation.markSending()
-      if (!signal.aborted) unsentBytes = recordBytesOf(answers)
-      fetchBudget.take(unsentBytes)
-      return answers
+      if (!signal.aborted) unsentBytes = recordBytesOf(responses)
+      fetchBudget.acquire(unsentBytes)
+      return responses
     } catch (error) {
       reservation.release()
       throw error
@@ -119,26 +119,26 @@ export class RecordFetcher {
   /** Called when the broker stops. Completes waiting reads with the available records. */
   endWaits(): void {
     for (const wait of this.#waits) wait.abort()
-    this.#endBrokersWaits()
+    this.#endPeerWaits()
   }
 
   async #fetch(request: RecordRequest, call: Call): Promise<readonly PartitionRecords[]> {
     const endMs = performance.now() + request.maxWaitMs
     let electionEndMs = Number.POSITIVE_INFINITY
-    let asked = request
+    let current = request
     for (;;) {
-      const found = await readWhenAdmitted(asked, call.reservation, call.signal, (next) => this.#round(next, call))
+      const found = await readWhenAdmitted(current, call.reservation, call.signal, (next) => this.#round(next, call))
       // Aborted before another broker was queried, so the client is redirected there.
-      const answers = found ?? (await this.#local.fetch({ ...asked, maxWaitMs: 0 }, call.reservation, call.signal))
-      if (!isLeaderless(answers) || call.hasOlderLeader || call.signal.aborted) return answers
+      const responses = found ?? (await this.#local.fetch({ ...current, maxWaitMs: 0 }, call.reservation, call.signal))
+      if (!isLeaderless(responses) || call.hasOlderLeader || call.signal.aborted) return responses
       const nowMs = performance.now()
       // Counted from when the loss was noticed, because the leader may fail after a long wait.
       electionEndMs = Math.min(electionEndMs, nowMs + ELECTION_MS)
-      if (nowMs >= electionEndMs || nowMs + RETRY_MS >= endMs) return answers
+      if (nowMs >= electionEndMs || nowMs + RETRY_MS >= endMs) return responses
       call.reservation.trim()
       await pause(RETRY_MS)
-      const queries = resumed(asked.queries, answers)
-      asked = { ...request, queries, maxWaitMs: Math.max(0, endMs - performance.now()) }
+      const queries = resumed(current.queries, responses)
+      current = { ...request, queries, maxWaitMs: Math.max(0, endMs - performance.now()) }
     }
   }
 
@@ -148,41 +148,48 @@ export class RecordFetcher {
    */
   async #round(request: RecordRequest, call: Call): Promise<PartitionRecords[] | null> {
     const { reservation, signal } = call
-    const shares = this.#shares(request.queries)
-    const remoteCount = shares.filter(({ leaderId }) => leaderId !== null).length
+    const brokerParts = this.#brokerParts(request.queries)
+    const remoteCount = brokerParts.filter(({ leaderId }) => leaderId !== null).length
     if (remoteCount === 0) return await this.#local.fetch(request, reservation, signal)
-    const shared = withShareOf(request, shares.length)
+    const shared = withShareOf(request, brokerParts.length)
     const remoteBytes = RECORD_COPIES * Math.min(shared.limits.bytes, FORWARDED_BYTES_MAX)
     if (!reservation.tryAdd(remoteCount * remoteBytes, true)) return null
-    const answers = new Array<PartitionRecords>(request.queries.length)
-    const ask = async (share: Share, queries: readonly RecordQuery[], maxWaitMs: number, end: AbortSignal) => {
-      const part = { ...shared, queries: share.places.map((place) => queries[place]!), maxWaitMs }
-      const found = await this.#ask(share.leaderId, part, maxWaitMs === 0 ? remoteBytes : 0, call, end)
-      for (const [i, place] of share.places.entries()) if (found !== null) answers[place] = found[i]!
+    const responses = new Array<PartitionRecords>(request.queries.length)
+    const fetchPart = async (
+      brokerPart: BrokerPart,
+      queries: readonly RecordQuery[],
+      maxWaitMs: number,
+      end: AbortSignal,
+    ) => {
+      const part = { ...shared, queries: brokerPart.indexes.map((index) => queries[index]!), maxWaitMs }
+      const found = await this.#fetchFrom(brokerPart.leaderId, part, maxWaitMs === 0 ? remoteBytes : 0, call, end)
+      for (const [i, index] of brokerPart.indexes.entries()) if (found !== null) responses[index] = found[i]!
       return reservation.isRefused || (found?.some(hasResult) ?? false)
     }
     const startMs = performance.now()
-    const found = await Promise.all(shares.map((share) => ask(share, request.queries, 0, new AbortController().signal)))
+    const found = await Promise.all(
+      brokerParts.map((brokerPart) => fetchPart(brokerPart, request.queries, 0, new AbortController().signal)),
+    )
     const leftMs = request.maxWaitMs - (performance.now() - startMs)
-    if (found.includes(true) || leftMs <= 0 || signal.aborted) return answers
+    if (found.includes(true) || leftMs <= 0 || signal.aborted) return responses
     reservation.trim()
-    const queries = resumed(request.queries, answers)
+    const queries = resumed(request.queries, responses)
     const over = new AbortController()
     const end = (): void => over.abort()
     signal.addEventListener('abort', end, { once: true })
     await Promise.all(
-      shares.map(async (share) => {
-        if (await ask(share, queries, leftMs, over.signal)) end()
+      brokerParts.map(async (brokerPart) => {
+        if (await fetchPart(brokerPart, queries, leftMs, over.signal)) end()
       }),
     ).finally(end)
-    return answers
+    return responses
   }
 
   /**
    * Returns null if `signal` aborted. An unreachable leader is named in the errors, so that the client can contact it.
    * @param reservedBytes the bytes added to the reservation for the response of another broker.
    */
-  async #ask(
+  async #fetchFrom(
     leaderId: number | null,
     request: RecordRequest,
     reservedBytes: number,
@@ -202,15 +209,15 @@ export class RecordFetcher {
     return await this.#local.fetch({ ...request, maxWaitMs: 0 }, reservation, signal)
   }
 
-  #shares(queries: readonly RecordQuery[]): Share[] {
-    const shares = new Map<number | null, Share>()
-    for (const [place, { topic, partition }] of queries.entries()) {
+  #brokerParts(queries: readonly RecordQuery[]): BrokerPart[] {
+    const brokerParts = new Map<number | null, BrokerPart>()
+    for (const [index, { topic, partition }] of queries.entries()) {
       const leaderId = this.#options.errors.otherLeaderOf(topic, partition)
-      const share = shares.get(leaderId) ?? { leaderId, places: [] }
-      share.places.push(place)
-      shares.set(leaderId, share)
+      const brokerPart = brokerParts.get(leaderId) ?? { leaderId, indexes: [] }
+      brokerPart.indexes.push(index)
+      brokerParts.set(leaderId, brokerPart)
     }
-    return [...shares.values()]
+    return [...brokerParts.values()]
   }
 }
 
@@ -224,9 +231,9 @@ function withShareOf(request: RecordRequest, count: number): RecordRequest {
  * Drops records that exceed the reserved memory, because they ended a long poll or exceeded the limits. They are read
  * again later.
  */
-function withoutRecords(answer: PartitionRecords): PartitionRecords {
-  const [first] = decodeRecords(answer.records)
-  return first === undefined ? answer : { ...answer, records: [], nextOffset: first.offset }
+function withoutRecords(response: PartitionRecords): PartitionRecords {
+  const [first] = decodeRecords(response.records)
+  return first === undefined ? response : { ...response, records: [], nextOffset: first.offset }
 }
 
 /** Waits while the connection has too many unsent bytes, or until `signal` aborts. Errors: OVERLOADED. */
@@ -241,18 +248,18 @@ async function whenDrained(budget: ByteBudget, signal: AbortSignal): Promise<voi
       }
       const timer = setTimeout(wake, endMs - performance.now())
       signal.addEventListener('abort', wake)
-      budget.whenHalf(wake)
+      budget.onHalfFree(wake)
     })
   }
   if (budget.isOver && !signal.aborted) throw outOfFetchMemory('limits.fetch.connection.outstanding.bytes')
 }
 
-function hasResult(answer: PartitionRecords): boolean {
-  return hasRecords(answer) || answer.error !== null
+function hasResult(response: PartitionRecords): boolean {
+  return hasRecords(response) || response.error !== null
 }
 
 /** Whether some partitions have no leader and none of the others has records. */
-function isLeaderless(answers: readonly PartitionRecords[]): boolean {
-  const results = answers.filter(hasResult)
+function isLeaderless(responses: readonly PartitionRecords[]): boolean {
+  const results = responses.filter(hasResult)
   return results.length > 0 && results.every(({ error }) => error !== null && LEADERLESS.has(error.code))
 }

@@ -31,12 +31,12 @@ const WAITS_MAX = 300
 const RETRY_MS = 1000
 
 export class LeaderRecords {
-  readonly #requests: Pick<PeerRequests, 'ask'>
+  readonly #requests: Pick<PeerRequests, 'send'>
   /** By leader. */
   readonly #waitCounts = new Map<number, number>()
   #lastWaitId = 0
 
-  constructor(requests: Pick<PeerRequests, 'ask'>) {
+  constructor(requests: Pick<PeerRequests, 'send'>) {
     this.#requests = requests
   }
 
@@ -49,21 +49,21 @@ export class LeaderRecords {
     request: RecordRequest,
     signal: AbortSignal,
   ): Promise<readonly PartitionRecords[] | StratalogError | null> {
-    if (request.maxWaitMs === 0) return await this.#ask(leaderId, request, signal)
+    if (request.maxWaitMs === 0) return await this.#forward(leaderId, request, signal)
     const waitCount = this.#waitCounts.get(leaderId) ?? 0
     if (waitCount >= WAITS_MAX) {
       await pause(Math.min(request.maxWaitMs, RETRY_MS), null, { signal }).catch(() => {})
-      return signal.aborted ? null : await this.#ask(leaderId, { ...request, maxWaitMs: 0 }, signal)
+      return signal.aborted ? null : await this.#forward(leaderId, { ...request, maxWaitMs: 0 }, signal)
     }
     this.#waitCounts.set(leaderId, waitCount + 1)
     try {
-      return await this.#ask(leaderId, request, signal)
+      return await this.#forward(leaderId, request, signal)
     } finally {
       this.#waitCounts.set(leaderId, this.#waitCounts.get(leaderId)! - 1)
     }
   }
 
-  async #ask(
+  async #forward(
     leaderId: number,
     request: RecordRequest,
     signal: AbortSignal,
@@ -73,11 +73,11 @@ export class LeaderRecords {
     this.#lastWaitId = (this.#lastWaitId + 1) % WAIT_ID_END
     const waitId = this.#lastWaitId
     const timeoutMs = request.maxWaitMs + FETCH_RECORDS.timeoutMs
-    const answer = this.#requests.ask(leaderId, FETCH_RECORDS, { request: { ...request, limits }, waitId }, timeoutMs)
+    const pending = this.#requests.send(leaderId, FETCH_RECORDS, { request: { ...request, limits }, waitId }, timeoutMs)
     try {
-      const answers = await unlessAborted(answer, signal)
-      if (answers === null) void this.#requests.ask(leaderId, END_FETCH_RECORDS, waitId).catch(() => {})
-      return answers
+      const responses = await unlessAborted(pending, signal)
+      if (responses === null) void this.#requests.send(leaderId, END_FETCH_RECORDS, waitId).catch(() => {})
+      return responses
     } catch (error) {
       if (isStratalogError(error)) return error
       throw error
@@ -130,7 +130,7 @@ export function serveLeaderRecords(
 }
 
 /** Resolves with the result, or with null if `signal` aborts first. */
-async function unlessAborted<Answer>(answer: Promise<Answer>, signal: AbortSignal): Promise<Answer | null> {
+async function unlessAborted<Result>(pending: Promise<Result>, signal: AbortSignal): Promise<Result | null> {
   if (signal.aborted) return null
   let onAbort = (): void => {}
   const aborted = new Promise<null>((resolve) => {
@@ -138,9 +138,9 @@ async function unlessAborted<Answer>(answer: Promise<Answer>, signal: AbortSigna
     signal.addEventListener('abort', onAbort, { once: true })
   })
   try {
-    return await Promise.race([answer, aborted])
+    return await Promise.race([pending, aborted])
   } finally {
     signal.removeEventListener('abort', onAbort)
-    answer.catch(() => {})
+    pending.catch(() => {})
   }
 }

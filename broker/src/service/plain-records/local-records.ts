@@ -63,7 +63,7 @@ export class LocalRecords {
     } finally {
       for (const stop of stops) stop?.()
     }
-    return await Promise.all(reads.map((read) => read.answer()))
+    return await Promise.all(reads.map((read) => read.response()))
   }
 
   async #readAll(
@@ -78,9 +78,9 @@ export class LocalRecords {
     const inTurn = [...ready.slice(first), ...ready.slice(0, first)]
     let left = limits
     let bytes = 0
-    for (const [place, read] of inTurn.entries()) {
+    for (const [index, read] of inTurn.entries()) {
       if (left.records === 0 || left.bytes === 0 || signal.aborted) break
-      const packer = await read.fill(shareOf(left, ready.length - place), bytes === 0, reservation, signal)
+      const packer = await read.fill(shareOf(left, ready.length - index), bytes === 0, reservation, signal)
       bytes += packer.bytes
       if (read.isRefused) break
       left = { records: left.records - packer.recordCount, bytes: Math.max(0, limits.bytes - bytes) }
@@ -195,7 +195,7 @@ class QueryRead {
     return packer
   }
 
-  async answer(): Promise<PartitionRecords> {
+  async response(): Promise<PartitionRecords> {
     const { topic, partition, offset } = this.#query
     const error = this.#error
     const shown =

@@ -44,7 +44,7 @@ export const PRODUCE_RECORDS: PeerRequestType<PlainRecords, readonly RecordResul
   kind: 'produce-records',
   timeoutMs: 2000,
   request: messageBody(v1.ProduceRecordsRequest, produceMessage, plainRecordsOf),
-  answer: messageBody(v1.ProduceRecordsResponse, resultsMessage, ({ acks }) => acks.map(resultOf)),
+  response: messageBody(v1.ProduceRecordsResponse, resultsMessage, ({ acks }) => acks.map(resultOf)),
 }
 
 /** A forwarded long poll. Its id, unique on the sending broker, allows cancelling it. */
@@ -62,10 +62,10 @@ export const FETCH_RECORDS: PeerRequestType<ForwardedFetch, readonly PartitionRe
     ({ request, waitId }) => ({ request: fetchMessage(request), waitId }),
     ({ request, waitId }) => ({ request: recordRequestOf(v1.FetchRecordsRequest.create(request ?? {})), waitId }),
   ),
-  answer: messageBody(
+  response: messageBody(
     v1.PeerFetchedRecords,
-    (answers) => ({
-      partitions: answers.map((each) => ({ head: headMessage(each), records: Buffer.concat(each.records) })),
+    (responses) => ({
+      partitions: responses.map((each) => ({ head: headMessage(each), records: Buffer.concat(each.records) })),
     }),
     ({ partitions }) => partitions.map(partitionRecordsOf),
   ),
@@ -76,5 +76,5 @@ export const END_FETCH_RECORDS: PeerRequestType<number, null> = {
   kind: 'end-fetch-records',
   timeoutMs: 5000,
   request: { encode: (waitId) => Buffer.from(String(waitId)), decode: (bytes) => Number(bytes.toString()) },
-  answer: EMPTY_BODY,
+  response: EMPTY_BODY,
 }

@@ -61,7 +61,7 @@ const BATCH_OVERHEAD_BYTES = 256
 export class BatchAppender {
   readonly #context: RequestContext
   readonly #options: BatchAppenderOptions
-  readonly #rights: TopicAuthorizer
+  readonly #authorizer: TopicAuthorizer
   /** By partition. */
   readonly #delayed = new Map<string, DelayedErrors>()
   #isDraining = false
@@ -70,7 +70,7 @@ export class BatchAppender {
   constructor(context: RequestContext, options: BatchAppenderOptions) {
     this.#context = context
     this.#options = options
-    this.#rights = new TopicAuthorizer(options.access, context, 'write')
+    this.#authorizer = new TopicAuthorizer(options.access, context, 'write')
   }
 
   /** Whether the client must stop sending until {@link whenUnderBudget} calls back. */
@@ -80,7 +80,7 @@ export class BatchAppender {
 
   /** Calls `listener` once, when half of the budget is free. Only valid while over budget. */
   whenUnderBudget(listener: () => void): void {
-    this.#context.connection.produceBudget.whenHalf(listener)
+    this.#context.connection.produceBudget.onHalfFree(listener)
   }
 
   /** The time in ms for which the client should stop sending because of its quota, as of the last batch. */
@@ -117,14 +117,14 @@ export class BatchAppender {
   ): void {
     const { produceBudget } = this.#context.connection
     const chargedBytes = batch.length + BATCH_OVERHEAD_BYTES
-    produceBudget.take(chargedBytes)
+    produceBudget.acquire(chargedBytes)
     const { written } = this.#options.quotas
     this.#throttleMs = written.isUsed ? written.spend(this.#context, batch.length) : 0
     const finish = (outcome: ProduceOutcome): void => {
       done(outcome)
-      produceBudget.give(chargedBytes)
+      produceBudget.release(chargedBytes)
     }
-    const found = faultOf(target, batch) ?? this.#rights.refusal(target.topic) ?? this.#find(target)
+    const found = faultOf(target, batch) ?? this.#authorizer.refusal(target.topic) ?? this.#find(target)
     if (found instanceof StratalogError) {
       this.#refuse(target, found, finish)
       return
@@ -166,17 +166,17 @@ export class BatchAppender {
     this.#delayed.set(keyOf(target), delayed)
   }
 
-  #inOrder(target: NamedPartition, give: () => void): void {
+  #inOrder(target: NamedPartition, deliver: () => void): void {
     const delayed = this.#delayed.get(keyOf(target))
-    if (delayed === undefined) give()
-    else delayed.later.push(give)
+    if (delayed === undefined) deliver()
+    else delayed.later.push(deliver)
   }
 
   #release(key: string): void {
     const delayed = this.#delayed.get(key)
     if (delayed === undefined || --delayed.count > 0) return
     this.#delayed.delete(key)
-    for (const give of delayed.later) give()
+    for (const deliver of delayed.later) deliver()
   }
 }
 

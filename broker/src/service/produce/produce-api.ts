@@ -3,7 +3,7 @@ import { StratalogError } from '@stratalog/proto'
 import type { ControllerClient, ProducerIdentity } from '../../controller/controller-client.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import { CLUSTER, type Right } from '../../security/access-control.ts'
+import { CLUSTER, type RequiredPermission } from '../../security/access-control.ts'
 import { PlainAppender, type PlainAppenderOptions } from '../plain-records/append-records.ts'
 import type { PlainRecords, RecordResult } from '../plain-records/record-types.ts'
 import { totalRecordBytes } from '../record-bytes.ts'
@@ -23,7 +23,7 @@ export interface ProduceApiOptions
 }
 
 /** Either permission allows a client to obtain a producer id. */
-export const PRODUCER_RIGHTS: readonly Right[] = [
+export const PRODUCER_PERMISSIONS: readonly RequiredPermission[] = [
   { operation: 'write', type: 'topic', name: null },
   { operation: 'idempotent-write', type: 'cluster', name: CLUSTER },
 ]
@@ -60,7 +60,7 @@ export class ProduceApi {
    * Returns a new producer id, or the next epoch of the client's existing one. Errors: CLUSTER_AUTHORIZATION_FAILED.
    */
   async initProducerId(context: RequestContext, known: ProducerIdentity | null): Promise<ProducerIdentity> {
-    const refusal = this.#options.access.refusalOfAll(context, PRODUCER_RIGHTS)
+    const refusal = this.#options.access.refusalUnlessAny(context, PRODUCER_PERMISSIONS)
     if (refusal !== null) {
       throw new StratalogError(
         refusal.code,

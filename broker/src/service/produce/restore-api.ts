@@ -47,7 +47,7 @@ export class RestoreApi {
     }
     await quotas.admitWrite(context, () => batches.length)
     const { produceBudget } = context.connection
-    produceBudget.take(batches.length)
+    produceBudget.acquire(batches.length)
     try {
       const found = registry.get(topic, partition, topicId)
       if (isStratalogError(found)) throw found
@@ -55,7 +55,7 @@ export class RestoreApi {
     } catch (error) {
       throw isStratalogError(error) ? errors.of(error) : error
     } finally {
-      produceBudget.give(batches.length)
+      produceBudget.release(batches.length)
     }
   }
 }

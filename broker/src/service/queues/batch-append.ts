@@ -27,12 +27,12 @@ export interface BatchAppendOptions {
     get(topic: string, partition: number, topicId?: Uint8Array): Pick<Partition, 'produce'> | StratalogError
   }
   readonly errors: Pick<LeaderErrors, 'of' | 'otherLeaderOf'>
-  readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
+  readonly requests: Pick<PeerRequests, 'send' | 'serve'>
 }
 
 const TIMEOUT_MS = 10_000
 const LENGTH_BYTES = 4
-const place = v.object({
+const targetSchema = v.object({
   topic: v.string(),
   topicId: v.string(),
   partition: v.number(),
@@ -45,7 +45,7 @@ const APPEND_BATCH: PeerRequestType<NamedBatch, { readonly baseOffset: number }>
   timeoutMs: TIMEOUT_MS,
   request: {
     encode: ({ batch, ...target }) => {
-      const head = jsonBody(place).encode(target)
+      const head = jsonBody(targetSchema).encode(target)
       const length = Buffer.alloc(LENGTH_BYTES)
       length.writeUInt32BE(head.length)
       return Buffer.concat([length, head, batch])
@@ -54,12 +54,12 @@ const APPEND_BATCH: PeerRequestType<NamedBatch, { readonly baseOffset: number }>
       const headEnd = LENGTH_BYTES + bytes.readUInt32BE(0)
       // The leader modifies the batch in place.
       return {
-        ...jsonBody(place).decode(bytes.subarray(LENGTH_BYTES, headEnd)),
+        ...jsonBody(targetSchema).decode(bytes.subarray(LENGTH_BYTES, headEnd)),
         batch: Buffer.from(bytes.subarray(headEnd)),
       }
     },
   },
-  answer: jsonBody(v.object({ baseOffset: v.number() })),
+  response: jsonBody(v.object({ baseOffset: v.number() })),
 }
 
 export class BatchAppend {
@@ -75,7 +75,7 @@ export class BatchAppend {
     const { errors, requests } = this.#options
     const leaderId = errors.otherLeaderOf(target.topic, target.partition)
     if (leaderId === null) await this.#produce({ ...target, batch: Buffer.from(batch) })
-    else await requests.ask(leaderId, APPEND_BATCH, { ...target, batch })
+    else await requests.send(leaderId, APPEND_BATCH, { ...target, batch })
   }
 
   async #produce({

@@ -47,7 +47,7 @@ export const ALTER_QUEUE: PeerRequestType<QueueName & { readonly change: Control
       return { queue: request.queue, groupId: request.group, change: controlsChangeOf(request) }
     },
   },
-  answer: {
+  response: {
     encode: (controls) => bytesOf(v1.QueueControls.encode(controlsMessage(controls))),
     decode: (bytes) => controlsOf(v1.QueueControls.decode(bytes)),
   },
@@ -59,7 +59,7 @@ export const QUEUE_BACKLOGS: PeerRequestType<null, readonly Backlog[]> = {
   kind: 'queue-backlogs',
   timeoutMs: BACKLOGS_TIMEOUT_MS,
   request: EMPTY_BODY,
-  answer: jsonBody(
+  response: jsonBody(
     v.array(
       v.object({
         queue: v.string(),
@@ -74,9 +74,9 @@ export const QUEUE_BACKLOGS: PeerRequestType<null, readonly Backlog[]> = {
 }
 
 /** Returns the names of the topics that a coordinator's queue groups have started consuming. */
-export const WORKED_TOPICS: PeerRequestType<null, readonly string[]> = {
+export const CONSUMED_TOPICS: PeerRequestType<null, readonly string[]> = {
   kind: 'worked-topics',
   timeoutMs: TOPICS_TIMEOUT_MS,
   request: EMPTY_BODY,
-  answer: jsonBody(v.array(v.string())),
+  response: jsonBody(v.array(v.string())),
 }

@@ -3,10 +3,10 @@ import { test } from 'node:test'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import { EMPTY_BODY } from '../../peer/peer-requests.ts'
-import { LostAnswer } from '../../peer/request-errors.ts'
+import { ResponseLostError } from '../../peer/request-errors.ts'
 import { CoordinatorRequests } from './coordinator-requests.ts'
 
-const REQUEST = { kind: 'test', timeoutMs: 1000, request: EMPTY_BODY, answer: EMPTY_BODY }
+const REQUEST = { kind: 'test', timeoutMs: 1000, request: EMPTY_BODY, response: EMPTY_BODY }
 
 /**
  * Brokers 1, 2, ... coordinate the group in turn. Each fails with the error at its index, and the one after the last
@@ -27,23 +27,27 @@ function requestsTo(...errors: readonly StratalogError[]) {
   return { requests, asked }
 }
 
-const lost = new LostAnswer('broker 1', { reason: 'the other side closed it', code: 'BROKER_NOT_AVAILABLE' }, null)
+const lost = new ResponseLostError(
+  'broker 1',
+  { reason: 'the other side closed it', code: 'BROKER_NOT_AVAILABLE' },
+  null,
+)
 const notAsked = new StratalogError('BROKER_NOT_AVAILABLE')
 
 test('a request that had no effect is retried at the next coordinator', async () => {
   const { requests, asked } = requestsTo(notAsked, new StratalogError('NOT_COORDINATOR'))
-  await requests.ask('group', REQUEST, null, { isRepeatable: false })
+  await requests.send('group', REQUEST, null, { isRepeatable: false })
   assert.deepEqual(asked, [1, 2, 3])
 })
 
 test('a request with an unknown outcome is retried only if it is repeatable', async () => {
   const once = requestsTo(lost)
   await assert.rejects(
-    once.requests.ask('group', REQUEST, null, { isRepeatable: false }),
+    once.requests.send('group', REQUEST, null, { isRepeatable: false }),
     (error) => isStratalogError(error, 'NETWORK_EXCEPTION') && /may have taken effect/.test(error.message),
   )
   assert.deepEqual(once.asked, [1])
   const { requests, asked } = requestsTo(lost, new StratalogError('NETWORK_EXCEPTION'))
-  await requests.ask('group', REQUEST, null)
+  await requests.send('group', REQUEST, null)
   assert.deepEqual(asked, [1, 2, 3])
 })

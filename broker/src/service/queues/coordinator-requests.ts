@@ -2,14 +2,14 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { type ErrorName, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { PeerRequests, PeerRequestType } from '../../peer/peer-requests.ts'
-import { LostAnswer } from '../../peer/request-errors.ts'
+import { ResponseLostError } from '../../peer/request-errors.ts'
 import type { GroupLocator } from '../groups/group-locator.ts'
 
 /**
  * Errors from a broker that is not, or not yet, the group's coordinator. The request had no effect, unless the error is
- * a LostAnswer.
+ * a ResponseLostError.
  */
-const ELSEWHERE: ReadonlySet<ErrorName> = new Set<ErrorName>([
+const COORDINATOR_ERRORS: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'BROKER_NOT_AVAILABLE',
   'COORDINATOR_LOAD_IN_PROGRESS',
   'COORDINATOR_NOT_AVAILABLE',
@@ -18,18 +18,18 @@ const ELSEWHERE: ReadonlySet<ErrorName> = new Set<ErrorName>([
 const ELECTION_MS = 10_000
 const RETRY_MS = 50
 
-interface AskOptions {
+interface RequestOptions {
   readonly timeoutMs?: number
   readonly isRepeatable?: boolean
 }
 
 export class CoordinatorRequests {
   readonly #locator: Pick<GroupLocator, 'findCoordinator' | 'leaderOfPartition'>
-  readonly #requests: Pick<PeerRequests, 'ask'>
+  readonly #requests: Pick<PeerRequests, 'send'>
 
   constructor(
     locator: Pick<GroupLocator, 'findCoordinator' | 'leaderOfPartition'>,
-    requests: Pick<PeerRequests, 'ask'>,
+    requests: Pick<PeerRequests, 'send'>,
   ) {
     this.#locator = locator
     this.#requests = requests
@@ -40,48 +40,49 @@ export class CoordinatorRequests {
    * @param isRepeatable whether the request may safely take effect twice. If not, an unknown outcome fails with
    * NETWORK_EXCEPTION.
    */
-  async ask<Request, Answer>(
+  async send<Request, Result>(
     groupId: string,
-    type: PeerRequestType<Request, Answer>,
+    type: PeerRequestType<Request, Result>,
     request: Request,
-    options: AskOptions = {},
-  ): Promise<Answer> {
+    options: RequestOptions = {},
+  ): Promise<Result> {
     const findLeader = async (): Promise<number | null> => (await this.#locator.findCoordinator(groupId)).leaderId
-    return await this.#askLeader(findLeader, type, request, options)
+    return await this.#sendToLeader(findLeader, type, request, options)
   }
 
-  /** Sends a repeatable request to the leader of one partition of the offsets topic. Errors: as {@link ask}. */
-  async askPartition<Request, Answer>(
+  /** Sends a repeatable request to the leader of one partition of the offsets topic. Errors: as {@link send}. */
+  async sendToPartition<Request, Result>(
     partition: number,
-    type: PeerRequestType<Request, Answer>,
+    type: PeerRequestType<Request, Result>,
     request: Request,
-  ): Promise<Answer> {
-    return await this.#askLeader(async () => this.#locator.leaderOfPartition(partition), type, request, {})
+  ): Promise<Result> {
+    return await this.#sendToLeader(async () => this.#locator.leaderOfPartition(partition), type, request, {})
   }
 
-  async #askLeader<Request, Answer>(
+  async #sendToLeader<Request, Result>(
     findLeader: () => Promise<number | null>,
-    type: PeerRequestType<Request, Answer>,
+    type: PeerRequestType<Request, Result>,
     request: Request,
-    { timeoutMs, isRepeatable = true }: AskOptions,
-  ): Promise<Answer> {
+    { timeoutMs, isRepeatable = true }: RequestOptions,
+  ): Promise<Result> {
     const endMs = performance.now() + ELECTION_MS
     // The previous coordinator is the first to learn its successor, so prefer the leader that its error names.
-    let namedId: number | null = null
+    let hintedId: number | null = null
     for (;;) {
       try {
-        const leaderId = namedId ?? (await findLeader())
-        namedId = null
+        const leaderId = hintedId ?? (await findLeader())
+        hintedId = null
         if (leaderId === null) throw new StratalogError('COORDINATOR_NOT_AVAILABLE')
-        return await this.#requests.ask(leaderId, type, request, timeoutMs)
+        return await this.#requests.send(leaderId, type, request, timeoutMs)
       } catch (error) {
-        if (error instanceof LostAnswer && !isRepeatable) {
+        if (error instanceof ResponseLostError && !isRepeatable) {
           throw new StratalogError('NETWORK_EXCEPTION', `${error.message}; the request may have taken effect`)
         }
         const mayRepeat =
-          isStratalogError(error) && (ELSEWHERE.has(error.code) || (isRepeatable && error.code === 'NETWORK_EXCEPTION'))
+          isStratalogError(error) &&
+          (COORDINATOR_ERRORS.has(error.code) || (isRepeatable && error.code === 'NETWORK_EXCEPTION'))
         if (!mayRepeat || performance.now() >= endMs) throw error
-        namedId = error.leader?.leaderId ?? null
+        hintedId = error.leader?.leaderId ?? null
         await pause(RETRY_MS)
       }
     }

@@ -11,10 +11,10 @@ import { DEAD_SUFFIX } from '@stratalog/proto'
 import type { TopicDefaults } from '../../config/topic-config.ts'
 import type { JobResult } from '../../coordinator/queues/queue-types.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
-import { type AccessCaller, type AccessControl, CLUSTER, creationRights } from '../../security/access-control.ts'
+import { type AccessCaller, type AccessControl, CLUSTER, creationPermissions } from '../../security/access-control.ts'
 
 export interface DeadLetterAccessOptions {
-  readonly access: Pick<AccessControl, 'allows' | 'refusal' | 'refusalOfAll'>
+  readonly access: Pick<AccessControl, 'allows' | 'refusal' | 'refusalUnlessAny'>
   readonly image: () => Pick<MetadataImage, 'topicsByName'>
   readonly topicDefaults: TopicDefaults
 }
@@ -56,7 +56,7 @@ export class DeadLetterAccess {
     const { access } = this.#options
     const name = topic + DEAD_SUFFIX
     if (access.refusal(caller, 'write', 'topic', name) !== null) return false
-    return this.#exists(name) || access.refusalOfAll(caller, creationRights(name)) === null
+    return this.#exists(name) || access.refusalUnlessAny(caller, creationPermissions(name)) === null
   }
 
   /**
@@ -76,8 +76,8 @@ export class DeadLetterAccess {
     if (!hasQueueConfig(configs) || this.isQueue(topic)) return
     const name = topic + DEAD_SUFFIX
     const write = { operation: 'write', type: 'topic', name } as const
-    const alternatives = this.#exists(name) ? [...creationRights(name), write] : creationRights(name)
-    const refusal = this.#options.access.refusalOfAll(caller, alternatives)
+    const alternatives = this.#exists(name) ? [...creationPermissions(name), write] : creationPermissions(name)
+    const refusal = this.#options.access.refusalUnlessAny(caller, alternatives)
     if (refusal !== null) throw refusal
   }
 

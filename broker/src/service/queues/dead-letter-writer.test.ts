@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { pauseOn } from '../../runtime/clock.ts'
+import { sleepOn } from '../../runtime/clock.ts'
 import { ManualClock, turn } from '../../testing/manual-clock.ts'
 import { DeadLetterWriter, WRITES_IN_FLIGHT_MAX } from './dead-letter-writer.ts'
 
@@ -16,12 +16,12 @@ function beginAll(fails: (offset: number) => boolean) {
     clock,
     writeDeadLetter: async ({ delivery: { offset } }) => {
       state.started.push(offset)
-      await pauseOn(clock, WRITE_MS)
+      await sleepOn(clock, WRITE_MS)
       if (fails(offset)) throw new Error('unavailable')
     },
     read: async () => CONTENT,
     onWritten: ({ delivery }) => state.written.push(delivery.offset),
-    pause: (ms) => pauseOn(clock, ms),
+    pause: (ms) => sleepOn(clock, ms),
     isOver: () => state.isOver,
     warn: () => state.warningCount++,
   })

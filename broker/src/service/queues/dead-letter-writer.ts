@@ -1,6 +1,6 @@
 /** Writes failed jobs to the dead-letter topic, retrying indefinitely. */
 import { InvariantError } from '@stratalog/proto'
-import type { DeadJob, JobContent, JobPlace } from '../../coordinator/queues/queue-types.ts'
+import type { DeadJob, JobContent, JobPosition } from '../../coordinator/queues/queue-types.ts'
 import type { Clock } from '../../runtime/clock.ts'
 
 export interface DeadLetterWriterOptions {
@@ -10,7 +10,7 @@ export interface DeadLetterWriterOptions {
    * Reads a job that is not in memory. Returns undefined if it cannot be read now, and null if it is no longer in the
    * log.
    */
-  readonly read: (place: JobPlace) => Promise<JobContent | null | undefined>
+  readonly read: (position: JobPosition) => Promise<JobContent | null | undefined>
   readonly onWritten: (dead: DeadJob) => void
   /** Ends early when {@link isOver} becomes true. */
   readonly pause: (ms: number) => Promise<void>
@@ -38,8 +38,8 @@ export class DeadLetterWriter {
   }
 
   begin(dead: DeadJob): void {
-    const burial = this.#writeDeadLetter(dead).finally(() => this.#running.delete(burial))
-    this.#running.add(burial)
+    const write = this.#writeDeadLetter(dead).finally(() => this.#running.delete(write))
+    this.#running.add(write)
   }
 
   /** Resolves when the writes in progress have finished, or after `timeoutMs`. */

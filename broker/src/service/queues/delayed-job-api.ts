@@ -19,7 +19,7 @@ import { assertAcceptable, assertStorable } from './delayed-job-check.ts'
 import { isReservedId } from './delayed-job-ids.ts'
 import type { AddedJobs, NewDelayedJob } from './delayed-job-intake.ts'
 import type { DelayedJobList, DelayedJobStatus } from './delayed-job-listing.ts'
-import { askUpgraded, CANCEL_JOB, type DelayRequest, delayJobs, LIST_DELAYED_JOBS } from './delayed-job-messages.ts'
+import { CANCEL_JOB, type DelayRequest, delayJobs, LIST_DELAYED_JOBS, sendToUpgraded } from './delayed-job-messages.ts'
 import { DUE_MS_MAX, firstRunMs } from './job-times.ts'
 import type { ScheduleOwners } from './schedule-owners.ts'
 
@@ -27,7 +27,7 @@ export interface DelayedJobApiOptions {
   readonly access: AccessControl
   readonly lookup: Pick<TopicLookup, 'topic' | 'catchUp'>
   readonly image: () => Pick<MetadataImage, 'featureLevel'>
-  readonly coordinators: Pick<CoordinatorRequests, 'ask'>
+  readonly coordinators: Pick<CoordinatorRequests, 'send'>
   readonly topicDefaults: TopicDefaults
   readonly deadLetterAccess: Pick<DeadLetterAccess, 'allows'>
   readonly scheduleOwners: Pick<ScheduleOwners, 'assign'>
@@ -95,7 +95,7 @@ export class DelayedJobApi {
     const { access, coordinators } = this.#options
     access.assert(context, 'write', 'topic', queue)
     if (jobId === '') throw invalidField('id', 'id is empty: specify the job')
-    return await coordinators.ask(queue, CANCEL_JOB, { queue, jobId })
+    return await coordinators.send(queue, CANCEL_JOB, { queue, jobId })
   }
 
   /**
@@ -110,7 +110,7 @@ export class DelayedJobApi {
     await lookup.topic(queue)
     const read = (quotaBytes: number): Promise<DelayedJobList> => {
       const bytesMax = Math.max(1, Math.min(PAGE_BYTES_MAX, quotaBytes))
-      return askUpgraded(coordinators, queue, LIST_DELAYED_JOBS, { ...query, bytesMax })
+      return sendToUpgraded(coordinators, queue, LIST_DELAYED_JOBS, { ...query, bytesMax })
     }
     const { jobs, afterId } = await quotas.meterRead(context, read, (page) => totalRecordBytes(page.jobs))
     return { jobs: jobs.map((job) => visibleTo(access, context, job)), nextPageToken: pageTokenOf(afterId) }

@@ -26,7 +26,7 @@ interface JobName {
 
 type JobMessage = stratalog.v1.DelayedJob.$Properties
 type StatusMessage = stratalog.v1.DelayedJobStatus.$Properties
-type Coordinators = Pick<CoordinatorRequests, 'ask'>
+type Coordinators = Pick<CoordinatorRequests, 'send'>
 
 const TIMEOUT_MS = 10_000
 
@@ -52,7 +52,7 @@ const DELAY_JOBS: PeerRequestType<DelayRequest & { readonly readsPending: boolea
       return { queue, jobs: decoded, requestId, readsPending }
     },
   },
-  answer: jsonBody<AddedJobs | readonly string[]>(
+  response: jsonBody<AddedJobs | readonly string[]>(
     v.union(v.array(v.string()), v.object({ ids: v.array(v.string()), isPending: v.boolean() })),
   ),
 }
@@ -69,14 +69,14 @@ export const CANCEL_JOB: PeerRequestType<JobName, boolean> = {
   kind: 'cancel-job',
   timeoutMs: TIMEOUT_MS,
   request: JOB_NAME,
-  answer: jsonBody(v.boolean()),
+  response: jsonBody(v.boolean()),
 }
 
 export const FIND_DELAYED_JOB: PeerRequestType<JobName, DelayedJobStatus | null> = {
   kind: 'find-delayed-job',
   timeoutMs: TIMEOUT_MS,
   request: JOB_NAME,
-  answer: {
+  response: {
     encode: (status) => bytesOf(v1.GetJobResponse.encode({ delayed: status && delayedStatusMessage(status) })),
     decode: (bytes) => {
       const { delayed } = v1.GetJobResponse.decode(bytes)
@@ -97,7 +97,7 @@ export const LIST_DELAYED_JOBS: PeerRequestType<DelayedJobQuery & { readonly que
       afterId: v.string(),
     }),
   ),
-  answer: {
+  response: {
     encode: ({ jobs, afterId }) =>
       bytesOf(v1.ListDelayedJobsResponse.encode({ jobs: jobs.map(delayedStatusMessage), nextPageToken: afterId })),
     decode: (bytes) => {
@@ -117,13 +117,13 @@ export function serveDelayedJobs(requests: Pick<PeerRequests, 'serve'>, delayed:
   requests.serve(LIST_DELAYED_JOBS, ({ queue, ...query }) => delayed.list(queue, query))
 }
 
-/** Errors: those of {@link CoordinatorRequests.ask} and {@link DelayedJobs.add}. */
+/** Errors: those of {@link CoordinatorRequests.send} and {@link DelayedJobs.add}. */
 export async function delayJobs(
   coordinators: Coordinators,
   request: DelayRequest,
   isRepeatable: boolean,
 ): Promise<AddedJobs> {
-  const added = await coordinators.ask(request.queue, DELAY_JOBS, { ...request, readsPending: true }, { isRepeatable })
+  const added = await coordinators.send(request.queue, DELAY_JOBS, { ...request, readsPending: true }, { isRepeatable })
   return 'ids' in added ? added : { ids: added, isPending: false }
 }
 
@@ -131,14 +131,14 @@ export async function delayJobs(
  * Sends a request that release 0.2.0 does not support. Errors: INVALID_REQUEST with the metadata `unsupported` if the
  * coordinator runs that release.
  */
-export async function askUpgraded<Request, Response>(
+export async function sendToUpgraded<Request, Response>(
   coordinators: Coordinators,
   groupId: string,
   type: PeerRequestType<Request, Response>,
   request: Request,
 ): Promise<Response> {
   try {
-    return await coordinators.ask(groupId, type, request)
+    return await coordinators.send(groupId, type, request)
   } catch (error) {
     if (!isUnknownRequest(error, type)) throw error
     const text = `the coordinator of ${groupId} runs a release before 0.3.0, which does not support this request`

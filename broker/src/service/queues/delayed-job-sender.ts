@@ -12,7 +12,7 @@ import { type ErrorName, isStratalogError, StratalogError } from '@stratalog/pro
 import type { ProducerIdentity } from '../../controller/controller-client.ts'
 import type { JobDispatch } from '../../coordinator/consumer-groups/group-records.ts'
 import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
-import { type Clock, pauseOn } from '../../runtime/clock.ts'
+import { type Clock, sleepOn } from '../../runtime/clock.ts'
 import type { BatchAppend } from './batch-append.ts'
 import { type JobBatch, nextBatch, withPriority, withPutId } from './delayed-job-batch.ts'
 import type { TopicBinding } from './delayed-job-binding.ts'
@@ -35,7 +35,7 @@ export interface JobSenderOptions {
 export const RETRY_MS = 200
 const DUE_COUNT_MAX = 2000
 /** Errors after which the batch was not written and must be retried with a new producer id. */
-const OTHER_PRODUCER: ReadonlySet<ErrorName> = new Set([
+const PRODUCER_ID_ERRORS: ReadonlySet<ErrorName> = new Set([
   'INVALID_PRODUCER_EPOCH',
   'OUT_OF_ORDER_SEQUENCE_NUMBER',
 ] as const)
@@ -133,14 +133,17 @@ export class JobSender {
   }
 
   /**
-   * @param isRepeat whether the jobs may already be in the queue.
+   * @param isRetry whether the jobs may already be in the queue.
    * @returns the change to save next.
    */
-  async #send(dispatch: JobDispatch, jobs: readonly DueJob[], isRepeat: boolean): Promise<Change> {
+  async #send(dispatch: JobDispatch, jobs: readonly DueJob[], isRetry: boolean): Promise<Change> {
     const table = this.#table
     const { clock, giveUp } = this.#options
-    const error = jobs.length === 0 ? null : await this.#append(dispatch, jobs, isRepeat)
-    if (error !== null && (['QUEUE_FULL', 'UNKNOWN_TOPIC_ID'].includes(error.code) || OTHER_PRODUCER.has(error.code))) {
+    const error = jobs.length === 0 ? null : await this.#append(dispatch, jobs, isRetry)
+    if (
+      error !== null &&
+      (['QUEUE_FULL', 'UNKNOWN_TOPIC_ID'].includes(error.code) || PRODUCER_ID_ERRORS.has(error.code))
+    ) {
       if (error.code !== 'QUEUE_FULL') this.#producers.delete(targetOf(dispatch))
       table.nextDueMs = clock.nowMs() + RETRY_MS
       return { dispatch: null }
@@ -168,7 +171,7 @@ export class JobSender {
   async #append(
     { topicId, partition, producerId, sequence }: JobDispatch,
     jobs: readonly DueJob[],
-    isRepeat: boolean,
+    isRetry: boolean,
   ): Promise<StratalogError | null> {
     const { appender, clock, topicView } = this.#options
     const { queue, active } = this.#table
@@ -179,18 +182,18 @@ export class JobSender {
     const batch = buildJobBatch(records, await this.#timestampFor(partition), producerId, sequence)
     // The headers that the broker adds must not make a job too large.
     const extraBytes = jobs.length > 1 ? 0 : Math.max(0, storedBytes(records[0]!) - storedBytes(jobs[0]!.value))
-    for (let mayBeThere = isRepeat; !isDeleted(); ) {
+    for (let mayBeWritten = isRetry; !isDeleted(); ) {
       try {
         await appender.append({ topic: queue, topicId, partition, extraBytes }, batch)
         return null
       } catch (error) {
         if (!isStratalogError(error)) throw error
         if (error.code === 'DUPLICATE_SEQUENCE_NUMBER') return null
-        if (!isTransient(error) || OTHER_PRODUCER.has(error.code)) return error
+        if (!isTransient(error) || PRODUCER_ID_ERRORS.has(error.code)) return error
         // An attempt without a response may still be in flight, whatever the response to the next one is.
-        if (error.code === 'QUEUE_FULL' && !mayBeThere) return error
-        if (error.code !== 'QUEUE_FULL') mayBeThere = true
-        await pauseOn(clock, RETRY_MS)
+        if (error.code === 'QUEUE_FULL' && !mayBeWritten) return error
+        if (error.code !== 'QUEUE_FULL') mayBeWritten = true
+        await sleepOn(clock, RETRY_MS)
         // The next coordinator retries the dispatch.
         if (active.isOver) throw new StratalogError('NOT_COORDINATOR')
       }
@@ -205,7 +208,7 @@ export class JobSender {
   async #timestampFor(partition: number): Promise<number> {
     const { clock } = this.#options
     const last = this.#lastBatch
-    while (partition !== last.partition && clock.nowMs() === last.timestampMs) await pauseOn(clock, 1)
+    while (partition !== last.partition && clock.nowMs() === last.timestampMs) await sleepOn(clock, 1)
     this.#lastBatch = { partition, timestampMs: clock.nowMs() }
     return this.#lastBatch.timestampMs
   }

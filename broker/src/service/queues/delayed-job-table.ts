@@ -41,11 +41,11 @@ export class DelayedJobTable {
   readonly #waiters = new Map<string, Set<() => void>>()
   #removals: Removal[] = []
   #saving: Promise<unknown> = Promise.resolve()
-  #isLooking = false
+  #isScanning = false
   /** See DueQuery. */
   #from: string | null = null
   /** All jobs due up to this time have been found, except those added after the scan. */
-  #lookedUntilMs = 0
+  #scannedUntilMs = 0
   #lateCount = 0
 
   /** @param onApplied is called whenever the store has applied a change. */
@@ -75,8 +75,8 @@ export class DelayedJobTable {
     const over = new Set(unsaved.map(nameOf))
     const nowMs = this.#clock.nowMs()
     const lateCount = this.#lateCount
-    this.#isLooking = true
-    this.#lookedUntilMs = Math.max(nowMs, this.#lookedUntilMs)
+    this.#isScanning = true
+    this.#scannedUntilMs = Math.max(nowMs, this.#scannedUntilMs)
     this.nextDueMs = Number.POSITIVE_INFINITY
     const isOver = (job: DelayedJobTime): boolean =>
       over.has(nameOf(job)) || this.#removals.some(({ names }) => names.has(nameOf(job)))
@@ -87,7 +87,7 @@ export class DelayedJobTable {
       this.nextDueMs = Math.min(this.nextDueMs, nextDueMs ?? Number.POSITIVE_INFINITY)
       return jobs
     } finally {
-      this.#isLooking = false
+      this.#isScanning = false
       this.#forgetRemovals()
     }
   }
@@ -160,7 +160,7 @@ export class DelayedJobTable {
     void this.active.whenApplied().then(() => {
       removal.isApplied = true
       this.#forgetRemovals()
-      if (firstDueMs <= this.#lookedUntilMs) this.#lookFromStart()
+      if (firstDueMs <= this.#scannedUntilMs) this.#restartScan()
       this.nextDueMs = Math.min(this.nextDueMs, firstDueMs)
       this.#onApplied()
     })
@@ -168,10 +168,10 @@ export class DelayedJobTable {
 
   /** Drops applied removals, unless a query is in progress, because it may have started before they were applied. */
   #forgetRemovals(): void {
-    if (!this.#isLooking) this.#removals = this.#removals.filter(({ isApplied }) => !isApplied)
+    if (!this.#isScanning) this.#removals = this.#removals.filter(({ isApplied }) => !isApplied)
   }
 
-  #lookFromStart(): void {
+  #restartScan(): void {
     this.#from = null
     this.#lateCount++
   }

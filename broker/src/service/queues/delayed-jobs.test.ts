@@ -54,7 +54,7 @@ test('a job is enqueued on time although the group had no leader for the previou
 // bullmq#2534
 test('a job is enqueued on time after days of inactivity', async () => {
   await putLater(1, 40 * DAY_MS + 1000)
-  later.clock.standStill(40 * DAY_MS)
+  later.clock.suspend(40 * DAY_MS)
   await passes(3000)
   assertPut(1, 40 * DAY_MS + 1000)
 })

@@ -22,10 +22,10 @@ export interface DoneJobsOptions {
   readonly cluster: Pick<ClusterView, 'deleteRecords'>
   readonly coordinator: Pick<
     GroupCoordinator,
-    'queueStarts' | 'hasBegunWith' | 'loadingPartitions' | 'activePartitions'
+    'queueStarts' | 'hasStartedOn' | 'loadingPartitions' | 'activePartitions'
   >
   readonly locator: Pick<GroupLocator, 'coordinatorsByPartition'>
-  readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
+  readonly requests: Pick<PeerRequests, 'send' | 'serve'>
   readonly image: () => Pick<MetadataImage, 'topicsById' | 'topicsByName'>
   readonly clock: Pick<Clock, 'schedule'>
   readonly logger: EventLog
@@ -55,7 +55,7 @@ export class DoneJobs {
     this.#options = options
     requests.serve(QUEUE_STARTS, ({ queue, topicId, partitionCount }) => ({
       groups: coordinator.queueStarts(topicId, partitionCount),
-      hasOwn: coordinator.hasBegunWith(queue, topicId),
+      hasOwn: coordinator.hasStartedOn(queue, topicId),
       isComplete: coordinator.loadingPartitions().length === 0,
       partitions: coordinator.activePartitions(),
     }))
@@ -102,7 +102,7 @@ export class DoneJobs {
     const starts = topicsByName.has(OFFSETS_TOPIC) ? await this.#sharedStarts(topic) : { groups: [], hasOwn: false }
     if (starts === null) return 0
     const end = Math.min(wantedEnd, awaitsFirstWorker(topic, starts) ? 0 : firstUnfinished(starts, partition))
-    if (end < wantedEnd) this.#warnOfHold(topic, partition, starts)
+    if (end < wantedEnd) this.#warnOfRetainedJobs(topic, partition, starts)
     return end
   }
 
@@ -127,7 +127,7 @@ export class DoneJobs {
     if (coordinators === null) return null
     const ids = [...new Set(coordinators)]
     const responses = await Promise.all(
-      ids.map((id) => requests.ask(id, QUEUE_STARTS, { queue: name, topicId, partitionCount })),
+      ids.map((id) => requests.send(id, QUEUE_STARTS, { queue: name, topicId, partitionCount })),
     )
     const isCovered = (brokerId: number, partition: number): boolean => {
       const { isComplete, partitions } = responses[ids.indexOf(brokerId)]!
@@ -137,7 +137,7 @@ export class DoneJobs {
     return { groups: responses.flatMap(({ groups }) => groups), hasOwn: responses.some(({ hasOwn }) => hasOwn) }
   }
 
-  #warnOfHold({ name, topicId }: TopicImage, partition: number, { groups }: GroupStarts): void {
+  #warnOfRetainedJobs({ name, topicId }: TopicImage, partition: number, { groups }: GroupStarts): void {
     const { clock, logger } = this.#options
     if (this.#recentlyWarned.has(topicId)) return
     this.#recentlyWarned.add(topicId)

@@ -18,7 +18,7 @@ import { assertQueueControls, authorizeQueue, firstWithin, type NamedQueue } fro
 
 export interface JobApiOptions {
   readonly access: AccessControl
-  readonly coordinators: Pick<CoordinatorRequests, 'ask'>
+  readonly coordinators: Pick<CoordinatorRequests, 'send'>
   readonly queues: Pick<QueueApi, 'cancel'>
   readonly lookup: Pick<TopicLookup, 'topic'>
   readonly quotas: Pick<Quotas, 'meterRead'>
@@ -72,7 +72,7 @@ export class JobApi {
     if (after === null && pageToken !== '')
       throw invalidField('page_token', 'page_token is not from a previous response')
     const list = async (bytesMax: number): Promise<ListedJobs> => {
-      const page = await coordinators.ask(name.groupId, LIST_JOBS, {
+      const page = await coordinators.send(name.groupId, LIST_JOBS, {
         ...name,
         state,
         count: count || COUNT.default,
@@ -93,7 +93,7 @@ export class JobApi {
       // Check the delayed jobs before the queue, so that a job that becomes due in between is still found.
       const delayed = await this.#findDelayed(name)
       if (delayed !== null) return { job: null, delayed: visibleTo(access, context, delayed) }
-      return { job: await coordinators.ask(name.groupId, FIND_JOB, name), delayed: null }
+      return { job: await coordinators.send(name.groupId, FIND_JOB, name), delayed: null }
     }
     return await whileAuthorized(context, quotas.meterRead(context, find, foundBytes))
   }
@@ -108,7 +108,7 @@ export class JobApi {
     const name = await this.#jobName(context, request)
     if ((await this.#findDelayed(name)) !== null && (await queues.cancel(context, name.queue, name.jobId))) return true
     // A retry could remove another job with the same put id.
-    return await coordinators.ask(name.groupId, REMOVE_JOB, name, { isRepeatable: false })
+    return await coordinators.send(name.groupId, REMOVE_JOB, name, { isRepeatable: false })
   }
 
   async #jobName(context: RequestContext, request: NamedJob): Promise<JobName> {
@@ -126,7 +126,7 @@ export class JobApi {
   /** An id that has the form of a position always names that position. */
   async #findDelayed({ queue, jobId }: JobName): Promise<DelayedJobStatus | null> {
     if (positionOf(jobId) !== null) return null
-    return await this.#options.coordinators.ask(queue, FIND_DELAYED_JOB, { queue, jobId })
+    return await this.#options.coordinators.send(queue, FIND_DELAYED_JOB, { queue, jobId })
   }
 }
 

@@ -19,7 +19,7 @@ export class JobCount {
    */
   begin(): void {
     // The error surfaces when the count is requested.
-    this.#countUpTo(COUNTED_AT_ONCE).catch(() => undefined)
+    this.#countUpTo(EAGER_COUNT_MAX).catch(() => undefined)
   }
 
   async get(): Promise<number> {
@@ -33,10 +33,10 @@ export class JobCount {
   }
 
   /** Must be called for each added or removed job, in the order of the changes. */
-  changed(jobId: string, isThere: boolean): void {
-    if (!isThere) this.#putIds.delete(jobId)
-    this.#changes?.set(jobId, isThere)
-    if (this.#count !== null) this.#count += isThere ? 1 : -1
+  changed(jobId: string, exists: boolean): void {
+    if (!exists) this.#putIds.delete(jobId)
+    this.#changes?.set(jobId, exists)
+    if (this.#count !== null) this.#count += exists ? 1 : -1
   }
 
   #countUpTo(countMax: number): Promise<void> {
@@ -55,9 +55,9 @@ export class JobCount {
       if (changes.has(jobId)) continue
       if (++count > countMax) return
     }
-    for (const isThere of changes.values()) if (isThere) count++
+    for (const exists of changes.values()) if (exists) count++
     this.#count = count
   }
 }
 
-const COUNTED_AT_ONCE = 1000
+const EAGER_COUNT_MAX = 1000

@@ -4,7 +4,7 @@
  */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
-import type { JobContent, JobPlace } from '../../coordinator/queues/queue-types.ts'
+import type { JobContent, JobPosition } from '../../coordinator/queues/queue-types.ts'
 import { type JobReader, READ_COUNT_MAX, type ReadJobs } from './job-reader.ts'
 
 export interface JobFeedOptions {
@@ -114,7 +114,7 @@ export class JobFeed {
   }
 
   /** Reads the contents of open jobs. */
-  load(missing: readonly JobPlace[]): void {
+  load(missing: readonly JobPosition[]): void {
     const byPartition = new Map<number, number[]>()
     for (const { partition, offset } of missing) {
       if (!byPartition.has(partition)) byPartition.set(partition, [])
@@ -124,7 +124,7 @@ export class JobFeed {
   }
 
   /** Returns null if the job is no longer in the log, and undefined if it cannot be read now. */
-  async contentAt({ partition, offset }: JobPlace): Promise<JobContent | null | undefined> {
+  async contentAt({ partition, offset }: JobPosition): Promise<JobContent | null | undefined> {
     const found = await this.#contentsFrom(partition, offset, 1)
     return found === null ? undefined : (found.contents.get(offset) ?? null)
   }

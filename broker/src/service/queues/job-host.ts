@@ -1,13 +1,13 @@
 /** Serves the requests about single jobs on the group's coordinator. */
 import type { PeerRequests } from '../../peer/peer-requests.ts'
-import type { JobAnswers } from './job-answers.ts'
 import { FIND_JOB, LIST_JOBS, positionId, REMOVE_JOB } from './job-messages.ts'
+import type { JobResponses } from './job-responses.ts'
 import type { QueueHost } from './queue-host.ts'
 
 export interface JobHostOptions {
   readonly requests: Pick<PeerRequests, 'serve'>
   readonly queues: Pick<QueueHost, 'open'>
-  readonly answers: Pick<JobAnswers, 'failed'>
+  readonly answers: Pick<JobResponses, 'failed'>
 }
 
 export function serveJobRequests({ requests, queues, answers }: JobHostOptions): void {

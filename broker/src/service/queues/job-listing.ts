@@ -8,7 +8,7 @@ import type {
   Delivery,
   JobContent,
   JobPage,
-  JobPlace,
+  JobPosition,
   JobQuery,
   JobState,
   JobStatus,
@@ -88,7 +88,7 @@ export class JobListing {
         if (done || found[partition]!.length >= count) scans.delete(partition)
       }
     }
-    return inTurn(found).slice(0, count)
+    return interleave(found).slice(0, count)
   }
 
   /**
@@ -113,15 +113,15 @@ export class JobListing {
     return false
   }
 
-  async #at(place: JobPlace): Promise<JobStatus | null> {
+  async #at(jobPosition: JobPosition): Promise<JobStatus | null> {
     const { dispatch, reader } = this.#options
-    const { partition, offset } = place
+    const { partition, offset } = jobPosition
     const ledger = dispatch.ledgers[partition]
     if (ledger === undefined || (offset < ledger.nextOffset && ledger.find(offset) === null)) return null
     const content =
-      dispatch.contentOf(place) ??
+      dispatch.contentOf(jobPosition) ??
       (await reader.readFrom(partition, offset, 1)).jobs.find((job) => job.offset === offset)?.content
-    return content === undefined ? null : this.#statusOf(place, content)
+    return content === undefined ? null : this.#statusOf(jobPosition, content)
   }
 
   async #search(putId: Buffer): Promise<JobStatus | null> {
@@ -169,12 +169,12 @@ export class JobListing {
     }
   }
 
-  #statusOf(place: JobPlace, content: JobContent): JobStatus | null {
+  #statusOf(jobPosition: JobPosition, content: JobContent): JobStatus | null {
     const { dispatch, epoch } = this.#options
-    const { partition, offset } = place
+    const { partition, offset } = jobPosition
     const { policy } = dispatch
     const ledger = dispatch.ledgers[partition]!
-    const known = dispatch.openJob(place)
+    const known = dispatch.openJob(jobPosition)
     const job = known?.job
     if (job === undefined ? offset < ledger.nextOffset || ledger.isFinishedEarly(offset) : isCondemned(job)) return null
     const nowMs = this.#options.nowMs()
@@ -205,7 +205,7 @@ export function stateOf({ isTaken, deadlineMs }: Job, nowMs: number): JobState {
   return deadlineMs > nowMs && deadlineMs < Number.POSITIVE_INFINITY ? 'delayed' : 'ready'
 }
 
-function inTurn<Item>(lists: readonly (readonly Item[])[]): Item[] {
+function interleave<Item>(lists: readonly (readonly Item[])[]): Item[] {
   const longest = Math.max(0, ...lists.map(({ length }) => length))
   return Array.from({ length: longest }, (_, i) => lists.flatMap((list) => (i < list.length ? [list[i]!] : []))).flat()
 }

@@ -3,7 +3,7 @@
  */
 import * as v from '@badrap/valita'
 import { stratalog } from '@stratalog/proto'
-import type { JobPage, JobPlace, JobQuery, JobState, JobStatus } from '../../coordinator/queues/queue-types.ts'
+import type { JobPage, JobPosition, JobQuery, JobState, JobStatus } from '../../coordinator/queues/queue-types.ts'
 import { jsonBody, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { invalidField } from '../invalid-field.ts'
 import { bytesOf, deliveryOfJob, jobMessage, type QueueName } from './queue-messages.ts'
@@ -33,12 +33,12 @@ export function jobStateOf(code: stratalog.v1.JobState): JobState | null {
 }
 
 /** `PARTITION@OFFSET`. The position of the last job of a page is also its page token. */
-export function positionId({ partition, offset }: JobPlace): string {
+export function positionId({ partition, offset }: JobPosition): string {
   return `${partition}@${offset}`
 }
 
 /** Parses `PARTITION@OFFSET`; returns null for any other text. */
-export function positionOf(id: string): JobPlace | null {
+export function positionOf(id: string): JobPosition | null {
   const [, partition, offset] = POSITION.exec(id) ?? []
   return offset === undefined ? null : { partition: Number(partition), offset: Number(offset) }
 }
@@ -72,7 +72,7 @@ export const LIST_JOBS: PeerRequestType<QueueName & JobQuery, JobPage> = {
       after: v.object({ partition: v.number(), offset: v.number() }).nullable(),
     }),
   ),
-  answer: {
+  response: {
     encode: ({ jobs, next }) =>
       bytesOf(
         v1.ListJobsResponse.encode({ jobs: jobs.map(jobStatusMessage), nextPageToken: next && positionId(next) }),
@@ -88,7 +88,7 @@ export const FIND_JOB: PeerRequestType<JobName, JobStatus | null> = {
   kind: 'find-job',
   timeoutMs: TIMEOUT_MS,
   request: JOB_NAME,
-  answer: {
+  response: {
     encode: (status) => bytesOf(v1.GetJobResponse.encode({ job: status && jobStatusMessage(status) })),
     decode: (bytes) => {
       const { job } = v1.GetJobResponse.decode(bytes)
@@ -101,5 +101,5 @@ export const REMOVE_JOB: PeerRequestType<JobName, boolean> = {
   kind: 'remove-job',
   timeoutMs: 2 * TIMEOUT_MS,
   request: JOB_NAME,
-  answer: jsonBody(v.boolean()),
+  response: jsonBody(v.boolean()),
 }

@@ -3,7 +3,7 @@ import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import type { JobContent } from '../../coordinator/queues/queue-types.ts'
 import type { Isolation } from '../../partition/partition-types.ts'
-import { type Clock, pauseOn } from '../../runtime/clock.ts'
+import { type Clock, sleepOn } from '../../runtime/clock.ts'
 import { decodeRecords } from '../plain-records/record-messages.ts'
 import type { PartitionRecords, RecordQuery, RecordRequest } from '../plain-records/record-types.ts'
 
@@ -40,7 +40,7 @@ const READ_BYTES_MAX = 1024 * 1024
 /** Time to wait for partition leader elections. */
 const LEADERS_MS = 5000
 const RETRY_MS = 50
-const READ_OVER = new StratalogError('CANCELLED')
+const READ_FINISHED = new StratalogError('CANCELLED')
 
 export class JobReader {
   readonly #options: JobReaderOptions
@@ -80,7 +80,7 @@ export class JobReader {
             error,
           }))
         }
-        await pauseOn(this.#options.clock, RETRY_MS)
+        await sleepOn(this.#options.clock, RETRY_MS)
       }
     }
   }
@@ -108,7 +108,7 @@ export class JobReader {
         if (logStartOffset <= position) return { ...response, jobs: [], nextOffset: position, error: null }
         position = logStartOffset
       } else if (!error.retriable || clock.monotonicMs() >= untilMs || this.#closing.aborted) throw error
-      else await pauseOn(clock, RETRY_MS)
+      else await sleepOn(clock, RETRY_MS)
     }
   }
 
@@ -123,8 +123,8 @@ export class JobReader {
    */
   async bounds(): Promise<readonly { readonly startOffset: number; readonly endOffset: number }[]> {
     const queries = this.#partitions().map((partition) => this.#queryOf(partition, { anchor: 'latest' }))
-    const answers = await this.#queryAll({ queries, limits: { records: 1, bytes: 1 }, maxWaitMs: 0 })
-    return answers.map(({ logStartOffset, visibleEnd }) => ({ startOffset: logStartOffset, endOffset: visibleEnd }))
+    const responses = await this.#queryAll({ queries, limits: { records: 1, bytes: 1 }, maxWaitMs: 0 })
+    return responses.map(({ logStartOffset, visibleEnd }) => ({ startOffset: logStartOffset, endOffset: visibleEnd }))
   }
 
   /**
@@ -133,8 +133,8 @@ export class JobReader {
   async offsetsSince(lastMs: number): Promise<readonly number[]> {
     const timestampMs = Math.max(0, this.#options.clock.nowMs() - lastMs)
     const queries = this.#partitions().map((partition) => this.#queryOf(partition, { timestampMs }))
-    const answers = await this.#queryAll({ queries, limits: { records: 1, bytes: READ_BYTES_MAX }, maxWaitMs: 0 })
-    return answers.map(({ jobs, visibleEnd }) => jobs[0]?.offset ?? visibleEnd)
+    const responses = await this.#queryAll({ queries, limits: { records: 1, bytes: READ_BYTES_MAX }, maxWaitMs: 0 })
+    return responses.map(({ jobs, visibleEnd }) => jobs[0]?.offset ?? visibleEnd)
   }
 
   /** Retries while leaders change. Errors: those of the first partition that does not respond. */
@@ -142,23 +142,23 @@ export class JobReader {
     const { clock } = this.#options
     const untilMs = clock.monotonicMs() + LEADERS_MS
     for (;;) {
-      const answers = await this.#query(request)
-      const error = answers.find((answer) => answer.error !== null)?.error
-      if (!error) return answers
+      const responses = await this.#query(request)
+      const error = responses.find((partitionResponse) => partitionResponse.error !== null)?.error
+      if (!error) return responses
       if (!error.retriable || clock.monotonicMs() >= untilMs || this.#closing.aborted) throw error
-      await pauseOn(clock, RETRY_MS)
+      await sleepOn(clock, RETRY_MS)
     }
   }
 
   async #query(request: Omit<RecordRequest, 'isReplay'>): Promise<readonly ReadJobs[]> {
     const done = new AbortController()
     // A shared abort reason avoids creating an error and a stack trace for every read.
-    const end = (): void => done.abort(READ_OVER)
+    const end = (): void => done.abort(READ_FINISHED)
     this.#closing.addEventListener('abort', end, { once: true })
     try {
       const { read, isolation = 'committed' } = this.#options
-      const answers = await read({ ...request, isolation, isReplay: false, isDecoded: true }, done.signal)
-      return answers.map(({ records, decoded, ...rest }) => {
+      const responses = await read({ ...request, isolation, isReplay: false, isDecoded: true }, done.signal)
+      return responses.map(({ records, decoded, ...rest }) => {
         return { ...rest, jobs: (decoded ?? decodeRecords(records)).map(jobOf) }
       })
     } finally {
@@ -173,8 +173,8 @@ export class JobReader {
 
   #queryOf(partition: number, at: Partial<Pick<RecordQuery, 'offset' | 'anchor' | 'timestampMs'>>): RecordQuery {
     const { name, topicId } = this.#options.topic
-    const place = { topic: name, partition, topicId: Buffer.from(topicId, 'hex') }
-    return { ...place, offset: null, anchor: null, timestampMs: null, ...at }
+    const target = { topic: name, partition, topicId: Buffer.from(topicId, 'hex') }
+    return { ...target, offset: null, anchor: null, timestampMs: null, ...at }
   }
 }
 

@@ -3,7 +3,7 @@ import type { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
 import type { Delivery } from '../../coordinator/queues/queue-types.ts'
 import type { Worker } from '../../coordinator/queues/waiting-workers.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import type { JobsWanted } from './queue-stats.ts'
+import type { PollRequest } from './queue-stats.ts'
 
 export interface WaitingQueue {
   readonly dispatch: JobDispatch
@@ -11,7 +11,7 @@ export interface WaitingQueue {
   /** Delivers all jobs that can be delivered now. */
   readonly run: () => void
   /** Whether the queue has considered all jobs that are in the log. */
-  readonly hasLooked: () => boolean
+  readonly isCaughtUp: () => boolean
   readonly isClosed: () => boolean
 }
 
@@ -19,8 +19,8 @@ export interface WaitingQueue {
  * A wait is extended in steps, by at most this time, until the queue has checked for jobs. So a wait of 0 ms still
  * returns the available jobs.
  */
-const LOOK_MS_MAX = 2000
-const LOOK_STEP_MS = 5
+const CATCH_UP_MS_MAX = 2000
+const CATCH_UP_STEP_MS = 5
 /**
  * The wait of a worker that is over its quota is extended likewise, because an empty response would report an empty
  * queue.
@@ -33,9 +33,9 @@ const THROTTLED_STEP_MS = 250
  * @returns a function that ends the wait.
  */
 export function waitForJobs(
-  { dispatch, clock, run, hasLooked, isClosed }: WaitingQueue,
+  { dispatch, clock, run, isCaughtUp, isClosed }: WaitingQueue,
   worker: Worker,
-  { count, waitMs, partitions = null }: JobsWanted,
+  { count, waitMs, partitions = null }: PollRequest,
   respond: (deliveries: readonly Delivery[]) => void,
 ): () => void {
   let hasResponded = false
@@ -49,10 +49,10 @@ export function waitForJobs(
   const claim = dispatch.take(worker, count, respondOnce, partitions)
   const end = (): void => {
     if (hasResponded) return
-    const givesBack = dispatch.hasUnsent(claim)
+    const releasesJobs = dispatch.hasUnsent(claim)
     dispatch.withdraw(claim)
     respondOnce([])
-    if (givesBack) run()
+    if (releasesJobs) run()
   }
   const endAfter = (delayMs: number, extendedMs: number): void => {
     cancelTimer = clock.schedule(delayMs, () => {
@@ -60,10 +60,10 @@ export function waitForJobs(
       // The worker's quota may have recovered since the last dispatch.
       if (worker.options.budget !== undefined) run()
       if (hasResponded || isClosed()) end()
-      else if (dispatch.hasUnsent(claim)) endAfter(LOOK_STEP_MS, extendedMs)
+      else if (dispatch.hasUnsent(claim)) endAfter(CATCH_UP_STEP_MS, extendedMs)
       else if (isThrottled && extendedMs < THROTTLED_MS_MAX) endAfter(THROTTLED_STEP_MS, extendedMs + THROTTLED_STEP_MS)
-      else if (hasLooked() || extendedMs >= LOOK_MS_MAX) end()
-      else endAfter(LOOK_STEP_MS, extendedMs + LOOK_STEP_MS)
+      else if (isCaughtUp() || extendedMs >= CATCH_UP_MS_MAX) end()
+      else endAfter(CATCH_UP_STEP_MS, extendedMs + CATCH_UP_STEP_MS)
     })
   }
   run()

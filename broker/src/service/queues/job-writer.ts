@@ -10,7 +10,7 @@ import { BATCH_BYTES_MAX, RecordBatchBuilder } from '@stratalog/proto/records'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import type { ProducerIdentity } from '../../controller/controller-client.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
-import { type Clock, pauseOn } from '../../runtime/clock.ts'
+import { type Clock, sleepOn } from '../../runtime/clock.ts'
 import type { BatchAppend } from './batch-append.ts'
 import type { CoordinatorRequests } from './coordinator-requests.ts'
 import { type PrioritizedJob, partitionOf, withPriority } from './delayed-job-batch.ts'
@@ -24,7 +24,7 @@ export interface MovedJob extends PrioritizedJob {
 }
 
 export interface JobWriterOptions {
-  readonly coordinators: Pick<CoordinatorRequests, 'ask'>
+  readonly coordinators: Pick<CoordinatorRequests, 'send'>
   readonly appender: Pick<BatchAppend, 'append'>
   readonly newProducer: () => Promise<ProducerIdentity>
   readonly topicDefaults: TopicDefaults
@@ -74,7 +74,7 @@ export class JobWriter {
       throw new StratalogError('MESSAGE_TOO_LARGE', text, { topic: topic.name })
     }
     const target = { topic: topic.name, topicId: topic.topicId, partition: partitionOf(job, layout), extraBytes }
-    for (const endMs = clock.monotonicMs() + APPEND_TIMEOUT_MS; ; await pauseOn(clock, APPEND_RETRY_MS)) {
+    for (const endMs = clock.monotonicMs() + APPEND_TIMEOUT_MS; ; await sleepOn(clock, APPEND_RETRY_MS)) {
       try {
         return await appender.append(target, batch)
       } catch (error) {

@@ -12,18 +12,18 @@ test('the lease is valid briefly after a majority confirms it, and not after a s
     clock,
     () => certainCount++,
   )
-  assert.equal(lead.isCertain(), false)
-  assert.equal(lead.isCertain(), false)
+  assert.equal(lead.isValid(), false)
+  assert.equal(lead.isValid(), false)
   assert.equal(questions.length, 1)
   questions.pop()!()
-  assert.deepEqual([lead.isCertain(), certainCount], [true, 1])
+  assert.deepEqual([lead.isValid(), certainCount], [true, 1])
   await clock.advance(60, turn)
-  assert.equal(lead.isCertain(), true)
+  assert.equal(lead.isValid(), true)
   assert.equal(questions.length, 1, 'it asks in time')
   // The response belongs to a request that was sent before the pause.
   await clock.advance(2000, turn)
   questions.pop()!()
-  assert.equal(lead.isCertain(), false)
+  assert.equal(lead.isValid(), false)
   assert.equal(questions.length, 1)
 })
 
@@ -34,10 +34,10 @@ test('on a slow network each confirmation allows one step', async () => {
   const lead: LeadershipLease = new LeadershipLease(
     (confirmed) => questions.push(confirmed),
     clock,
-    () => steps.push(lead.isCertain()),
+    () => steps.push(lead.isValid()),
   )
   for (let step = 1; step <= 3; step++) {
-    assert.equal(lead.isCertain(), false)
+    assert.equal(lead.isValid(), false)
     await clock.advance(300, turn)
     questions.pop()!()
     assert.deepEqual(steps, Array(step).fill(true))
@@ -50,9 +50,9 @@ test('a confirmation request without a response is retried', async () => {
   const lead: LeadershipLease = new LeadershipLease(
     () => askedCount++,
     clock,
-    () => lead.isCertain(),
+    () => lead.isValid(),
   )
-  lead.isCertain()
+  lead.isValid()
   await clock.advance(2100, turn)
   assert.equal(askedCount, 5)
 })

@@ -7,7 +7,7 @@
 import type { Clock } from '../../runtime/clock.ts'
 
 /** Lease duration. Much shorter than the time needed to elect a new leader and load its groups. */
-const CERTAIN_MS = 100
+const LEASE_MS = 100
 /**
  * A confirmation that arrives within this time lets the coordinator act once, even if a slow network has used up the
  * lease. The election timeout is longer than this.
@@ -17,55 +17,55 @@ const FRESH_MS = 700
 const RETRY_MS = 500
 
 export class LeadershipLease {
-  readonly #ask: (confirmed: () => void) => void
+  readonly #requestConfirmation: (confirmed: () => void) => void
   readonly #clock: Pick<Clock, 'monotonicMs' | 'schedule'>
-  readonly #onCertain: () => void
+  readonly #onConfirmed: () => void
   #untilMs = Number.NEGATIVE_INFINITY
-  #isAsking = false
+  #isConfirming = false
   #isWanted = false
-  /** True while {@link #onCertain} runs after a confirmation. */
+  /** True while {@link #onConfirmed} runs after a confirmation. */
   #isFresh = false
 
   /**
-   * @param ask see ReplicatedLog.confirmLeadership.
-   * @param onCertain called when leadership is confirmed after {@link isCertain} was false.
+   * @param requestConfirmation see ReplicatedLog.confirmLeadership.
+   * @param onConfirmed called when leadership is confirmed after {@link isValid} was false.
    */
   constructor(
-    ask: (confirmed: () => void) => void,
+    requestConfirmation: (confirmed: () => void) => void,
     clock: Pick<Clock, 'monotonicMs' | 'schedule'>,
-    onCertain: () => void,
+    onConfirmed: () => void,
   ) {
-    this.#ask = ask
+    this.#requestConfirmation = requestConfirmation
     this.#clock = clock
-    this.#onCertain = onCertain
+    this.#onConfirmed = onConfirmed
   }
 
-  isCertain(): boolean {
+  isValid(): boolean {
     if (this.#isFresh) return true
     const nowMs = this.#clock.monotonicMs()
     // Renew the lease before it expires, so that frequent callers never wait.
-    if (!this.#isAsking && nowMs >= this.#untilMs - CERTAIN_MS / 2) this.#confirm(nowMs)
-    const isCertain = nowMs < this.#untilMs
-    if (!isCertain) this.#isWanted = true
-    return isCertain
+    if (!this.#isConfirming && nowMs >= this.#untilMs - LEASE_MS / 2) this.#confirm(nowMs)
+    const isValid = nowMs < this.#untilMs
+    if (!isValid) this.#isWanted = true
+    return isValid
   }
 
-  #confirm(askedMs: number): void {
-    this.#isAsking = true
+  #confirm(requestedMs: number): void {
+    this.#isConfirming = true
     let isOver = false
     const end = (): void => {
       if (isOver) return
       isOver = true
       cancel()
-      this.#isAsking = false
+      this.#isConfirming = false
       if (!this.#isWanted) return
       this.#isWanted = false
-      this.#onCertain()
+      this.#onConfirmed()
     }
     const cancel = this.#clock.schedule(RETRY_MS, end)
-    this.#ask(() => {
-      this.#untilMs = Math.max(this.#untilMs, askedMs + CERTAIN_MS)
-      this.#isFresh = this.#clock.monotonicMs() < askedMs + FRESH_MS
+    this.#requestConfirmation(() => {
+      this.#untilMs = Math.max(this.#untilMs, requestedMs + LEASE_MS)
+      this.#isFresh = this.#clock.monotonicMs() < requestedMs + FRESH_MS
       end()
       this.#isFresh = false
     })

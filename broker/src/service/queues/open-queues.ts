@@ -46,7 +46,7 @@ export class OpenQueues {
     } else if (record.type === 'queue-controls') {
       const queue = this.find(active, record.groupId, record.topicId)
       // A group that is being deleted must not receive the jobs that its controls held back.
-      if (active.hasBegunWith(record.groupId, record.topicId)) queue?.setControls(record.value ?? NO_CONTROLS)
+      if (active.hasStartedOn(record.groupId, record.topicId)) queue?.setControls(record.value ?? NO_CONTROLS)
     }
   }
 }

@@ -32,7 +32,7 @@ export async function pollJobs(
   const caller = { groupId, signal, interruptions: [interruptionOf(context, isOutdated)] }
   const taking = cancellableTake(options, caller, async (takeId) => {
     const timeoutMs = TAKE_JOBS.timeoutMs + waitMs
-    const taken = await coordinators.ask(groupId, TAKE_JOBS, { ...request, takeId }, { timeoutMs })
+    const taken = await coordinators.send(groupId, TAKE_JOBS, { ...request, takeId }, { timeoutMs })
     if (taken.length > 0) await pollSockets()
     return taken
   })
@@ -60,5 +60,5 @@ function giveBack({ coordinators }: TakeSender, { queue, groupId }: QueueName, d
     return { delivery: { partition, offset, attempt, epoch }, outcome: { kind: 'give-back' } }
   })
   // If this fails, their locks expire.
-  coordinators.ask(groupId, SETTLE_JOBS, { queue, groupId, results, mayDeadLetter: false }).catch(() => undefined)
+  coordinators.send(groupId, SETTLE_JOBS, { queue, groupId, results, mayDeadLetter: false }).catch(() => undefined)
 }

@@ -16,7 +16,7 @@ export type QueueAdminOptions = FreshJobsOptions &
   Omit<QueueListOptions, 'backlogs'> & {
     readonly openQueues: OpenQueues
     readonly host: Pick<QueueHost, 'open'>
-    readonly coordinator: Pick<GroupCoordinator, 'hasBegunWith'>
+    readonly coordinator: Pick<GroupCoordinator, 'hasStartedOn'>
     readonly logger: EventLog
   }
 
@@ -74,6 +74,6 @@ export class QueueAdminServices {
     const { host, coordinator } = this.#options
     const opened = await host.open({ queue, groupId })
     // A group that was deleted meanwhile must not be created again.
-    if (coordinator.hasBegunWith(groupId, topicId)) await opened.begin()
+    if (coordinator.hasStartedOn(groupId, topicId)) await opened.begin()
   }
 }

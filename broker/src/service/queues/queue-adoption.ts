@@ -13,7 +13,7 @@ import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-confi
 import { PRIORITY_COUNT } from '../../coordinator/queues/priorities.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
 import { isInternalTopic } from '../../metadata/topic-name.ts'
-import { type Clock, pauseOn } from '../../runtime/clock.ts'
+import { type Clock, sleepOn } from '../../runtime/clock.ts'
 import type { EventLog } from '../../runtime/event-log.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import type { RequestContext } from '../request-context.ts'
@@ -196,7 +196,7 @@ export class QueueAdoption {
     const waitFor = async (brokerId: number): Promise<void> => {
       const isBehind = async (): Promise<boolean> =>
         ((await cluster.appliedOffsetOf(brokerId)) ?? metadataOffset) < metadataOffset
-      while (clock.monotonicMs() < untilMs && (await isBehind())) await pauseOn(clock, PROPAGATION_POLL_MS)
+      while (clock.monotonicMs() < untilMs && (await isBehind())) await sleepOn(clock, PROPAGATION_POLL_MS)
     }
     await Promise.all([...cluster.liveness()].filter(([, { isUp }]) => isUp).map(([brokerId]) => waitFor(brokerId)))
   }

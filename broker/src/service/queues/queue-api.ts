@@ -23,7 +23,7 @@ import type { DeadLetterAccess } from './dead-letter-access.ts'
 import { isDeadLetterQueue } from './dead-letters.ts'
 import type { DelayedJobApi } from './delayed-job-api.ts'
 import type { AddedJobs, NewDelayedJob } from './delayed-job-intake.ts'
-import type { JobAnswers, JobRequest } from './job-answers.ts'
+import type { JobRequest, JobResponses } from './job-responses.ts'
 import { pollJobs } from './polled-takes.ts'
 import type { Queue } from './queue.ts'
 import { assertQueueControls, authorizeQueue, firstWithin } from './queue-checks.ts'
@@ -45,7 +45,7 @@ export interface QueueApiOptions extends TakeSender {
   readonly groups: GroupApi
   readonly queueTopics: QueueTopics
   readonly host: QueueHost
-  readonly answers: JobAnswers
+  readonly answers: JobResponses
   readonly lookup: TopicLookup
   readonly coordinators: CoordinatorRequests
   readonly deadLetterAccess: DeadLetterAccess
@@ -93,7 +93,7 @@ const WAIT_MS_MAX = 300_000
 export class QueueApi {
   readonly #options: QueueApiOptions
   /** Request-reply for jobs whose callers wait for a response. */
-  readonly answers: JobAnswers
+  readonly answers: JobResponses
   readonly topics: QueueTopics
 
   constructor(options: QueueApiOptions) {
@@ -107,7 +107,7 @@ export class QueueApi {
     return this.#options.clock.nowMs()
   }
 
-  /** Errors: those of {@link JobAnswers.request}; UNKNOWN_TOPIC_OR_PARTITION. */
+  /** Errors: those of {@link JobResponses.request}; UNKNOWN_TOPIC_OR_PARTITION. */
   async request(context: RequestContext, request: JobRequest): Promise<Buffer | null> {
     const { access, quotas } = this.#options
     access.assert(context, 'write', 'topic', request.queue)
@@ -174,7 +174,7 @@ export class QueueApi {
     const name = authorizeQueue(this.#options.access, context, { queue, group })
     if (results.some(({ outcome }) => outcome.kind === 'progress')) assertQueueControls(this.#options.image())
     const mayDeadLetter = this.#options.deadLetterAccess.allowsResults(context, queue, results)
-    return await this.#ask(SETTLE_JOBS, { ...name, results, mayDeadLetter })
+    return await this.#forward(SETTLE_JOBS, { ...name, results, mayDeadLetter })
   }
 
   /** See {@link DelayedJobApi.put}. */
@@ -192,8 +192,8 @@ export class QueueApi {
     await this.#options.lookup.topic(queue)
     // Count in the order in which jobs move, so that a job that moves meanwhile may be counted twice but is never
     // missed.
-    const scheduled = await this.#ask(COUNT_DELAYED_JOBS, { queue, groupId: queue })
-    const stats = await this.#ask(DESCRIBE_QUEUE, name)
+    const scheduled = await this.#forward(COUNT_DELAYED_JOBS, { queue, groupId: queue })
+    const stats = await this.#forward(DESCRIBE_QUEUE, name)
     return { ...stats, scheduled, dead: await this.#deadCount(context, queue) }
   }
 
@@ -202,7 +202,7 @@ export class QueueApi {
     const { access, deadLetterAccess } = this.#options
     if (!deadLetterAccess.isQueue(queue) && !access.allows(context, 'describe', 'topic', name)) return null
     if (isDeadLetterQueue(queue) || (await this.topics.find(name)) === null) return null
-    const { ready, taken, delayed } = await this.#ask(DESCRIBE_QUEUE, { queue: name, groupId: name })
+    const { ready, taken, delayed } = await this.#forward(DESCRIBE_QUEUE, { queue: name, groupId: name })
     return ready + taken + delayed
   }
 
@@ -211,13 +211,13 @@ export class QueueApi {
     checkTake(count, 0)
     const request = { ...authorizeQueue(this.#options.access, context, { queue, group }), count: count || PEEK_COUNT }
     const peek = async (bytesMax: number): Promise<readonly Delivery[]> =>
-      firstWithin(await this.#ask(PEEK_JOBS, request), bytesMax, ({ content }) => content)
+      firstWithin(await this.#forward(PEEK_JOBS, request), bytesMax, ({ content }) => content)
     return await this.#options.quotas.meterRead(context, peek, sizeOf)
   }
 
   async purge(context: RequestContext, queue: string, group: string): Promise<void> {
     this.#options.access.assert(context, 'delete', 'topic', queue)
-    await this.#ask(PURGE_QUEUE, authorizeQueue(this.#options.access, context, { queue, group }))
+    await this.#forward(PURGE_QUEUE, authorizeQueue(this.#options.access, context, { queue, group }))
   }
 
   /** Called when the broker stops. Workers receive SHUTTING_DOWN and reconnect to the next coordinator. */
@@ -225,12 +225,12 @@ export class QueueApi {
     this.#options.host.close()
   }
 
-  async #ask<Request extends QueueName, Answer>(
-    type: PeerRequestType<Request, Answer>,
+  async #forward<Request extends QueueName, Result>(
+    type: PeerRequestType<Request, Result>,
     request: Request,
-    options?: Parameters<CoordinatorRequests['ask']>[3],
-  ): Promise<Answer> {
-    return await this.#options.coordinators.ask(request.groupId, type, request, options)
+    options?: Parameters<CoordinatorRequests['send']>[3],
+  ): Promise<Result> {
+    return await this.#options.coordinators.send(request.groupId, type, request, options)
   }
 }
 

@@ -19,7 +19,7 @@ import { CoalescedTask } from '../../runtime/coalesced-task.ts'
 import type { GroupLocator } from '../groups/group-locator.ts'
 import type { DetailedBacklog } from './backlog.ts'
 import { type BacklogReaderOptions, type GroupOnQueue, readBacklogs } from './backlog-reader.ts'
-import { QUEUE_BACKLOGS, WORKED_TOPICS } from './controls-messages.ts'
+import { CONSUMED_TOPICS, QUEUE_BACKLOGS } from './controls-messages.ts'
 import type { DeadLetterAccess } from './dead-letter-access.ts'
 import { isDeadLetterQueue } from './dead-letters.ts'
 import type { OpenQueues } from './open-queues.ts'
@@ -29,12 +29,12 @@ export interface QueueBacklogsOptions extends BacklogReaderOptions {
   readonly image: () => MetadataImage
   readonly cluster: Pick<PartitionLeaders, 'leaderOf'>
   readonly coordinator: Pick<GroupCoordinator, 'actives' | 'activeOf' | 'activePartitions'>
-  readonly locator: Pick<GroupLocator, 'placeOf' | 'coordinatorsByPartition'>
+  readonly locator: Pick<GroupLocator, 'locate' | 'coordinatorsByPartition'>
   readonly openQueues: Pick<OpenQueues, 'find'>
   readonly deadLetterAccess: Pick<DeadLetterAccess, 'isQueue'>
   /** Counts the members of a Kafka share group, which do not appear as workers between fetches. */
   readonly shareMemberCount: (groupId: string) => number
-  readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
+  readonly requests: Pick<PeerRequests, 'send' | 'serve'>
   readonly clock: Clock
 }
 
@@ -56,7 +56,7 @@ export class QueueBacklogs {
     requests.serve(QUEUE_BACKLOGS, async () =>
       (await this.own()).map(({ partitions: _, outcomes: __, ...backlog }) => backlog),
     )
-    requests.serve(WORKED_TOPICS, () => {
+    requests.serve(CONSUMED_TOPICS, () => {
       const positions = [...coordinator.actives()].flatMap((active) => active.queuePositions(null, clock.nowMs()))
       return [...new Set(positions.map(({ topic }) => topic.name))]
     })
@@ -121,12 +121,12 @@ export class QueueBacklogs {
   }
 
   /** The queues' own groups that have not started yet, for topics that keep their jobs until that group starts. */
-  async #awaited(begun: readonly GroupOnQueue[], isMeant: (topic: TopicImage) => boolean): Promise<GroupOnQueue[]> {
+  async #awaited(begun: readonly GroupOnQueue[], isSelected: (topic: TopicImage) => boolean): Promise<GroupOnQueue[]> {
     const { image, deadLetterAccess } = this.#options
     const withOwnGroup = new Set(begun.flatMap(({ groupId, topic }) => (groupId === topic.name ? [groupId] : [])))
     let lookup: Promise<ReadonlySet<string>> | null = null
-    const isWorkedOn = async (name: string): Promise<boolean> => {
-      lookup ??= this.#workedTopics()
+    const isConsumed = async (name: string): Promise<boolean> => {
+      lookup ??= this.#consumedTopics()
       return (await lookup).has(name)
     }
     const awaited: GroupOnQueue[] = []
@@ -134,13 +134,13 @@ export class QueueBacklogs {
       const { name, configs } = topic
       const isDead = isDeadLetterQueue(name)
       if (isInternalTopic(name) || withOwnGroup.has(name) || !(isDead || deadLetterAccess.isQueue(name))) continue
-      if (!isMeant(topic)) continue
+      if (!isSelected(topic)) continue
       const source = name.slice(0, -DEAD_SUFFIX.length)
       // Consumers have dead-letter topics too. A topic that is not a dedicated queue may never get a group with its
       // name.
       const isAwaited = isDead
-        ? deadLetterAccess.isQueue(source) || (await isWorkedOn(source))
-        : configs.get('queue.done.jobs') === 'delete' || !(await isWorkedOn(name))
+        ? deadLetterAccess.isQueue(source) || (await isConsumed(source))
+        : configs.get('queue.done.jobs') === 'delete' || !(await isConsumed(name))
       if (isAwaited) awaited.push(atStart(topic))
     }
     return awaited
@@ -149,16 +149,16 @@ export class QueueBacklogs {
   /** @param partitions the partitions of the offsets topic that this broker coordinates. */
   #isReportedHere({ name, topicId }: TopicImage, partitions: ReadonlySet<number>): boolean {
     const { brokerId, cluster, locator } = this.#options
-    const place = locator.placeOf(name)
-    if (place === null) return cluster.leaderOf(topicId, 0).leaderId === brokerId
-    return partitions.has(place.partition)
+    const location = locator.locate(name)
+    if (location === null) return cluster.leaderOf(topicId, 0).leaderId === brokerId
+    return partitions.has(location.partition)
   }
 
   /** The names of the topics on which any group has started, according to the coordinators that respond. */
-  async #workedTopics(): Promise<ReadonlySet<string>> {
+  async #consumedTopics(): Promise<ReadonlySet<string>> {
     const { locator, requests } = this.#options
     const brokerIds = [...new Set(locator.coordinatorsByPartition() ?? [])]
-    const results = await Promise.allSettled(brokerIds.map((id) => requests.ask(id, WORKED_TOPICS, null)))
+    const results = await Promise.allSettled(brokerIds.map((id) => requests.send(id, CONSUMED_TOPICS, null)))
     return new Set(results.flatMap((result) => (result.status === 'fulfilled' ? result.value : [])))
   }
 }

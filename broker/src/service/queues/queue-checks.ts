@@ -1,5 +1,5 @@
 /** Checks and limits that the requests about a queue share. */
-import { featureGate, featureRefusal } from '../../config/feature-levels.ts'
+import { featureGate, featureNotEnabledError } from '../../config/feature-levels.ts'
 import type { JobContent } from '../../coordinator/queues/queue-types.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { AccessControl } from '../../security/access-control.ts'
@@ -31,7 +31,7 @@ export function authorizeQueue(
 
 /** Errors: INVALID_REQUEST below the feature level. */
 export function assertQueueControls({ featureLevel }: Pick<MetadataImage, 'featureLevel'>): void {
-  if (!featureGate(() => featureLevel).allows('queue-controls')) throw featureRefusal('queue-controls')
+  if (!featureGate(() => featureLevel).allows('queue-controls')) throw featureNotEnabledError('queue-controls')
 }
 
 /** The first jobs, up to and including the one that reaches `bytesMax`. */

@@ -4,7 +4,7 @@
  * A change needs the permissions of a worker, Read on the topic and on the group, because a worker can already hold or
  * finish every job of its group. Workers can therefore declare their own bindings and rate limit.
  */
-import { featureGate, featureRefusal } from '../../config/feature-levels.ts'
+import { featureGate, featureNotEnabledError } from '../../config/feature-levels.ts'
 import { checkControls } from '../../coordinator/consumer-groups/group-controls.ts'
 import { checkGroupId } from '../../coordinator/consumer-groups/group-limits.ts'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
@@ -25,7 +25,7 @@ export interface QueueControlsOptions {
   readonly lookup: Pick<TopicLookup, 'topic' | 'catchUp'>
   readonly queueTopics: Pick<QueueTopics, 'ensureToWork'>
   readonly coordinator: Pick<GroupCoordinator, 'run'>
-  readonly coordinators: Pick<CoordinatorRequests, 'ask'>
+  readonly coordinators: Pick<CoordinatorRequests, 'send'>
   readonly requests: Pick<PeerRequests, 'serve'>
 }
 
@@ -59,7 +59,7 @@ export class QueueControlsApi {
     await this.#assertFeatureLevel()
     // A binding, like a worker, may precede the first job, so it creates the queue.
     await (change.bindings === undefined ? lookup.topic(queue) : queueTopics.ensureToWork(context, queue))
-    return await coordinators.ask(groupId, ALTER_QUEUE, { queue, groupId, change })
+    return await coordinators.send(groupId, ALTER_QUEUE, { queue, groupId, change })
   }
 
   /** Catches up on metadata before it fails, because the level may just have been raised through another broker. */
@@ -67,6 +67,6 @@ export class QueueControlsApi {
     const { image, lookup } = this.#options
     const gate = featureGate(() => image().featureLevel)
     if (!gate.allows('queue-controls')) await lookup.catchUp()
-    if (!gate.allows('queue-controls')) throw featureRefusal('queue-controls')
+    if (!gate.allows('queue-controls')) throw featureNotEnabledError('queue-controls')
   }
 }

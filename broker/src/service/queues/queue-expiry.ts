@@ -16,7 +16,7 @@ import type { Queue } from './queue.ts'
 import type { QueueName } from './queue-messages.ts'
 
 export interface QueueExpiryOptions {
-  readonly coordinator: Pick<GroupCoordinator, 'actives' | 'hasBegunWith'>
+  readonly coordinator: Pick<GroupCoordinator, 'actives' | 'hasStartedOn'>
   readonly brokerId: number
   readonly locator: Pick<GroupLocator, 'findCoordinator'>
   readonly image: () => Pick<MetadataImage, 'topicsByName'>
@@ -64,7 +64,7 @@ export class QueueExpiry {
     const { brokerId, locator, coordinator, image, topicDefaults } = this.#options
     const topic = image().topicsByName.get(name.queue)
     if (topic === undefined) return
-    if (coordinator.hasBegunWith(name.groupId, topic.topicId)) {
+    if (coordinator.hasStartedOn(name.groupId, topic.topicId)) {
       await (await this.#open(name)).begin()
       return
     }

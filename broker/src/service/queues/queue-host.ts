@@ -19,8 +19,8 @@ import type { DeadLetterAccess } from './dead-letter-access.ts'
 import { type DeadLetters, isDeadLetterQueue } from './dead-letters.ts'
 import type { DelayedJobs } from './delayed-jobs.ts'
 import type { DoneJobs } from './done-jobs.ts'
-import type { JobAnswers } from './job-answers.ts'
 import type { QueueTopic } from './job-reader.ts'
+import type { JobResponses } from './job-responses.ts'
 import type { OpenQueues } from './open-queues.ts'
 import { Queue } from './queue.ts'
 import { QueueExpiry, type QueueExpiryOptions } from './queue-expiry.ts'
@@ -48,7 +48,7 @@ export interface QueueHostOptions
   readonly image: () => Pick<MetadataImage, 'topicsById' | 'topicsByName'>
   readonly deadLetters: DeadLetters
   readonly deadLetterAccess: Pick<DeadLetterAccess, 'isQueue'>
-  readonly answers: Pick<JobAnswers, 'failed'>
+  readonly answers: Pick<JobResponses, 'failed'>
   readonly doneJobs: DoneJobs
   readonly openQueues: Pick<OpenQueues, 'add'>
   readonly delayed: DelayedJobs
@@ -134,7 +134,7 @@ export class QueueHost {
     const hosted = this.#hosted.get(key)
     if (hosted?.active === active) {
       const queue = await hosted.queue
-      if (this.#isOutdated(hosted)) this.#follow(hosted, queue)
+      if (this.#isOutdated(hosted)) this.#applyConfig(hosted, queue)
       if (!queue.isClosed) return queue
       if (this.#hosted.get(key) === hosted) this.#hosted.delete(key)
       return await this.open({ queue: name, groupId })
@@ -142,7 +142,13 @@ export class QueueHost {
     const topic = { name, topicId, partitionCount: partitions.length }
     const { deliveryCountLimit: deliveryLimit, isolation } = groupConfigOf(active, groupId)
     const queue = Queue.open({
-      ...{ topic, groupId, active, read, warn, clock, random: Math.random },
+      topic,
+      groupId,
+      active,
+      read,
+      warn,
+      clock,
+      random: Math.random,
       isolation,
       rules: rulesOf(name, resolveTopicConfig(configs, this.#options.topicDefaults), deliveryLimit),
       isQueue: () => this.#options.deadLetterAccess.isQueue(name),
@@ -234,7 +240,10 @@ export class QueueHost {
     if (signal.aborted) return []
     const ended = new AbortController()
     const worker = queue.join({
-      ...{ lockMs, isBound: false, deliver: () => undefined, lost: () => undefined },
+      lockMs,
+      isBound: false,
+      deliver: () => undefined,
+      lost: () => undefined,
       mayDeadLetter: this.deadLetterCheck(name),
       ...(Number.isFinite(bytesMax) && { budget: fixedBudget(bytesMax) }),
       end: (error) => ended.abort(error),
@@ -270,7 +279,7 @@ export class QueueHost {
   }
 
   /** Applies the current configuration of the topic and the group, which may close the queue. */
-  #follow(hosted: Hosted, queue: Queue): TopicConfig {
+  #applyConfig(hosted: Hosted, queue: Queue): TopicConfig {
     const { image, topicDefaults } = this.#options
     hosted.followed = image().topicsById.get(hosted.topic.topicId) ?? hosted.followed
     const { name, configs, partitions } = hosted.followed
@@ -282,7 +291,7 @@ export class QueueHost {
       queue.close(new StratalogError('NOT_COORDINATOR', 'the isolation level has changed: retry the request'))
     }
     hosted.deliveryLimit = deliveryCountLimit
-    queue.follow(rulesOf(name, config, hosted.deliveryLimit), partitions.length)
+    queue.applyConfig(rulesOf(name, config, hosted.deliveryLimit), partitions.length)
     return config
   }
 
@@ -309,7 +318,7 @@ export class QueueHost {
     let isPrompt = false
     try {
       const queue = await hosted.queue
-      const { queueDoneJobs, recordCountMax } = this.#follow(hosted, queue)
+      const { queueDoneJobs, recordCountMax } = this.#applyConfig(hosted, queue)
       isPrompt = queueDoneJobs === 'delete' && recordCountMax >= 0
       const countMin = isPrompt ? Math.max(1, recordCountMax * PROMPT_DELETION_PART) : 1
       const deletedEnds = hosted.followed.partitions.map(({ partition }) => hosted.deletedEnds[partition] ?? 0)

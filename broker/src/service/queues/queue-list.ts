@@ -27,7 +27,7 @@ export interface QueueListOptions {
   readonly survey: Pick<CoordinatorSurvey, 'groups'>
   readonly backlogs: Pick<QueueBacklogs, 'beforeFirstGroup'>
   readonly deadLetterAccess: Pick<DeadLetterAccess, 'isQueue'>
-  readonly requests: Pick<PeerRequests, 'ask'>
+  readonly requests: Pick<PeerRequests, 'send'>
   readonly topicDefaults: TopicDefaults
 }
 
@@ -104,22 +104,22 @@ export class QueueList {
   async #survey(hasGroups: boolean): Promise<Survey<Backlog>> {
     const { survey, backlogs, requests } = this.#options
     if (!hasGroups) return { groups: await backlogs.beforeFirstGroup(), errors: [], coordinatorOf: () => null }
-    return await survey.groups((brokerId) => requests.ask(brokerId, QUEUE_BACKLOGS, null))
+    return await survey.groups((brokerId) => requests.send(brokerId, QUEUE_BACKLOGS, null))
   }
 
   /** Counts delayed jobs by queue, omitting queues whose coordinator is unavailable. */
   async #countScheduled(topics: readonly TopicImage[], survey: Survey<Backlog>): Promise<ReadonlyMap<string, number>> {
     const counts = new Map<string, number>()
-    const silent = new Set<number>()
+    const unresponsive = new Set<number>()
     await runBounded(topics, CONCURRENT_REQUESTS, async ({ name: queue }) => {
       const brokerId = survey.coordinatorOf(queue)
-      if (brokerId === null || silent.has(brokerId)) return
+      if (brokerId === null || unresponsive.has(brokerId)) return
       try {
         const request = { queue, groupId: queue }
-        counts.set(queue, await this.#options.requests.ask(brokerId, COUNT_DELAYED_JOBS, request, COUNT_TIMEOUT_MS))
+        counts.set(queue, await this.#options.requests.send(brokerId, COUNT_DELAYED_JOBS, request, COUNT_TIMEOUT_MS))
       } catch (error) {
         if (!isStratalogError(error)) throw error
-        if (error.code === 'REQUEST_TIMED_OUT') silent.add(brokerId)
+        if (error.code === 'REQUEST_TIMED_OUT') unresponsive.add(brokerId)
       }
     })
     return counts

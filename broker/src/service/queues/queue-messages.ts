@@ -227,7 +227,7 @@ export const TAKE_JOBS: PeerRequestType<TakeRequest, readonly Delivery[]> = {
       }
     },
   },
-  answer: JOBS,
+  response: JOBS,
 }
 
 export const SETTLE_JOBS: PeerRequestType<SettleRequest, Settled> = {
@@ -250,7 +250,7 @@ export const SETTLE_JOBS: PeerRequestType<SettleRequest, Settled> = {
       return { queue, groupId: group, results, mayDeadLetter: !deadLettersDenied }
     },
   },
-  answer: {
+  response: {
     // One entry per result; code 0 means success.
     encode: (errors) => {
       const refusals = errors.map((error, index) => ({
@@ -268,13 +268,16 @@ export const DESCRIBE_QUEUE: PeerRequestType<QueueName, QueueState> = {
   kind: 'describe-queue',
   timeoutMs: TIMEOUT_MS,
   request: NAME,
-  answer: {
+  response: {
     encode: (stats) => bytesOf(v1.DescribeQueueResponse.encode(statsMessage(stats))),
     decode: (bytes) => {
       const { ready, taken, delayed, oldestAtMs, waitingWorkers, partitions, controls } =
         v1.DescribeQueueResponse.decode(bytes)
       return {
-        ...{ ready, taken, delayed, waitingWorkers },
+        ready,
+        taken,
+        delayed,
+        waitingWorkers,
         controls: controlsOf(controls),
         oldestAtMs: oldestAtMs === -1 ? null : oldestAtMs,
         partitions: partitions.map(({ partition, firstOpenOffset, endOffset }) => {
@@ -295,21 +298,21 @@ export const PEEK_JOBS: PeerRequestType<QueueName & { readonly count: number }, 
       return { queue, groupId: group, count }
     },
   },
-  answer: JOBS,
+  response: JOBS,
 }
 
 export const PURGE_QUEUE: PeerRequestType<QueueName, null> = {
   kind: 'purge-queue',
   timeoutMs: TIMEOUT_MS,
   request: NAME,
-  answer: EMPTY_BODY,
+  response: EMPTY_BODY,
 }
 
 export const COUNT_DELAYED_JOBS: PeerRequestType<QueueName, number> = {
   kind: 'count-delayed-jobs',
   timeoutMs: TIMEOUT_MS,
   request: NAME,
-  answer: jsonBody(v.number()),
+  response: jsonBody(v.number()),
 }
 
 /** Returns the first unfinished offsets on a topic, for each group that a broker coordinates. */
@@ -327,7 +330,7 @@ export const QUEUE_STARTS: PeerRequestType<
   kind: 'queue-starts',
   timeoutMs: TIMEOUT_MS,
   request: jsonBody(v.object({ queue: v.string(), topicId: v.string(), partitionCount: v.number() })),
-  answer: jsonBody(
+  response: jsonBody(
     v.object({
       groups: v.array(v.array(v.union(v.number(), v.null()))),
       hasOwn: v.boolean(),

@@ -2,12 +2,12 @@
 import { CoalescedTask } from '../../runtime/coalesced-task.ts'
 
 /** Allows a second save in flight, so that new changes need not wait for the previous write. */
-const UNDER_WAY_MAX = 2
+const IN_FLIGHT_MAX = 2
 
 export class QueueSaves {
   readonly #write: () => Promise<void>
   readonly #onSaved: () => void
-  readonly #runs = new CoalescedTask(() => this.#save(), UNDER_WAY_MAX)
+  readonly #runs = new CoalescedTask(() => this.#save(), IN_FLIGHT_MAX)
   #last: Promise<void> = Promise.resolve()
 
   /**

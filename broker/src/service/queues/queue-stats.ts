@@ -23,7 +23,7 @@ export interface QueueStats {
 }
 
 /** The request of a worker that polls for jobs. */
-export interface JobsWanted {
+export interface PollRequest {
   readonly count: number
   readonly waitMs: number
   /** Null = any. */

@@ -22,7 +22,7 @@ import type {
   Delivery,
   GroupControls,
   JobPage,
-  JobPlace,
+  JobPosition,
   JobQuery,
   JobResult,
   JobStatus,
@@ -41,7 +41,7 @@ import { LeadershipLease } from './leadership-lease.ts'
 import { QueueGrowth } from './queue-growth.ts'
 import type { QueueOptions } from './queue-options.ts'
 import { QueueSaves } from './queue-saves.ts'
-import type { JobsWanted, PartitionProgress, QueueSnapshot, QueueStats } from './queue-stats.ts'
+import type { PartitionProgress, PollRequest, QueueSnapshot, QueueStats } from './queue-stats.ts'
 import { loadLedgers, type StoredQueue, writeChanges } from './queue-store.ts'
 import { QueueTimer } from './queue-timer.ts'
 import { QueueView } from './queue-view.ts'
@@ -65,15 +65,15 @@ export class Queue {
   readonly #deadLetterWriter: DeadLetterWriter
   readonly #view: QueueView
   readonly #listing: JobListing
-  readonly #lead: LeadershipLease
+  readonly #lease: LeadershipLease
   readonly #growth: QueueGrowth
   readonly #stored: StoredQueue
   readonly #waits: WaitingQueue
-  #isGathering = false
+  #isBatching = false
   /** False until {@link begin}, so that inspecting a queue writes nothing. */
   #hasBegun = false
   /** Whether delivery is waiting for a majority to confirm this coordinator. */
-  #awaitsLead = false
+  #awaitsLease = false
   #beginning: Promise<void> | null = null
   /** Monotonic. */
   #lastUsedMs: number
@@ -116,11 +116,11 @@ export class Queue {
     const onLogStart = (partition: number, offset: number): void => this.#onLogStart(partition, offset)
     this.#view = new QueueView({ dispatch, reader, nowMs, onLogStart })
     this.#listing = new JobListing({ dispatch, reader, epoch, nowMs })
-    this.#lead = new LeadershipLease((confirmed) => active.confirmLeadership(confirmed), clock, run)
-    this.#waits = { dispatch, clock, run, hasLooked: () => this.#hasLooked(), isClosed }
+    this.#lease = new LeadershipLease((confirmed) => active.confirmLeadership(confirmed), clock, run)
+    this.#waits = { dispatch, clock, run, isCaughtUp: () => this.#isCaughtUp(), isClosed }
     this.#deadLetterWriter = new DeadLetterWriter({
       ...options,
-      read: (place) => this.#feed.contentAt(place),
+      read: (position) => this.#feed.contentAt(position),
       onWritten: (dead) => {
         dispatch.deadLettered(dead)
         run()
@@ -186,9 +186,9 @@ export class Queue {
     this.#run()
   }
 
-  /** See {@link JobDispatch.want}. */
+  /** See {@link JobDispatch.grantCredit}. */
   want(worker: Worker, count: number, aheadCount = 0): void {
-    this.#dispatch.want(worker, count, aheadCount)
+    this.#dispatch.grantCredit(worker, count, aheadCount)
     this.#run()
   }
 
@@ -198,9 +198,9 @@ export class Queue {
   }
 
   /** Stops delivering jobs to the worker. */
-  stop({ claim, aheadClaim }: Worker): void {
+  stop({ claim, prefetchClaim }: Worker): void {
     this.#dispatch.withdraw(claim)
-    this.#dispatch.withdraw(aheadClaim)
+    this.#dispatch.withdraw(prefetchClaim)
     this.#run()
   }
 
@@ -228,20 +228,20 @@ export class Queue {
 
   /**
    * As {@link take}, with a callback.
-   * @param answer called once; synchronously if jobs are available.
+   * @param respond called once; synchronously if jobs are available.
    * @returns a function that ends the wait.
    */
-  request(worker: Worker, wanted: JobsWanted, answer: (deliveries: readonly Delivery[]) => void): () => void {
-    return waitForJobs(this.#waits, worker, wanted, answer)
+  request(worker: Worker, wanted: PollRequest, respond: (deliveries: readonly Delivery[]) => void): () => void {
+    return waitForJobs(this.#waits, worker, wanted, respond)
   }
 
   /** Runs several calls of a worker and dispatches jobs only once, afterwards. */
-  together(say: () => void): void {
-    this.#isGathering = true
+  together(calls: () => void): void {
+    this.#isBatching = true
     try {
-      say()
+      calls()
     } finally {
-      this.#isGathering = false
+      this.#isBatching = false
       this.#run()
     }
   }
@@ -355,7 +355,7 @@ export class Queue {
   }
 
   /** As {@link removeJob}, for jobs that the caller has read. @returns how many were removed. */
-  async removeJobs(jobs: readonly JobPlace[]): Promise<number> {
+  async removeJobs(jobs: readonly JobPosition[]): Promise<number> {
     const { length } = jobs.filter((job) => this.#dispatch.removeJob(job))
     if (length > 0) this.#view.invalidate()
     await this.#saved()
@@ -380,7 +380,7 @@ export class Queue {
   /**
    * Applies the topic's configuration. Workers keep their jobs, unless the order has changed: that closes the queue.
    */
-  follow(rules: QueueRules, partitionCount: number): void {
+  applyConfig(rules: QueueRules, partitionCount: number): void {
     const former = this.#dispatch.policy.rules
     if (rules.isByKey !== former.isByKey || (rules.isByKey && rules.hasPriorities !== former.hasPriorities)) {
       this.close(new StratalogError('NOT_COORDINATOR', 'the order of the queue has changed: retry the request'))
@@ -403,9 +403,9 @@ export class Queue {
   }
 
   #run(): void {
-    if (this.isClosed || !this.#hasBegun || this.#isGathering || this.#growth.isPending) return
-    this.#awaitsLead = !this.#lead.isCertain()
-    if (this.#awaitsLead) return
+    if (this.isClosed || !this.#hasBegun || this.#isBatching || this.#growth.isPending) return
+    this.#awaitsLease = !this.#lease.isValid()
+    if (this.#awaitsLease) return
     const { dead, discarded, missing, confirmation } = this.#dispatch.run(this.#timer.nowMs())
     for (const job of dead) this.#deadLetterWriter.begin(job)
     for (const job of discarded) this.#options.onDiscarded?.(job)
@@ -419,8 +419,8 @@ export class Queue {
     this.#timer.arm()
   }
 
-  #hasLooked(): boolean {
-    return !(this.#awaitsLead || this.#growth.isPending || this.#feed.isCatchingUp || this.#dispatch.awaitsRead)
+  #isCaughtUp(): boolean {
+    return !(this.#awaitsLease || this.#growth.isPending || this.#feed.isCatchingUp || this.#dispatch.awaitsRead)
   }
 
   #onLogStart(partition: number, offset: number): void {

@@ -8,13 +8,13 @@ import type { RequestContext } from '../request-context.ts'
 import type { Quotas } from '../security/quotas.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
 import type { CoordinatorRequests } from './coordinator-requests.ts'
-import { askUpgraded } from './delayed-job-messages.ts'
+import { sendToUpgraded } from './delayed-job-messages.ts'
 import { REDRIVE_JOBS, type RedriveProgress, type RedriveRound } from './redrive-host.ts'
 
 export interface RedriveApiOptions {
   readonly access: Pick<AccessControl, 'assert'>
   readonly lookup: Pick<TopicLookup, 'topic'>
-  readonly coordinators: Pick<CoordinatorRequests, 'ask'>
+  readonly coordinators: Pick<CoordinatorRequests, 'send'>
   readonly quotas: Pick<Quotas, 'admitWrite' | 'written'>
 }
 
@@ -61,7 +61,7 @@ export class RedriveApi {
     // The size of the jobs is known only afterwards.
     await quotas.admitWrite(context, () => 0)
     this.#authorize(context, round.queue)
-    const progress = await askUpgraded(coordinators, round.queue + DEAD_SUFFIX, REDRIVE_JOBS, round)
+    const progress = await sendToUpgraded(coordinators, round.queue + DEAD_SUFFIX, REDRIVE_JOBS, round)
     if (quotas.written.isUsed) quotas.written.spend(context, progress.bytes)
     return progress
   }

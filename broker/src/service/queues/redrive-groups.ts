@@ -19,7 +19,7 @@ const HAS_QUEUE_GROUP: PeerRequestType<{ readonly groupId: string; readonly topi
   kind: 'has-queue-group',
   timeoutMs: 10_000,
   request: jsonBody(v.object({ groupId: v.string(), topicId: v.string() })),
-  answer: jsonBody(v.boolean()),
+  response: jsonBody(v.boolean()),
 }
 
 export function serveGroupChecks(
@@ -27,7 +27,7 @@ export function serveGroupChecks(
   coordinator: Pick<GroupCoordinator, 'read'>,
 ): void {
   requests.serve(HAS_QUEUE_GROUP, ({ groupId, topicId }) =>
-    coordinator.read(groupId, (shard) => shard.hasBegunWith(groupId, topicId)),
+    coordinator.read(groupId, (shard) => shard.hasStartedOn(groupId, topicId)),
   )
 }
 
@@ -36,7 +36,7 @@ export function serveGroupChecks(
  * letter.
  */
 export async function withExistingGroups<Letter extends AddressedLetter>(
-  coordinators: Pick<CoordinatorRequests, 'ask'>,
+  coordinators: Pick<CoordinatorRequests, 'send'>,
   { name, topicId }: TopicImage,
   letters: readonly Letter[],
 ): Promise<readonly Letter[]> {
@@ -45,7 +45,7 @@ export async function withExistingGroups<Letter extends AddressedLetter>(
   for (const [index, { id, job }] of letters.entries()) {
     const groupId = job.headers.findLast(({ key }) => key === JOB_HEADERS.onlyGroup)?.value?.toString() || name
     if (existing.has(groupId)) continue
-    const exists = await coordinators.ask(groupId, HAS_QUEUE_GROUP, { groupId, topicId }).catch((error: unknown) => {
+    const exists = await coordinators.send(groupId, HAS_QUEUE_GROUP, { groupId, topicId }).catch((error: unknown) => {
       // A coordinator of release 0.2.0 does not support the check, so assume that the group exists.
       if (isUnknownRequest(error, HAS_QUEUE_GROUP)) return true
       throw error

@@ -10,7 +10,7 @@ import * as v from '@badrap/valita'
 import { DEAD_SUFFIX, isStratalogError, StratalogError } from '@stratalog/proto'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
-import type { Delivery, JobPlace } from '../../coordinator/queues/queue-types.ts'
+import type { Delivery, JobPosition } from '../../coordinator/queues/queue-types.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { KeyedQueue } from '../../runtime/keyed-queue.ts'
@@ -51,14 +51,14 @@ export interface RedriveHostOptions extends Pick<JobReaderOptions, 'read' | 'clo
   readonly host: Pick<QueueHost, 'open' | 'openToWork'>
   readonly writer: JobWriter
   readonly coordinator: Pick<GroupCoordinator, 'read'>
-  readonly coordinators: Pick<CoordinatorRequests, 'ask'>
+  readonly coordinators: Pick<CoordinatorRequests, 'send'>
   readonly topicDefaults: TopicDefaults
 }
 
 interface Move {
   /** `PARTITION@OFFSET` of the letter. */
   readonly id: string
-  readonly letter: JobPlace
+  readonly letter: JobPosition
   readonly job: MovedJob
 }
 
@@ -66,7 +66,7 @@ export const REDRIVE_JOBS: PeerRequestType<RedriveRound, RedriveProgress> = {
   kind: 'redrive-jobs',
   timeoutMs: 30_000,
   request: jsonBody<RedriveRound>(v.object({ queue: v.string(), ids: v.array(v.string()), count: v.number() })),
-  answer: jsonBody(v.object({ redrivenCount: v.number(), bytes: v.number(), nextId: v.union(v.string(), v.null()) })),
+  response: jsonBody(v.object({ redrivenCount: v.number(), bytes: v.number(), nextId: v.union(v.string(), v.null()) })),
 }
 
 /** Maximum total size of the jobs in a round, unless a single job is larger. */
@@ -164,7 +164,7 @@ async function* lettersOf(letters: Queue, { ids, count }: RedriveRound): AsyncGe
     if (status !== null) yield status.job
   }
   if (ids.length > 0) return
-  let after: JobPlace | null = null
+  let after: JobPosition | null = null
   do {
     const page = await letters.listJobs({ state: null, count, after })
     for (const { state, job } of page.jobs) if (state !== 'taken') yield job

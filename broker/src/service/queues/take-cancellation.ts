@@ -10,7 +10,7 @@ import * as v from '@badrap/valita'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { featureGate } from '../../config/feature-levels.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
-import type { PeerIdentity } from '../../peer/peer-port.ts'
+import type { PeerIdentity } from '../../peer/peer-network.ts'
 import { EMPTY_BODY, jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
 import type { Interruption } from '../../security/call-authorization.ts'
 import type { CoordinatorRequests } from './coordinator-requests.ts'
@@ -19,7 +19,7 @@ const CANCEL_TAKE: PeerRequestType<{ readonly takeId: string }, null> = {
   kind: 'cancel-take',
   timeoutMs: 10_000,
   request: jsonBody(v.object({ takeId: v.string() })),
-  answer: EMPTY_BODY,
+  response: EMPTY_BODY,
 }
 
 const CANCELLED_COUNT_MAX = 1000
@@ -48,7 +48,7 @@ export async function cancellableTake<Jobs>(
 ): Promise<Jobs> {
   if (!featureGate(() => image().featureLevel).allows('take-cancellation')) return await take('')
   const takeId = randomUUID()
-  const cancel = (): void => void coordinators.ask(groupId, CANCEL_TAKE, { takeId }).catch(() => undefined)
+  const cancel = (): void => void coordinators.send(groupId, CANCEL_TAKE, { takeId }).catch(() => undefined)
   const taking = take(takeId)
   const subscriptions = [abortOf(signal), ...interruptions].map((interruption) => interruption(cancel))
   try {

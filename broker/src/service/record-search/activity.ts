@@ -1,10 +1,10 @@
 /** Computes a histogram of a partition's records over time from the time indexes, without scanning records. */
 import { iterateBatches } from '@stratalog/proto/records'
 import { runBounded } from '../../runtime/run-bounded.ts'
-import type { PartitionPlace } from './leader-queries.ts'
+import type { TargetPartition } from './leader-queries.ts'
 import { orThrow, type PartitionSearchOptions } from './partition-search.ts'
 
-export interface ActivityQuery extends PartitionPlace {
+export interface ActivityQuery extends TargetPartition {
   /** Ascending timestamps, ms since 1970. */
   readonly times: readonly number[]
 }
@@ -19,7 +19,7 @@ export interface PartitionActivity {
 }
 
 /** Maximum concurrent lookups, because each may read from disk. */
-const AT_ONCE = 4
+const CONCURRENT_LOOKUPS = 4
 
 /** Errors: those of the partition. */
 export async function partitionActivity(
@@ -40,7 +40,7 @@ export async function partitionActivity(
     return { logStartOffset, visibleEnd, firstMs: timestamp < 0 ? null : timestamp, offsets: [] }
   }
   const offsets: number[] = []
-  await runBounded(times.entries(), AT_ONCE, async ([index, timeMs]) => {
+  await runBounded(times.entries(), CONCURRENT_LOOKUPS, async ([index, timeMs]) => {
     offsets[index] = (await found.offsetForTimestamp(timeMs))?.offset ?? visibleEnd
   })
   return { logStartOffset, visibleEnd, firstMs: null, offsets }

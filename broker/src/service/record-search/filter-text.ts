@@ -38,7 +38,7 @@ const CONDITION = /([^\s"=<>!]*)(!=|<=|>=|=|<|>)/y
 const WORD = /[^\s"]+/y
 const NAME = /^[\p{L}\p{N}_$@:.-]+$/u
 const NAMES_MAX = 20
-const IN_QUOTES = 'enclose it in quotes to search for it as text'
+const QUOTING_HINT = 'enclose it in quotes to search for it as text'
 
 /** Errors: INVALID_REQUEST. */
 export function parseFilter(text: string): Term[] {
@@ -54,7 +54,7 @@ export function parseFilter(text: string): Term[] {
       const [whole, name = '', comparison = ''] = condition
       const operand = contentAt(text, at + whole.length)
       if (operand.text === '' && !operand.isQuoted) {
-        throw refused(`${JSON.stringify(whole)} has no value after it`, 'write "" for an empty text')
+        throw invalidFilter(`${JSON.stringify(whole)} has no value after it`, 'write "" for an empty text')
       }
       terms.push({
         kind: 'condition',
@@ -71,13 +71,14 @@ export function parseFilter(text: string): Term[] {
 }
 
 function subjectOf(name: string, whole: string): Subject {
-  if (name === '') throw refused(`${JSON.stringify(whole)} has no name before it`, IN_QUOTES)
-  if (!NAME.test(name)) throw refused(`${JSON.stringify(name)} is not a valid field name`, IN_QUOTES)
+  if (name === '') throw invalidFilter(`${JSON.stringify(whole)} has no name before it`, QUOTING_HINT)
+  if (!NAME.test(name)) throw invalidFilter(`${JSON.stringify(name)} is not a valid field name`, QUOTING_HINT)
   if (name === 'key' || name === 'offset') return { kind: name }
   if (name === 'p') return { kind: 'partition' }
   if (name.startsWith('header.')) return { kind: 'header', name: name.slice('header.'.length) }
   const path = name.startsWith('.') ? name.slice(1) : name
-  if (path.split('.').length > NAMES_MAX) throw refused(`${JSON.stringify(name)} has more than ${NAMES_MAX} names`)
+  if (path.split('.').length > NAMES_MAX)
+    throw invalidFilter(`${JSON.stringify(name)} has more than ${NAMES_MAX} names`)
   return { kind: 'field', name: path }
 }
 
@@ -90,7 +91,10 @@ function contentAt(
   const end = at + (quoted ?? matchAt(WORD, text, at) ?? [''])[0].length
   if (text[end] === '"' || (quoted !== null && end < text.length && endOf(SPACE, text, end) === end)) {
     const rest = JSON.stringify(text.slice(at, at + 20))
-    throw refused(`the quotes at ${rest} do not enclose a whole text`, 'write \\" for a quotation mark within one')
+    throw invalidFilter(
+      `the quotes at ${rest} do not enclose a whole text`,
+      'write \\" for a quotation mark within one',
+    )
   }
   if (quoted === null) return { text: text.slice(at, end), isQuoted: false, end }
   return { text: (quoted[1] ?? '').replace(/\\(.)/gs, '$1'), isQuoted: true, end }
@@ -105,6 +109,6 @@ function endOf(pattern: RegExp, text: string, at: number): number {
   return at + (matchAt(pattern, text, at)?.[0].length ?? 0)
 }
 
-function refused(text: string, advice?: string): Error {
+function invalidFilter(text: string, advice?: string): Error {
   return invalidField('filter', `filter: ${text}${advice === undefined ? '' : `; ${advice}`}`)
 }

@@ -3,18 +3,18 @@ import { isText } from '@stratalog/proto'
 import { copyRecord, type LogRecord } from '@stratalog/proto/records'
 import type { FoundRecord } from './search-progress.ts'
 
-export function copyBeginning(record: LogRecord, valueBytesMax: number): FoundRecord {
+export function copyTruncated(record: LogRecord, valueBytesMax: number): FoundRecord {
   const { offset, timestamp, key, value, headers } = record
   if (value === null || value.length <= valueBytesMax) return { record: copyRecord(record), valueBytes: null }
-  const beginning = beginningOf(value, valueBytesMax)
-  return { record: copyRecord({ offset, timestamp, key, headers, value: beginning }), valueBytes: value.length }
+  const prefix = truncate(value, valueBytesMax)
+  return { record: copyRecord({ offset, timestamp, key, headers, value: prefix }), valueBytes: value.length }
 }
 
 /** Truncates a value, at a character boundary if it is text. */
-function beginningOf(value: Buffer, bytesMax: number): Buffer {
+function truncate(value: Buffer, bytesMax: number): Buffer {
   for (let end = bytesMax; end > bytesMax - 4; end--) {
-    const beginning = value.subarray(0, end)
-    if (isText(beginning)) return beginning
+    const prefix = value.subarray(0, end)
+    if (isText(prefix)) return prefix
   }
   return value.subarray(0, bytesMax)
 }

@@ -5,7 +5,7 @@ import { isUnknownRequest, type PeerRequests, type PeerRequestType } from '../..
 import { LEADERLESS, type LeaderErrors } from '../leader-errors.ts'
 
 export interface LeaderQueriesOptions {
-  readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
+  readonly requests: Pick<PeerRequests, 'send' | 'serve'>
   readonly errors: Pick<LeaderErrors, 'otherLeaderOf'>
   /** Converts an error for the client. */
   readonly errorOf: (error: unknown) => StratalogError
@@ -13,7 +13,7 @@ export interface LeaderQueriesOptions {
   readonly assertStarted: () => void
 }
 
-export interface PartitionPlace {
+export interface TargetPartition {
   readonly topic: string
   /** 32 hexadecimal digits. */
   readonly topicId: string
@@ -34,39 +34,39 @@ export class LeaderQueries {
   /**
    * Registers a query. It is retried while the partition has no leader, for `waitMs` if given.
    * @param type its timeout is added to `waitMs`.
-   * @param answer runs on the leader.
+   * @param execute runs on the leader.
    * @returns a function that runs the query and never rejects.
    */
-  serve<Query extends PartitionPlace, Answer>(
-    type: PeerRequestType<Query, Answer>,
-    answer: (query: Query) => Promise<Answer>,
-  ): (query: Query, waitMs?: number) => Promise<Answer | StratalogError> {
+  serve<Query extends TargetPartition, Result>(
+    type: PeerRequestType<Query, Result>,
+    execute: (query: Query) => Promise<Result>,
+  ): (query: Query, waitMs?: number) => Promise<Result | StratalogError> {
     const { requests, assertStarted } = this.#options
     requests.serve(type, (query) => {
       assertStarted()
-      return answer(query)
+      return execute(query)
     })
     return async (query, waitMs = 0) => {
       const endMs = performance.now() + (waitMs || ELECTION_MS)
       for (;;) {
-        const found = await this.#ask(query, type, answer, waitMs)
+        const found = await this.#runOnLeader(query, type, execute, waitMs)
         if (!isStratalogError(found) || !LEADERLESS.has(found.code) || performance.now() >= endMs) return found
         await pause(RETRY_MS)
       }
     }
   }
 
-  async #ask<Query extends PartitionPlace, Answer>(
+  async #runOnLeader<Query extends TargetPartition, Result>(
     query: Query,
-    type: PeerRequestType<Query, Answer>,
-    answer: (query: Query) => Promise<Answer>,
+    type: PeerRequestType<Query, Result>,
+    execute: (query: Query) => Promise<Result>,
     waitMs: number,
-  ): Promise<Answer | StratalogError> {
+  ): Promise<Result | StratalogError> {
     const { requests, errors, errorOf } = this.#options
     const leaderId = errors.otherLeaderOf(query.topic, query.partition)
     try {
-      if (leaderId === null) return await answer(query)
-      return await requests.ask(leaderId, type, query, waitMs + type.timeoutMs)
+      if (leaderId === null) return await execute(query)
+      return await requests.send(leaderId, type, query, waitMs + type.timeoutMs)
     } catch (error) {
       const isOlder = leaderId !== null && isUnknownRequest(error, type)
       return isOlder ? olderLeader(leaderId, query, error) : errorOf(error)
@@ -74,7 +74,7 @@ export class LeaderQueries {
   }
 }
 
-function olderLeader(leaderId: number, { topic, partition }: PartitionPlace, cause: StratalogError): StratalogError {
+function olderLeader(leaderId: number, { topic, partition }: TargetPartition, cause: StratalogError): StratalogError {
   const text = `broker ${leaderId} leads ${topic}-${partition} and runs an older release, which does not support this query`
   return new StratalogError('INVALID_REQUEST', text, { cause, hint: 'Upgrade that broker.', topic, partition })
 }

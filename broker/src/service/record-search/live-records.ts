@@ -18,9 +18,9 @@ import { decodeRecords } from '../plain-records/record-messages.ts'
 import type { PartitionRecords, RecordQuery, RecordRequest } from '../plain-records/record-types.ts'
 import type { RequestContext } from '../request-context.ts'
 import { parseFilter, type Term } from './filter-text.ts'
-import { copyBeginning } from './found-record.ts'
+import { copyTruncated } from './found-record.ts'
 import { orThrow } from './partition-search.ts'
-import { mayHaveMatches, recordTest } from './record-test.ts'
+import { mayHaveMatches, recordPredicate } from './record-predicate.ts'
 import type { Match } from './search-progress.ts'
 
 export interface LiveEvent {
@@ -41,8 +41,8 @@ export interface LiveRecordsOptions {
 const EVENT_MS = 250
 const EVENT_RECORDS_MAX = 125
 /** Maximum records per poll. The rest are skipped if the next poll could not catch up either. */
-const LOOK_RECORDS_MAX = 5_000
-const LOOK_BYTES_MAX = 1024 * 1024
+const POLL_RECORDS_MAX = 5_000
+const POLL_BYTES_MAX = 1024 * 1024
 /** Maximum bytes of a value in an event. */
 const VALUE_BYTES_MAX = 16 * 1024
 const WAIT_MS = 10_000
@@ -68,7 +68,7 @@ export class LiveRecords {
     this.#context = context
     this.#topic = topic
     this.#terms = parseFilter(filter)
-    this.#isMatch = recordTest(this.#terms)
+    this.#isMatch = recordPredicate(this.#terms)
   }
 
   /** Finds the end offsets of all partitions. Only later records are shown. Errors: those of reading the topic. */
@@ -90,13 +90,13 @@ export class LiveRecords {
     const { signal } = this.#context
     while (!signal.aborted) {
       const startMs = performance.now()
-      const answers = await this.#fetch(WAIT_MS)
+      const responses = await this.#fetch(WAIT_MS)
       if (signal.aborted) return
       const found: Match[] = []
-      for (const answer of answers) found.push(...this.#take(answer))
-      this.#skipBacklog(answers)
+      for (const response of responses) found.push(...this.#take(response))
+      this.#skipBacklog(responses)
       if (found.length > 0) yield this.#event(found)
-      const isFailing = answers.some(({ error }) => error !== null)
+      const isFailing = responses.some(({ error }) => error !== null)
       const leftMs = (isFailing ? RETRY_MS : EVENT_MS) - (performance.now() - startMs)
       if (leftMs > 0) await pause(leftMs)
     }
@@ -113,18 +113,18 @@ export class LiveRecords {
   /** Releases the response's memory immediately, and keeps only the matches. */
   async #fetch(maxWaitMs: number): Promise<readonly PartitionRecords[]> {
     const { connection, principal, clientId, deadlineMs, signal } = this.#context
-    const look = new AbortController()
-    const end = (): void => look.abort()
+    const poll = new AbortController()
+    const end = (): void => poll.abort()
     signal.addEventListener('abort', end, { once: true })
     const queries = this.#partitions().map((partition) => {
       // A partition that was added in the meantime is read from its start.
       const position = this.#positions.get(partition) ?? at({ anchor: 'earliest' })
       return { topic: this.#topic, partition, topicId: ANY_ID, ...position }
     })
-    const limits = { records: LOOK_RECORDS_MAX, bytes: LOOK_BYTES_MAX }
+    const limits = { records: POLL_RECORDS_MAX, bytes: POLL_BYTES_MAX }
     try {
       if (queries.length === 0) throw invalidField('filter', 'no partition of the topic matches the filter')
-      const context = { connection, principal, clientId, deadlineMs, signal: look.signal }
+      const context = { connection, principal, clientId, deadlineMs, signal: poll.signal }
       return await this.#options.fetch(context, { queries, limits, maxWaitMs, isReplay: false })
     } catch (error) {
       // The client is over its quota, or fetch memory is temporarily exhausted.
@@ -133,7 +133,7 @@ export class LiveRecords {
       return []
     } finally {
       signal.removeEventListener('abort', end)
-      look.abort()
+      poll.abort()
     }
   }
 
@@ -144,13 +144,13 @@ export class LiveRecords {
     this.#positions.set(partition, at({ offset: nextOffset }))
     const all = decodeRecords(records)
     this.#committedCount += all.length
-    return all.filter(this.#isMatch).map((record) => ({ partition, ...copyBeginning(record, VALUE_BYTES_MAX) }))
+    return all.filter(this.#isMatch).map((record) => ({ partition, ...copyTruncated(record, VALUE_BYTES_MAX) }))
   }
 
-  #skipBacklog(answers: readonly PartitionRecords[]): void {
-    const behind = answers.filter(({ error, nextOffset, visibleEnd }) => error === null && nextOffset < visibleEnd)
+  #skipBacklog(responses: readonly PartitionRecords[]): void {
+    const behind = responses.filter(({ error, nextOffset, visibleEnd }) => error === null && nextOffset < visibleEnd)
     const count = behind.reduce((sum, { nextOffset, visibleEnd }) => sum + visibleEnd - nextOffset, 0)
-    if (count <= LOOK_RECORDS_MAX) return
+    if (count <= POLL_RECORDS_MAX) return
     for (const { partition, visibleEnd } of behind) this.#positions.set(partition, at({ offset: visibleEnd }))
     this.#committedCount += count
     this.#skippedCount += count

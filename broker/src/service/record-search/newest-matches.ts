@@ -1,9 +1,9 @@
 /** Collects the newest matching records of a partition range while it is read forward. */
 import type { LogRecord } from '@stratalog/proto/records'
-import { copyBeginning } from './found-record.ts'
+import { copyTruncated } from './found-record.ts'
 import { type FoundRecord, type SearchLimits, sizeOf } from './search-progress.ts'
 
-interface Kept extends FoundRecord {
+interface KeptMatch extends FoundRecord {
   readonly bytes: number
   /** The number of records scanned before this one. */
   readonly countBefore: number
@@ -15,7 +15,7 @@ const VALUE_BYTES_MAX = 16 * 1024
 export class NewestMatches {
   readonly #limits: SearchLimits
   readonly #isMatch: (record: LogRecord) => boolean
-  #kept: Kept[] = []
+  #kept: KeptMatch[] = []
   #keptBytes = 0
   #hasDropped = false
   #count = 0
@@ -28,7 +28,7 @@ export class NewestMatches {
   }
 
   /** Examines the next record. Records must arrive in offset order. */
-  look(record: LogRecord): void {
+  examine(record: LogRecord): void {
     this.#firstMs ??= record.timestamp
     if (this.#isMatch(record)) this.#keep(record)
     this.#count++
@@ -52,7 +52,7 @@ export class NewestMatches {
   }
 
   #keep(record: LogRecord): void {
-    const { record: copy, valueBytes } = copyBeginning(record, VALUE_BYTES_MAX)
+    const { record: copy, valueBytes } = copyTruncated(record, VALUE_BYTES_MAX)
     const bytes = sizeOf(copy)
     this.#kept.push({ record: copy, valueBytes, bytes, countBefore: this.#count })
     this.#keptBytes += bytes

@@ -12,12 +12,12 @@ import type { SearchablePartition } from '../fetch/offset-queries.ts'
 import type { FetchPosition, PartitionReader } from '../fetch/partition-reader.ts'
 import { withRecords } from '../plain-records/with-records.ts'
 import { parseFilter } from './filter-text.ts'
-import type { PartitionPlace } from './leader-queries.ts'
+import type { TargetPartition } from './leader-queries.ts'
 import { NewestMatches } from './newest-matches.ts'
-import { recordTest } from './record-test.ts'
-import type { Findings, SearchLimits } from './search-progress.ts'
+import { recordPredicate } from './record-predicate.ts'
+import type { ScanResult, SearchLimits } from './search-progress.ts'
 
-export interface PartitionQuery extends PartitionPlace {
+export interface PartitionQuery extends TargetPartition {
   readonly filter: string
   /** Exclusive; null = the end of the partition, or the first offset at or after `beforeMs`. */
   readonly endOffset: number | null
@@ -46,7 +46,7 @@ const SPAN_MAX = 2 ** 40
 export async function searchPartition(
   query: PartitionQuery,
   { find, registry }: PartitionSearchOptions,
-): Promise<Findings | null> {
+): Promise<ScanResult | null> {
   const { topic, partition, span, limits, filter, waitMs } = query
   const topicId = Buffer.from(query.topicId, 'hex')
   const searched = orThrow(registry.get(topic, partition, topicId))
@@ -56,14 +56,14 @@ export async function searchPartition(
   if (endOffset <= logStartOffset) return { ...none, startOffset: endOffset, isDone: true, nextSpan: span }
   const start = { topic, partition, topicId, offset: 0, endOffset, lastEpoch: 0, anyReplica: false, isReplay: true }
   const reader = orThrow(find(start))
-  const pieceBytes = reader.readBytesMax
-  const pieces = await searched.splits(Math.max(logStartOffset, endOffset - span), endOffset, pieceBytes)
-  const { startOffset, sizeBytes } = pieces.at(-1)!
+  const rangeBytes = reader.readBytesMax
+  const ranges = await searched.splits(Math.max(logStartOffset, endOffset - span), endOffset, rangeBytes)
+  const { startOffset, sizeBytes } = ranges.at(-1)!
   reader.position = startOffset
-  const matches = new NewestMatches(recordTest(parseFilter(filter)), limits)
-  const read = await readPiece(reader, endOffset, waitMs, matches)
+  const matches = new NewestMatches(recordPredicate(parseFilter(filter)), limits)
+  const read = await scanRange(reader, endOffset, waitMs, matches)
   if (read === null) return null
-  const isSmall = pieces.length === 1 && sizeBytes < pieceBytes / SPAN_GROWTH
+  const isSmall = ranges.length === 1 && sizeBytes < rangeBytes / SPAN_GROWTH
   const { cutOffset } = matches
   return {
     matches: matches.newestFirst,
@@ -86,21 +86,21 @@ async function endOf(searched: SearchablePartition, { endOffset, beforeMs }: Par
   return (beforeMs === null ? null : await searched.offsetForTimestamp(beforeMs))?.offset ?? visibleEnd
 }
 
-interface PieceRead {
+interface RangeScan {
   readonly bytes: number
   /** The error of the first batch that was skipped. */
   readonly problem: { readonly offset: number; readonly cause: StratalogError } | null
 }
 
-async function readPiece(
+async function scanRange(
   reader: PartitionReader,
   endOffset: number,
   waitMs: number,
   matches: NewestMatches,
-): Promise<PieceRead | null> {
+): Promise<RangeScan | null> {
   const startOffset = reader.position
   let bytes = 0
-  let problem: PieceRead['problem'] = null
+  let problem: RangeScan['problem'] = null
   const turn = { startMs: performance.now() }
   // Once started, a range is read to its end, because a partial read would have to be repeated.
   for (let leftMs = waitMs; reader.position < endOffset; leftMs = Number.POSITIVE_INFINITY) {
@@ -109,9 +109,9 @@ async function readPiece(
     if (batches === null) break
     bytes += batches.length
     for (const { position, header } of iterateBatches(batches)) {
-      const look = (records: RecordReader): Promise<void> => lookAt(records, startOffset, endOffset, matches, turn)
+      const scan = (records: RecordReader): Promise<void> => scanRecords(records, startOffset, endOffset, matches, turn)
       try {
-        await withRecords(batches, position, header, look)
+        await withRecords(batches, position, header, scan)
       } catch (cause) {
         if (!isStratalogError(cause)) throw cause
         problem ??= { offset: header.baseOffset, cause }
@@ -121,7 +121,7 @@ async function readPiece(
   return { bytes, problem }
 }
 
-async function lookAt(
+async function scanRecords(
   records: RecordReader,
   startOffset: number,
   endOffset: number,
@@ -131,7 +131,7 @@ async function lookAt(
   let count = 0
   for (let record = records.next(); record !== null; record = records.next()) {
     if (record.offset >= endOffset) return
-    if (record.offset >= startOffset) matches.look(record)
+    if (record.offset >= startOffset) matches.examine(record)
     if (++count % TURN_RECORDS === 0 && performance.now() - turn.startMs > TURN_MS) {
       await nextTurn()
       turn.startMs = performance.now()
@@ -168,7 +168,7 @@ export function orThrow<Value>(value: Value | StratalogError): Value {
 function unreadable(
   topic: string,
   partition: number,
-  { offset, cause }: NonNullable<PieceRead['problem']>,
+  { offset, cause }: NonNullable<RangeScan['problem']>,
 ): StratalogError {
   const text = `records of ${topic}-${partition} from offset ${offset} on were left out: ${cause.message}`
   return new StratalogError(cause.code, text, { cause, topic, partition, metadata: { offset: String(offset) } })

@@ -6,11 +6,11 @@ import { type BodyCodec, jsonBody, type PeerRequestType } from '../../peer/peer-
 import { decodeRecords, encodeRecords, type PlainRecord } from '../plain-records/record-messages.ts'
 import type { ActivityQuery, PartitionActivity } from './activity.ts'
 import type { PartitionQuery } from './partition-search.ts'
-import type { RecordFacts, RecordPlace } from './record-facts.ts'
-import type { Findings } from './search-progress.ts'
+import type { RecordAddress, RecordFacts } from './record-facts.ts'
+import type { ScanResult } from './search-progress.ts'
 
 const nullable = <Value>(type: v.Type<Value>): v.Type<Value | null> => v.union(type, v.null())
-const place = { topic: v.string(), topicId: v.string(), partition: v.number() }
+const partitionFields = { topic: v.string(), topicId: v.string(), partition: v.number() }
 
 /** Encodes a length-prefixed JSON object followed by records. */
 function headAndRecords<Head>(
@@ -53,12 +53,12 @@ const findingsBody = headAndRecords(
 )
 
 /** The timeout is added to the wait for other readers. The response is null if they had priority for the whole wait. */
-export const SEARCH_PARTITION: PeerRequestType<PartitionQuery, Findings | null> = {
+export const SEARCH_PARTITION: PeerRequestType<PartitionQuery, ScanResult | null> = {
   kind: 'search-partition',
   timeoutMs: 5000,
   request: jsonBody(
     v.object({
-      ...place,
+      ...partitionFields,
       filter: v.string(),
       endOffset: nullable(v.number()),
       beforeMs: nullable(v.number()),
@@ -67,7 +67,7 @@ export const SEARCH_PARTITION: PeerRequestType<PartitionQuery, Findings | null> 
       waitMs: v.number(),
     }),
   ),
-  answer: {
+  response: {
     encode: (findings) => {
       if (findings === null) return Buffer.alloc(0)
       const { matches, problem, ...rest } = findings
@@ -110,11 +110,11 @@ const factsBody = headAndRecords(
   }),
 )
 
-export const DESCRIBE_RECORD: PeerRequestType<RecordPlace, RecordFacts> = {
+export const DESCRIBE_RECORD: PeerRequestType<RecordAddress, RecordFacts> = {
   kind: 'describe-record',
   timeoutMs: 5000,
-  request: jsonBody(v.object({ ...place, offset: v.number() })),
-  answer: {
+  request: jsonBody(v.object({ ...partitionFields, offset: v.number() })),
+  response: {
     encode: ({ record, ...head }) => factsBody.encode({ head, records: [record] }),
     decode: (bytes) => {
       const { head, records } = factsBody.decode(bytes)
@@ -126,8 +126,8 @@ export const DESCRIBE_RECORD: PeerRequestType<RecordPlace, RecordFacts> = {
 export const PARTITION_ACTIVITY: PeerRequestType<ActivityQuery, PartitionActivity> = {
   kind: 'partition-activity',
   timeoutMs: 10_000,
-  request: jsonBody(v.object({ ...place, times: v.array(v.number()) })),
-  answer: jsonBody(
+  request: jsonBody(v.object({ ...partitionFields, times: v.array(v.number()) })),
+  response: jsonBody(
     v.object({
       logStartOffset: v.number(),
       visibleEnd: v.number(),

@@ -3,12 +3,12 @@ import { StratalogError } from '@stratalog/proto'
 import { type BatchHeader, iterateBatches, type LogRecord } from '@stratalog/proto/records'
 import type { PartitionReader } from '../fetch/partition-reader.ts'
 import { withRecords } from '../plain-records/with-records.ts'
-import { copyBeginning } from './found-record.ts'
-import type { PartitionPlace } from './leader-queries.ts'
+import { copyTruncated } from './found-record.ts'
+import type { TargetPartition } from './leader-queries.ts'
 import { orThrow, type PartitionSearchOptions, searchPartition } from './partition-search.ts'
 import type { FoundRecord } from './search-progress.ts'
 
-export interface RecordPlace extends PartitionPlace {
+export interface RecordAddress extends TargetPartition {
   readonly offset: number
 }
 
@@ -34,7 +34,7 @@ export const VALUE_BYTES_MAX: number = 1024 * 1024
 const WAIT_MS = 2_000
 
 /** The requested record and the offsets of its neighbours. */
-interface Place {
+interface RecordLookup {
   found: FoundRecord | null
   previousOffset: number | null
   nextOffset: number | null
@@ -44,49 +44,49 @@ interface Place {
  * Errors: RESOURCE_NOT_FOUND, OFFSET_OUT_OF_RANGE, CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE; those of the
  * partition.
  */
-export async function describeRecord(wanted: RecordPlace, options: PartitionSearchOptions): Promise<RecordFacts> {
+export async function describeRecord(wanted: RecordAddress, options: PartitionSearchOptions): Promise<RecordFacts> {
   const { topic, partition, offset } = wanted
   const topicId = Buffer.from(wanted.topicId, 'hex')
   const start = { topic, partition, topicId, offset, endOffset: 0, lastEpoch: 0, anyReplica: false, isReplay: false }
   const reader = orThrow(options.find(start))
   const fault = reader.startFault()
   if (fault !== null) throw fault
-  const place: Place = { found: null, previousOffset: null, nextOffset: null }
-  const header = await readBatch(reader, offset, place)
-  if (header !== null && place.nextOffset === null) await readBatch(reader, offset, place)
-  if (header === null || place.found === null) throw noRecord(wanted, place.nextOffset)
+  const target: RecordLookup = { found: null, previousOffset: null, nextOffset: null }
+  const header = await readBatch(reader, offset, target)
+  if (header !== null && target.nextOffset === null) await readBatch(reader, offset, target)
+  if (header === null || target.found === null) throw noRecord(wanted, target.nextOffset)
   return {
-    ...place.found,
+    ...target.found,
     batch: factsOf(header),
-    previousOffset: place.previousOffset ?? (await lastBefore(wanted, header.baseOffset, options)),
-    nextOffset: place.nextOffset,
+    previousOffset: target.previousOffset ?? (await lastBefore(wanted, header.baseOffset, options)),
+    nextOffset: target.nextOffset,
   }
 }
 
 /** Scans the next batch; returns null if there is none. */
-async function readBatch(reader: PartitionReader, offset: number, place: Place): Promise<BatchHeader | null> {
+async function readBatch(reader: PartitionReader, offset: number, target: RecordLookup): Promise<BatchHeader | null> {
   const bytes = reader.hasMore ? await reader.read(1) : null
   if (bytes === null) return null
   const [first] = iterateBatches(bytes)
   const { position, header } = first!
   await withRecords(bytes, position, header, async (records) => {
-    for (const record of records) look(record, offset, place)
+    for (const record of records) examine(record, offset, target)
   })
   return header
 }
 
-function look(record: LogRecord, offset: number, place: Place): void {
-  if (record.offset < offset) place.previousOffset = record.offset
-  else if (record.offset === offset) place.found = copyBeginning(record, VALUE_BYTES_MAX)
-  else place.nextOffset ??= record.offset
+function examine(record: LogRecord, offset: number, target: RecordLookup): void {
+  if (record.offset < offset) target.previousOffset = record.offset
+  else if (record.offset === offset) target.found = copyTruncated(record, VALUE_BYTES_MAX)
+  else target.nextOffset ??= record.offset
 }
 
 async function lastBefore(
-  place: RecordPlace,
+  target: RecordAddress,
   endOffset: number,
   options: PartitionSearchOptions,
 ): Promise<number | null> {
-  const query = { ...place, filter: '', beforeMs: null, limits: { records: 1, bytes: 1 }, waitMs: WAIT_MS }
+  const query = { ...target, filter: '', beforeMs: null, limits: { records: 1, bytes: 1 }, waitMs: WAIT_MS }
   for (let next = { endOffset, span: 1 }; ; ) {
     const findings = await searchPartition({ ...query, ...next }, options)
     const offset = findings?.matches[0]?.record.offset
@@ -101,7 +101,7 @@ function factsOf(header: BatchHeader): BatchFacts {
   return { baseOffset, lastOffset, recordCount, bytes: sizeBytes, compression: codec, leaderEpoch, producerId }
 }
 
-function noRecord({ topic, partition, offset }: RecordPlace, nextOffset: number | null): StratalogError {
+function noRecord({ topic, partition, offset }: RecordAddress, nextOffset: number | null): StratalogError {
   const next = nextOffset === null ? 'none follows' : `the next record is at ${nextOffset}`
   const text = `${topic}-${partition} has no record at offset ${offset}: ${next}`
   const hint = 'Compaction may have removed it, or the offset belongs to a control entry.'

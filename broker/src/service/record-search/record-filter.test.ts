@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import type { LogRecord } from '@stratalog/proto/records'
 import * as fc from '@stratalog/test-support/fast-check'
 import { parseFilter } from './filter-text.ts'
-import { mayHaveMatches, recordTest } from './record-test.ts'
+import { mayHaveMatches, recordPredicate } from './record-predicate.ts'
 
 interface Draft {
   readonly key?: string | null
@@ -25,7 +25,7 @@ function record({ key = null, value = null, headers = {}, offset = 5 }: Draft): 
 }
 
 function matches(filter: string, draft: Draft): boolean {
-  return recordTest(parseFilter(filter))(record(draft))
+  return recordPredicate(parseFilter(filter))(record(draft))
 }
 
 const ORDER: Draft = {
@@ -130,7 +130,7 @@ test('any text is parsed or refused, and any field of any JSON is found by its n
   fc.assert(
     fc.property(fc.string({ unit: 'binary', maxLength: 40 }), (filter) => {
       try {
-        recordTest(parseFilter(filter))(record(ORDER))
+        recordPredicate(parseFilter(filter))(record(ORDER))
       } catch (error) {
         assert.equal((error as { code?: string }).code, 'INVALID_REQUEST')
       }

@@ -11,9 +11,9 @@ import { type ActivityQuery, type PartitionActivity, partitionActivity } from '.
 import { LeaderQueries, type LeaderQueriesOptions } from './leader-queries.ts'
 import { orThrow, type PartitionSearchOptions, searchPartition } from './partition-search.ts'
 import { DESCRIBE_RECORD, PARTITION_ACTIVITY, SEARCH_PARTITION } from './peer-requests.ts'
-import { describeRecord, type RecordFacts, type RecordPlace } from './record-facts.ts'
+import { describeRecord, type RecordAddress, type RecordFacts } from './record-facts.ts'
 import { countsOf, type TopicActivity, timesBetween } from './topic-activity.ts'
-import { type SearchAnswer, type SearchRequest, TopicSearch } from './topic-search.ts'
+import { type SearchRequest, type SearchResponse, TopicSearch } from './topic-search.ts'
 
 export interface RecordQueriesOptions extends PartitionSearchOptions, LeaderQueriesOptions {
   readonly image: () => MetadataImage
@@ -27,7 +27,7 @@ export interface PartialActivity extends TopicActivity {
 
 /** Maximum timestamp lookups per response across all partitions, because each may read from disk. */
 const TIMES_MAX = 4_000
-const LEADERS_AT_ONCE = 8
+const CONCURRENT_LEADER_QUERIES = 8
 /**
  * Queries of one kind that a leader runs concurrently, for all clients and brokers. Each holds batches in memory while
  * it examines them.
@@ -37,7 +37,7 @@ const CONCURRENT_QUERIES_MAX = 4
 export class RecordQueries {
   readonly #options: RecordQueriesOptions
   readonly #search: TopicSearch
-  readonly #describe: (place: RecordPlace) => Promise<RecordFacts | StratalogError>
+  readonly #describe: (address: RecordAddress) => Promise<RecordFacts | StratalogError>
   readonly #activity: (query: ActivityQuery) => Promise<PartitionActivity | StratalogError>
 
   constructor(options: RecordQueriesOptions) {
@@ -51,14 +51,16 @@ export class RecordQueries {
       return searches.run(() => searchPartition({ ...query, waitMs: Math.max(0, endMs - performance.now()) }, options))
     })
     this.#search = new TopicSearch(search)
-    this.#describe = leaders.serve(DESCRIBE_RECORD, (place) => descriptions.run(() => describeRecord(place, options)))
+    this.#describe = leaders.serve(DESCRIBE_RECORD, (address) =>
+      descriptions.run(() => describeRecord(address, options)),
+    )
     this.#activity = leaders.serve(PARTITION_ACTIVITY, (query) =>
       activities.run(() => partitionActivity(query, options)),
     )
   }
 
   /** Errors: UNKNOWN_TOPIC_OR_PARTITION; those of {@link TopicSearch.search}. */
-  async search(request: SearchRequest, signal: AbortSignal): Promise<SearchAnswer> {
+  async search(request: SearchRequest, signal: AbortSignal): Promise<SearchResponse> {
     return await this.#search.search(this.#topic(request.topic), request, signal)
   }
 
@@ -70,10 +72,10 @@ export class RecordQueries {
   }
 
   /**
-   * @param partCount the number of histogram buckets; reduced for topics with many partitions. Errors:
+   * @param bucketCount the number of histogram buckets; reduced for topics with many partitions. Errors:
    * UNKNOWN_TOPIC_OR_PARTITION.
    */
-  async activity(name: string, partCount: number): Promise<PartialActivity> {
+  async activity(name: string, bucketCount: number): Promise<PartialActivity> {
     const topic = this.#topic(name)
     const ends = await this.#activities(topic, [])
     const starts = ends.found.flatMap(({ firstMs }) => firstMs ?? [])
@@ -85,9 +87,9 @@ export class RecordQueries {
     }
     const startAtMs = Math.min(...starts)
     const endAtMs = Math.max(startAtMs, nowMs)
-    const parts = Math.max(1, Math.min(partCount, Math.floor(TIMES_MAX / topic.partitions.length)))
-    const { found, problems } = await this.#activities(topic, timesBetween(startAtMs, endAtMs, parts))
-    return { startAtMs, endAtMs, counts: countsOf(found, parts), problems }
+    const buckets = Math.max(1, Math.min(bucketCount, Math.floor(TIMES_MAX / topic.partitions.length)))
+    const { found, problems } = await this.#activities(topic, timesBetween(startAtMs, endAtMs, buckets))
+    return { startAtMs, endAtMs, counts: countsOf(found, buckets), problems }
   }
 
   async #activities(
@@ -96,10 +98,10 @@ export class RecordQueries {
   ): Promise<{ readonly found: readonly PartitionActivity[]; readonly problems: readonly StratalogError[] }> {
     const found: PartitionActivity[] = []
     const problems: StratalogError[] = []
-    await runBounded(partitions.keys(), LEADERS_AT_ONCE, async (partition) => {
-      const answer = await this.#activity({ topic: name, topicId, partition, times })
-      if (isStratalogError(answer)) problems.push(answer)
-      else found.push(answer)
+    await runBounded(partitions.keys(), CONCURRENT_LEADER_QUERIES, async (partition) => {
+      const result = await this.#activity({ topic: name, topicId, partition, times })
+      if (isStratalogError(result)) problems.push(result)
+      else found.push(result)
     })
     return { found, problems }
   }

@@ -19,7 +19,7 @@ import type { RequestContext } from '../request-context.ts'
 import { parseFilter, type Term } from './filter-text.ts'
 import type { LiveRecordsOptions } from './live-records.ts'
 import { orThrow } from './partition-search.ts'
-import { mayHaveMatches, recordTest } from './record-test.ts'
+import { mayHaveMatches, recordPredicate } from './record-predicate.ts'
 
 /** The start position in a partition. Exactly one field is set. */
 export type TailPosition = Pick<RecordQuery, 'offset' | 'anchor' | 'timestampMs'>
@@ -49,7 +49,7 @@ export type TailPiece =
 
 /** Maximum partitions per reader, because their positions accompany each record. */
 const PARTITIONS_MAX = 200
-const ANSWER: RecordLimits = { records: 5_000, bytes: 512 * 1024 }
+const RESPONSE_LIMITS: RecordLimits = { records: 5_000, bytes: 512 * 1024 }
 const ONE_RECORD: RecordLimits = { records: 1, bytes: 1 }
 const WAIT_MS = 10_000
 const RETRY_MS = 500
@@ -75,7 +75,7 @@ export class RecordTail {
     this.#context = context
     this.#request = request
     this.#terms = parseFilter(request.filter)
-    this.#isMatch = recordTest(this.#terms)
+    this.#isMatch = recordPredicate(this.#terms)
   }
 
   /** The next position of each partition, lowest partition first. */
@@ -113,22 +113,22 @@ export class RecordTail {
   /** Yields pieces until the client disconnects or the end is reached. Errors: as for {@link begin}. */
   async *pieces(): AsyncGenerator<TailPiece, void, undefined> {
     const { signal } = this.#context
-    let workedMs = performance.now()
+    let lastSuccessMs = performance.now()
     while (!signal.aborted) {
       const partitions = this.#unfinished()
       if (partitions.length === 0) return
-      const { answers, release } = await this.#fetch(partitions, ANSWER, this.#ends === null ? WAIT_MS : 0)
+      const { answers, release } = await this.#fetch(partitions, RESPONSE_LIMITS, this.#ends === null ? WAIT_MS : 0)
       try {
-        for (const answer of answers) {
-          const piece = this.#take(answer)
+        for (const response of answers) {
+          const piece = this.#take(response)
           if (piece !== null) yield piece
         }
       } finally {
         release()
       }
       const errors = answers.flatMap(({ error }) => (error?.retriable ? error : []))
-      if (answers.length > errors.length) workedMs = performance.now()
-      else if (this.#ends !== null && performance.now() - workedMs > FAILING_MS_MAX && errors.length > 0)
+      if (answers.length > errors.length) lastSuccessMs = performance.now()
+      else if (this.#ends !== null && performance.now() - lastSuccessMs > FAILING_MS_MAX && errors.length > 0)
         throw errors[0]!
       if (errors.length > 0 || answers.length === 0) await pause(RETRY_MS)
     }

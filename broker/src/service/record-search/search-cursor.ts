@@ -11,7 +11,7 @@ export interface SearchSubject {
   readonly beforeMs: number | null
 }
 
-export interface SearchPlace {
+export interface SearchCursor {
   readonly reachedMs: number | null
   readonly positions: ReadonlyMap<number, SearchPosition>
 }
@@ -20,22 +20,22 @@ export interface SearchPlace {
 const CODES = ['end', 'done'] as const
 const SUBJECT_BYTES = 4
 
-export function encodeCursor(subject: SearchSubject, { reachedMs, positions }: SearchPlace): string {
+export function encodeCursor(subject: SearchSubject, { reachedMs, positions }: SearchCursor): string {
   const count = positions.size === 0 ? 0 : Math.max(...positions.keys()) + 1
   const codes = Array.from({ length: count }, (_, partition) => {
     const position = positions.get(partition) ?? 'done'
     return typeof position === 'number' ? position + CODES.length : CODES.indexOf(position)
   })
   const numbers = [reachedMs === null ? 0 : reachedMs + 1, ...codes].flatMap(varint)
-  return Buffer.concat([markOf(subject), Buffer.from(numbers)]).toString('base64url')
+  return Buffer.concat([checksumOf(subject), Buffer.from(numbers)]).toString('base64url')
 }
 
 /** Errors: INVALID_REQUEST. */
-export function decodeCursor(subject: SearchSubject, text: string): SearchPlace {
+export function decodeCursor(subject: SearchSubject, text: string): SearchCursor {
   const bytes = Buffer.from(text, 'base64url')
   const numbers = bytes.toString('base64url') === text ? varintsIn(bytes.subarray(SUBJECT_BYTES)) : null
   if (numbers === null || numbers.length === 0) throw invalidField('cursor', 'cursor is not from a previous response')
-  if (!bytes.subarray(0, SUBJECT_BYTES).equals(markOf(subject))) {
+  if (!bytes.subarray(0, SUBJECT_BYTES).equals(checksumOf(subject))) {
     throw invalidField('cursor', 'cursor belongs to another search: topic, filter and before must stay the same')
   }
   const [reached = 0, ...codes] = numbers
@@ -43,11 +43,11 @@ export function decodeCursor(subject: SearchSubject, text: string): SearchPlace 
   return { reachedMs: reached === 0 ? null : reached - 1, positions: new Map(positions) }
 }
 
-function markOf({ topicId, filter, beforeMs }: SearchSubject): Buffer {
-  const mark = Buffer.alloc(SUBJECT_BYTES)
+function checksumOf({ topicId, filter, beforeMs }: SearchSubject): Buffer {
+  const checksum = Buffer.alloc(SUBJECT_BYTES)
   const text = Buffer.from(JSON.stringify([topicId, filter, beforeMs]))
-  mark.writeUInt32BE(crc32c(text, 0))
-  return mark
+  checksum.writeUInt32BE(crc32c(text, 0))
+  return checksum
 }
 
 /** Encodes seven bits per byte, least significant first. */

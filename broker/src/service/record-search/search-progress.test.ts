@@ -4,9 +4,9 @@ import { test } from 'node:test'
 import { StratalogError } from '@stratalog/proto'
 import * as fc from '@stratalog/test-support/fast-check'
 import {
-  type Findings,
   type Match,
   type PartitionTask,
+  type ScanResult,
   type SearchPosition,
   SearchProgress,
 } from './search-progress.ts'
@@ -20,7 +20,7 @@ const isMatch = (timestamp: number): boolean => timestamp % 2 === 0
  * Simulates a partition leader's response.
  * @param recordsMax the matches that fit into the response.
  */
-function look(log: Log, { partition, endOffset, span }: PartitionTask, recordsMax: number): Findings {
+function look(log: Log, { partition, endOffset, span }: PartitionTask, recordsMax: number): ScanResult {
   const end = endOffset ?? log.length
   let start = Math.max(0, end - span)
   const times = Array.from({ length: end - start }, (_, i) => end - 1 - i)

@@ -24,7 +24,7 @@ export interface Match extends FoundRecord {
 }
 
 /** The result of scanning the records before `endOffset`. */
-export interface Findings {
+export interface ScanResult {
   /** Sorted newest first. */
   readonly matches: readonly FoundRecord[]
   /** The start of the scanned range. All records from here to the scan's `endOffset` were examined. */
@@ -68,12 +68,12 @@ interface PartitionState {
   isPaused: boolean
 }
 
-interface PlacedMatch extends Match {
+interface SortedMatch extends Match {
   /**
    * The sort key: the lower of its timestamp and that of the previous match in its partition, so that sorting preserves
    * each partition's order.
    */
-  readonly placeMs: number
+  readonly sortMs: number
 }
 
 const FIRST_SPAN = 100
@@ -81,7 +81,7 @@ const FIRST_SPAN = 100
 export class SearchProgress {
   readonly #limits: SearchLimits
   readonly #partitions: Map<number, PartitionState>
-  #found: PlacedMatch[] = []
+  #found: SortedMatch[] = []
   #hasDropped = false
   #hasSearched = false
   #recordCount = 0
@@ -107,15 +107,15 @@ export class SearchProgress {
     for (const state of this.#partitions.values()) {
       if (!state.isBusy && !state.isPaused && (next === null || state.reachedMs > next.reachedMs)) next = state
     }
-    if (next === null || (this.#isFull && next.reachedMs <= this.#found.at(-1)!.placeMs)) return null
+    if (next === null || (this.#isFull && next.reachedMs <= this.#found.at(-1)!.sortMs)) return null
     next.isBusy = true
     const { partition, position, span } = next
     return { partition, endOffset: typeof position === 'number' ? position : null, span }
   }
 
-  add(partition: number, findings: Findings): void {
+  add(partition: number, scanResult: ScanResult): void {
     const state = this.#partitions.get(partition)!
-    const { matches, startOffset, recordCount, oldestMs, isDone, nextSpan, problem } = findings
+    const { matches, startOffset, recordCount, oldestMs, isDone, nextSpan, problem } = scanResult
     state.isBusy = false
     this.#hasSearched = true
     // A newer match of this partition was dropped in the meantime. These matches must follow it, in the next request.
@@ -125,14 +125,14 @@ export class SearchProgress {
     state.span = nextSpan
     this.#recordCount += recordCount
     if (problem !== null) this.#problems.push(problem)
-    let placeMs = state.reachedMs
+    let sortMs = state.reachedMs
     for (const match of matches) {
-      placeMs = Math.min(placeMs, match.record.timestamp)
-      this.#found.push({ ...match, partition, placeMs })
+      sortMs = Math.min(sortMs, match.record.timestamp)
+      this.#found.push({ ...match, partition, sortMs })
     }
     if (oldestMs !== null) {
       this.#oldestMs = Math.min(this.#oldestMs, oldestMs)
-      state.reachedMs = Math.min(placeMs, oldestMs)
+      state.reachedMs = Math.min(sortMs, oldestMs)
     }
     this.#keepNewest()
   }
@@ -190,21 +190,21 @@ export class SearchProgress {
 
   /** Drops matches beyond the limits. The next request finds them again. */
   #keepNewest(): void {
-    this.#found.sort((a, b) => b.placeMs - a.placeMs || a.partition - b.partition || b.record.offset - a.record.offset)
+    this.#found.sort((a, b) => b.sortMs - a.sortMs || a.partition - b.partition || b.record.offset - a.record.offset)
     let bytes = 0
-    const isWithin = (match: Match, place: number): boolean => {
+    const isWithin = (match: Match, index: number): boolean => {
       bytes += sizeOf(match.record)
-      return place === 0 || (place < this.#limits.records && bytes <= this.#limits.bytes)
+      return index === 0 || (index < this.#limits.records && bytes <= this.#limits.bytes)
     }
-    const end = this.#found.findIndex((match, place) => !isWithin(match, place))
+    const end = this.#found.findIndex((match, index) => !isWithin(match, index))
     if (end === -1) return
     const dropped = this.#found.splice(end)
     this.#hasDropped = true
     // Iterate oldest first, so that each partition resumes at its newest dropped match.
-    for (const { partition, record, placeMs } of dropped.reverse()) {
+    for (const { partition, record, sortMs } of dropped.reverse()) {
       const state = this.#partitions.get(partition)!
       state.position = record.offset + 1
-      state.reachedMs = placeMs
+      state.reachedMs = sortMs
       state.isPaused = true
     }
   }

@@ -10,20 +10,20 @@ export interface TopicActivity {
 }
 
 /** The boundaries between the histogram's buckets. */
-export function timesBetween(startAtMs: number, endAtMs: number, partCount: number): number[] {
-  const partMs = (endAtMs - startAtMs) / partCount
-  return Array.from({ length: partCount - 1 }, (_, i) => Math.round(startAtMs + (i + 1) * partMs))
+export function timesBetween(startAtMs: number, endAtMs: number, bucketCount: number): number[] {
+  const bucketMs = (endAtMs - startAtMs) / bucketCount
+  return Array.from({ length: bucketCount - 1 }, (_, i) => Math.round(startAtMs + (i + 1) * bucketMs))
 }
 
 /** Counts offsets, which include control entries and records that compaction has removed. */
-export function countsOf(activities: readonly PartitionActivity[], partCount: number): number[] {
-  const counts = new Array<number>(partCount).fill(0)
+export function countsOf(activities: readonly PartitionActivity[], bucketCount: number): number[] {
+  const counts = new Array<number>(bucketCount).fill(0)
   for (const { logStartOffset, visibleEnd, offsets } of activities) {
     const ends = [...offsets, visibleEnd]
     let start = logStartOffset
-    for (const [part, end] of ends.entries()) {
+    for (const [bucket, end] of ends.entries()) {
       const next = Math.max(start, Math.min(end, visibleEnd))
-      counts[part] = counts[part]! + next - start
+      counts[bucket] = counts[bucket]! + next - start
       start = next
     }
   }

@@ -7,9 +7,9 @@ import type { TopicImage } from '../../metadata/metadata-image.ts'
 import { invalidField } from '../invalid-field.ts'
 import { parseFilter } from './filter-text.ts'
 import type { PartitionQuery } from './partition-search.ts'
-import { mayHaveMatches } from './record-test.ts'
-import { decodeCursor, encodeCursor, type SearchPlace } from './search-cursor.ts'
-import { type Findings, type Match, type SearchPosition, SearchProgress } from './search-progress.ts'
+import { mayHaveMatches } from './record-predicate.ts'
+import { decodeCursor, encodeCursor, type SearchCursor } from './search-cursor.ts'
+import { type Match, type ScanResult, type SearchPosition, SearchProgress } from './search-progress.ts'
 
 export interface SearchRequest {
   readonly topic: string
@@ -22,7 +22,7 @@ export interface SearchRequest {
   readonly limit: number
 }
 
-export interface SearchAnswer {
+export interface SearchResponse {
   readonly matches: readonly Match[]
   /** The number of records scanned. */
   readonly recordCount: number
@@ -41,24 +41,24 @@ export const MATCH_BYTES_MAX: number = 4 * 1024 * 1024
 /** Maximum size of another broker's response, because the connection also carries heartbeats. */
 const LEADER_BYTES_MAX = 512 * 1024
 /** Scans in flight: one from the local disk, the others on other brokers. */
-const AT_ONCE = 4
+const CONCURRENT_SCANS = 4
 /** Limited because the cursor has a number per partition and is part of a URL. */
 const PARTITIONS_MAX = 1_500
 
 export class TopicSearch {
-  readonly #look: (query: PartitionQuery, waitMs: number) => Promise<Findings | StratalogError | null>
+  readonly #scan: (query: PartitionQuery, waitMs: number) => Promise<ScanResult | StratalogError | null>
 
-  /** @param look scans a partition on its leader. */
-  constructor(look: (query: PartitionQuery, waitMs: number) => Promise<Findings | StratalogError | null>) {
-    this.#look = look
+  /** @param scan scans a partition on its leader. */
+  constructor(scan: (query: PartitionQuery, waitMs: number) => Promise<ScanResult | StratalogError | null>) {
+    this.#scan = scan
   }
 
   /** Errors: INVALID_REQUEST; the first partition error if no partition could be searched. */
-  async search(topic: TopicImage, request: SearchRequest, signal: AbortSignal): Promise<SearchAnswer> {
+  async search(topic: TopicImage, request: SearchRequest, signal: AbortSignal): Promise<SearchResponse> {
     const { filter, beforeMs, limit } = request
     const subject = { topicId: topic.topicId, filter, beforeMs }
-    const place = placeOf(request, topic)
-    const progress = new SearchProgress(place.positions, place.reachedMs, { records: limit, bytes: MATCH_BYTES_MAX })
+    const start = startOf(request, topic)
+    const progress = new SearchProgress(start.positions, start.reachedMs, { records: limit, bytes: MATCH_BYTES_MAX })
     const limits = { records: limit, bytes: LEADER_BYTES_MAX }
     await this.#run(progress, { ...subject, topic: topic.name, limits }, signal)
     const { matches, recordCount, reachedMs, positions, problems } = progress
@@ -80,7 +80,7 @@ export class TopicSearch {
         const waitMs = Math.ceil(endMs - performance.now())
         const task = waitMs > 0 ? progress.next() : null
         if (task === null) return
-        const findings = await this.#look({ ...subject, ...task, waitMs }, waitMs)
+        const findings = await this.#scan({ ...subject, ...task, waitMs }, waitMs)
         if (findings === null) progress.release(task.partition)
         else if (isStratalogError(findings)) progress.fail(task.partition, findings)
         else {
@@ -89,12 +89,12 @@ export class TopicSearch {
         }
       }
     }
-    await Promise.all(Array.from({ length: AT_ONCE }, work))
+    await Promise.all(Array.from({ length: CONCURRENT_SCANS }, work))
   }
 }
 
 /** Computes the start positions of the search. Errors: INVALID_REQUEST. */
-function placeOf({ filter, cursor, beforeMs }: SearchRequest, { name, topicId, partitions }: TopicImage): SearchPlace {
+function startOf({ filter, cursor, beforeMs }: SearchRequest, { name, topicId, partitions }: TopicImage): SearchCursor {
   const terms = parseFilter(filter)
   const before = cursor === null ? null : decodeCursor({ topicId, filter, beforeMs }, cursor)
   const positions = new Map<number, SearchPosition>(

@@ -6,7 +6,7 @@ import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { Acl } from '../../metadata/security-image.ts'
 import type { EventLog } from '../../runtime/event-log.ts'
 import type { RequestContext } from '../request-context.ts'
-import { type AclFilter, isWanted } from './acl-filter.ts'
+import { type AclFilter, matchesFilter } from './acl-filter.ts'
 import { checkAcl, type NewAcl, warningOf } from './new-acl.ts'
 import type { ChangeOptions, SecurityChanges } from './security-changes.ts'
 
@@ -24,7 +24,7 @@ export class AclApi {
   /** Sorted by resource, then principal. Errors: CLUSTER_AUTHORIZATION_FAILED. */
   async list(context: RequestContext, filter: AclFilter): Promise<readonly Acl[]> {
     const { acls } = await this.#changes.read(context, 'describe')
-    return wantedOf(acls, filter)
+    return matchingAcls(acls, filter)
   }
 
   /**
@@ -73,7 +73,7 @@ export class AclApi {
     const { acls } = await this.#changes.read(context, 'alter')
     const found = items.map((item) => {
       try {
-        return wantedOf(acls, read(item))
+        return matchingAcls(acls, read(item))
       } catch (error) {
         if (!isStratalogError(error)) throw error
         return error
@@ -86,9 +86,9 @@ export class AclApi {
   }
 }
 
-function wantedOf(acls: ReadonlyMap<string, Acl>, filter: AclFilter): readonly Acl[] {
+function matchingAcls(acls: ReadonlyMap<string, Acl>, filter: AclFilter): readonly Acl[] {
   const key = ({ resourceType, pattern, name, principal, operation }: Acl): string =>
     JSON.stringify([resourceType, pattern, name, principal, operation])
-  const wanted = [...acls.values()].filter((acl) => isWanted(filter, acl)).map((acl) => ({ acl, key: key(acl) }))
+  const wanted = [...acls.values()].filter((acl) => matchesFilter(filter, acl)).map((acl) => ({ acl, key: key(acl) }))
   return wanted.sort((a, b) => (a.key < b.key ? -1 : 1)).map(({ acl }) => acl)
 }

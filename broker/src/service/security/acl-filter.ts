@@ -13,7 +13,7 @@ export interface AclFilter {
   readonly permission: Acl['permission'] | null
 }
 
-export function isWanted(filter: AclFilter, acl: Acl): boolean {
+export function matchesFilter(filter: AclFilter, acl: Acl): boolean {
   const { resourceType, principal, host, operation, permission } = filter
   return (
     (resourceType === null || resourceType === acl.resourceType) &&
@@ -21,11 +21,11 @@ export function isWanted(filter: AclFilter, acl: Acl): boolean {
     (host === null || host === acl.host) &&
     (operation === null || operation === acl.operation) &&
     (permission === null || permission === acl.permission) &&
-    isNamed(filter, acl)
+    matchesName(filter, acl)
   )
 }
 
-function isNamed({ pattern, name }: AclFilter, acl: Acl): boolean {
+function matchesName({ pattern, name }: AclFilter, acl: Acl): boolean {
   if (pattern !== 'match') return (pattern ?? acl.pattern) === acl.pattern && (name ?? acl.name) === acl.name
   if (name === null || name === acl.name) return true
   return acl.pattern === 'prefixed' ? name.startsWith(acl.name) : acl.name === '*'

@@ -30,19 +30,19 @@ const END_SESSION: PeerRequestType<SessionId, null> = {
   kind: 'end-console-session',
   timeoutMs: TIMEOUT_MS,
   request: jsonBody(SESSION_ID),
-  answer: EMPTY_BODY,
+  response: EMPTY_BODY,
 }
 
 const LIST_LOGOUTS: PeerRequestType<null, SessionId[]> = {
   kind: 'console-logouts',
   timeoutMs: TIMEOUT_MS,
   request: EMPTY_BODY,
-  answer: jsonBody(v.array(SESSION_ID)),
+  response: jsonBody(v.array(SESSION_ID)),
 }
 
 export interface ConsoleLogoutsOptions {
   readonly brokerId: number
-  readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
+  readonly requests: Pick<PeerRequests, 'send' | 'serve'>
   readonly image: () => Pick<MetadataImage, 'brokers' | 'featureLevel'>
   readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs'>
 }
@@ -76,7 +76,7 @@ export class ConsoleLogouts {
   async add(session: SessionId): Promise<void> {
     if (this.has(session)) return
     this.#merge([session])
-    await this.#askOthers(END_SESSION, session)
+    await this.#broadcast(END_SESSION, session)
   }
 
   /** Resolves when the other brokers' lists have been fetched at least once. */
@@ -84,7 +84,7 @@ export class ConsoleLogouts {
     const nowMs = this.#options.clock.monotonicMs()
     if (nowMs - this.#fetchedAtMs >= REFRESH_MS) {
       this.#fetchedAtMs = nowMs
-      const fetch = this.#askOthers(LIST_LOGOUTS, null).then((lists) => this.#merge(lists.flat()))
+      const fetch = this.#broadcast(LIST_LOGOUTS, null).then((lists) => this.#merge(lists.flat()))
       this.#firstFetch ??= fetch
     }
     await this.#firstFetch
@@ -109,13 +109,13 @@ export class ConsoleLogouts {
   }
 
   /** @returns the responses of the brokers that responded. */
-  async #askOthers<Request, Response>(type: PeerRequestType<Request, Response>, request: Request): Promise<Response[]> {
+  async #broadcast<Request, Response>(type: PeerRequestType<Request, Response>, request: Request): Promise<Response[]> {
     const { brokerId, requests, image } = this.#options
     if (!featureGate(() => image().featureLevel).allows('console-logouts')) return []
     const others = [...image().brokers.keys()].filter((each) => each !== brokerId)
     const responses = others.map(async (other): Promise<Response[]> => {
       try {
-        return [await requests.ask(other, type, request)]
+        return [await requests.send(other, type, request)]
       } catch (error) {
         if (isStratalogError(error)) return []
         throw error

@@ -11,24 +11,24 @@ import type { EventLog } from '../../runtime/event-log.ts'
 import { AccessTokens, type AccessTokensOptions } from '../../security/access-tokens.ts'
 import type { AuditLog } from '../../security/audit-log.ts'
 import { FailureDelays } from '../../security/failure-delays.ts'
-import {
-  beginLogin,
-  type Login,
-  type LoginExchange,
-  type Mechanism,
-  passwordLogin,
-  tokenLogin,
-} from '../../security/login-exchange.ts'
 import { principalText } from '../../security/principal.ts'
-import { LoginError } from '../../security/scram.ts'
+import {
+  authenticatePassword,
+  authenticateToken,
+  beginSaslExchange,
+  type Login,
+  type Mechanism,
+  type SaslExchange,
+} from '../../security/sasl-exchange.ts'
+import { AuthenticationError } from '../../security/scram.ts'
 import { UserPasswords } from '../../security/user-passwords.ts'
 import { ANONYMOUS, type ClientConnection, type Principal } from '../request-context.ts'
 import { type Freshness, StaleMetadataGate } from '../stale-metadata-gate.ts'
 import { Reauthorizer } from './reauthorizer.ts'
 import { Session } from './session.ts'
 
-export type { Login, LoginExchange, LoginStep, Mechanism } from '../../security/login-exchange.ts'
-export { LoginError }
+export type { Login, Mechanism, SaslExchange, SaslStep } from '../../security/sasl-exchange.ts'
+export { AuthenticationError }
 
 export interface LoginRules {
   readonly auth: 'off' | 'optional' | 'required'
@@ -116,9 +116,9 @@ export class LoginApi {
     })
   }
 
-  /** @param mechanism one of {@link mechanismsFor}. Errors of its messages: LoginError. */
-  begin(mechanism: Mechanism): LoginExchange {
-    return beginLogin(mechanism, { passwords: this.#passwords, tokens: this.#tokens })
+  /** @param mechanism one of {@link mechanismsFor}. Errors of its messages: AuthenticationError. */
+  begin(mechanism: Mechanism): SaslExchange {
+    return beginSaslExchange(mechanism, { passwords: this.#passwords, tokens: this.#tokens })
   }
 
   /** Whether the user has a password. */
@@ -126,22 +126,22 @@ export class LoginApi {
     return this.#passwords.hasUser(user)
   }
 
-  /** Errors: LoginError. */
+  /** Errors: AuthenticationError. */
   byPassword(user: string, password: string): Promise<Login> {
-    return passwordLogin(this.#passwords, user, password)
+    return authenticatePassword(this.#passwords, user, password)
   }
 
-  /** Errors: LoginError. */
+  /** Errors: AuthenticationError. */
   async byToken(token: string): Promise<Login> {
-    if (this.#tokens === null) throw new LoginError('tokens are not accepted here')
-    return await tokenLogin(this.#tokens, token)
+    if (this.#tokens === null) throw new AuthenticationError('tokens are not accepted here')
+    return await authenticateToken(this.#tokens, token)
   }
 
   admitted(caller: LoginCaller, { user, mechanism, expiresAtMs, credential }: Login): Session {
     const { audit, clock, rules } = this.#options
     const principal = principalOf({ user, credential })
     caller.connection.newcomer?.loggedIn()
-    audit.write({ event: 'login', principal: principalText(principal), ...placeOf(caller), details: { mechanism } })
+    audit.write({ event: 'login', principal: principalText(principal), ...originOf(caller), details: { mechanism } })
     if (rules.sessionMsMax === 0) return this.#newSession({ principal, mechanism, endsAtMs: expiresAtMs, credential })
     const renewedEndMs = (): number =>
       Math.min(clock.nowMs() + rules.sessionMsMax, expiresAtMs ?? Number.POSITIVE_INFINITY)
@@ -165,7 +165,7 @@ export class LoginApi {
     this.#options.audit.write({
       event: 'refused',
       principal: principalText(ANONYMOUS),
-      ...placeOf(caller),
+      ...originOf(caller),
       details,
     })
   }
@@ -174,10 +174,10 @@ export class LoginApi {
    * Counts a failed authentication. Resolves when the error may be sent; until then nothing more is read from the
    * client.
    */
-  failed(caller: LoginCaller, mechanism: string, { message: reason, user }: LoginError): Promise<void> {
+  failed(caller: LoginCaller, mechanism: string, { message: reason, user }: AuthenticationError): Promise<void> {
     const { clock } = this.#options
     this.refused(caller, { mechanism, reason, ...(user === '' ? {} : { user }) })
-    const delayMs = this.#failures.failed(placeOf(caller).address, clock.monotonicMs())
+    const delayMs = this.#failures.failed(originOf(caller).address, clock.monotonicMs())
     return new Promise((resolve) => {
       clock.schedule(delayMs, resolve)
     })
@@ -206,6 +206,6 @@ function principalOf({ user, credential }: Pick<Login, 'user' | 'credential'>): 
   return credential === null ? { kind: 'User', name: user } : { kind: 'User', name: user, isStoredUser: true }
 }
 
-function placeOf({ connection, clientId }: LoginCaller): { readonly address: string; readonly clientId: string } {
+function originOf({ connection, clientId }: LoginCaller): { readonly address: string; readonly clientId: string } {
   return { address: hostOf(connection.clientAddress), clientId }
 }

@@ -47,11 +47,11 @@ export class QuotaApi {
     const { quotas } = await this.#changes.read(context, 'describe-configs')
     const entities = new Map<string, { entity: QuotaEntity; quotas: Pick<Quota, 'key' | 'value'>[] }>()
     for (const { entity, key, value } of quotas.values()) {
-      if (!isWanted(filter, entity)) continue
-      const place = entityKey(entity)
-      const known = entities.get(place) ?? { entity, quotas: [] }
+      if (!matchesFilter(filter, entity)) continue
+      const id = entityKey(entity)
+      const known = entities.get(id) ?? { entity, quotas: [] }
       known.quotas.push({ key, value })
-      entities.set(place, known)
+      entities.set(id, known)
     }
     return [...entities].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, each]) => each)
   }
@@ -70,9 +70,9 @@ export class QuotaApi {
     const recordsOf = (item: Item): SecurityRecord[] => {
       const { entity, quotas } = read(item)
       for (const kind of KINDS) if (typeof entity[kind] === 'string') checkName('entity', entity[kind])
-      const place = entityKey(entity)
-      if (seen.has(place)) throw invalidField('entity', 'the request names the same user and client id twice')
-      seen.add(place)
+      const id = entityKey(entity)
+      if (seen.has(id)) throw invalidField('entity', 'the request names the same user and client id twice')
+      seen.add(id)
       const keys = quotas.map(({ key }) => key)
       if (new Set(keys).size < keys.length) throw invalidField('key', 'the request names a quota twice')
       return quotas.map(({ key, value }) => {
@@ -86,7 +86,7 @@ export class QuotaApi {
   }
 }
 
-function isWanted({ names, isStrict }: QuotaFilter, entity: QuotaEntity): boolean {
+function matchesFilter({ names, isStrict }: QuotaFilter, entity: QuotaEntity): boolean {
   return KINDS.every((kind) => {
     const wanted = names[kind]
     const name = entity[kind]

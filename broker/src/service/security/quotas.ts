@@ -6,7 +6,7 @@
  */
 import { StratalogError } from '@stratalog/proto'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
-import { type Clock, pauseOn } from '../../runtime/clock.ts'
+import { type Clock, sleepOn } from '../../runtime/clock.ts'
 import { whileAuthorized } from '../../security/call-authorization.ts'
 import { QuotaMeters, type QuotaUser } from '../../security/quota-meters.ts'
 import type { RequestContext } from '../request-context.ts'
@@ -56,7 +56,7 @@ export class Quotas {
         deadlineMs === null ? Number.POSITIVE_INFINITY : deadlineMs - this.#clock.nowMs(),
       )
       if (waitMs >= leftMs) throw quotaExceeded(waitMs)
-      await whileAuthorized(context, pauseOn(this.#clock, waitMs))
+      await whileAuthorized(context, sleepOn(this.#clock, waitMs))
     }
   }
 
@@ -73,8 +73,8 @@ export class Quotas {
     // Without an await between the check and the charge, concurrent calls cannot all pass on the same allowance.
     while (written.waitMs(context) > 0) {
       if (produceBudget.isOver) throw new StratalogError('OVERLOADED')
-      produceBudget.take(bytes)
-      await this.whenWithin(written, context).finally(() => produceBudget.give(bytes))
+      produceBudget.acquire(bytes)
+      await this.whenWithin(written, context).finally(() => produceBudget.release(bytes))
       if (context.signal.aborted) throw cancellation(context.signal)
     }
     written.spend(context, bytes)
@@ -95,7 +95,7 @@ export class Quotas {
       await this.whenWithin(meters, context)
       if (context.signal.aborted) throw cancellation(context.signal)
     }
-    const result = await read(Math.ceil(meters.freeMax(context)))
+    const result = await read(Math.ceil(meters.burstMax(context)))
     if (meters.isUsed) meters.spend(context, sizeOf(result))
     return result
   }

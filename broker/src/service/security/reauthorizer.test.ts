@@ -23,7 +23,7 @@ test('a call is revoked at the moment its session expires, and no timer remains'
   await clock.advance(SESSION_MS - 1)
   assert.equal(codes.length, 0)
   await clock.advance(1)
-  assert.deepEqual([codes, reauthorizer.openCount, clock.alarmCount], [['SESSION_ENDED'], 0, 0])
+  assert.deepEqual([codes, reauthorizer.openCount, clock.timerCount], [['SESSION_ENDED'], 0, 0])
 })
 
 test('the session limit of a request counts from the request, not from the cached authentication', async () => {
@@ -55,7 +55,7 @@ test('a result that arrives after the expiry but before its timer is not deliver
   const undelivered: string[] = []
   const call = { authorization: reauthorizer.watch(context, session) }
   const result = whileAuthorized(call, wait.promise, (job) => undelivered.push(job))
-  clock.standStill(SESSION_MS)
+  clock.suspend(SESSION_MS)
   wait.resolve('job')
   await assert.rejects(result, { code: 'SESSION_ENDED' })
   assert.deepEqual(undelivered, ['job'])

@@ -4,7 +4,7 @@
  * A revocation that splits the controllers could not be undone, because undoing it needs their quorum.
  */
 import { StratalogError } from '@stratalog/proto'
-import { unlessRefused } from '../../cluster/leader-requests.ts'
+import { nullOnError } from '../../cluster/leader-requests.ts'
 import { FEATURES, featureGate } from '../../config/feature-levels.ts'
 import {
   applyRevocationText,
@@ -24,7 +24,7 @@ import type { RequestContext } from '../request-context.ts'
 export interface RevocationGuardOptions {
   readonly brokerId: number
   readonly image: () => MetadataImage
-  readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
+  readonly requests: Pick<PeerRequests, 'send' | 'serve'>
   readonly peerCertificate?: () => CertificateIdentity | null
 }
 
@@ -64,7 +64,7 @@ export class RevocationGuard {
   async #certificatesOfLiveBrokers({ brokers }: MetadataImage): Promise<Map<number, CertificateIdentity | null>> {
     const responses = await Promise.all(
       Array.from(brokers.keys(), async (brokerId) => {
-        const response = await unlessRefused(this.#options.requests.ask(brokerId, PEER_CERTIFICATE, null))
+        const response = await nullOnError(this.#options.requests.send(brokerId, PEER_CERTIFICATE, null))
         return response === null ? [] : [[brokerId, response.certificate] as const]
       }),
     )

@@ -43,11 +43,11 @@ export class SecurityChanges {
 
   /**
    * Returns an image with everything that was committed before the call. Errors: CLUSTER_AUTHORIZATION_FAILED.
-   * @param right the required permission on the cluster.
+   * @param permission the required permission on the cluster.
    */
-  async read(context: RequestContext, right: Operation): Promise<SecurityImage> {
+  async read(context: RequestContext, permission: Operation): Promise<SecurityImage> {
     const { access, lookup, controller } = this.#options
-    access.assertOnCluster(context, right)
+    access.assertOnCluster(context, permission)
     await lookup.catchUp()
     return controller().image.security
   }
@@ -62,12 +62,12 @@ export class SecurityChanges {
    */
   async changeEach<Change>(
     context: RequestContext,
-    right: Operation,
+    permission: Operation,
     changes: readonly Change[],
     recordsOf: (change: Change, image: SecurityImage) => readonly SecurityRecord[],
     { isWhole = false, validateOnly = false }: ChangeOptions = {},
   ): Promise<(StratalogError | null)[]> {
-    const image = await this.read(context, right)
+    const image = await this.read(context, permission)
     const records: SecurityRecord[] = []
     const errors = changes.map((change) => {
       try {
@@ -98,7 +98,7 @@ export class SecurityChanges {
   }
 
   /** Writes an export of the password verifiers to the audit log. */
-  noteExport(context: RequestContext): void {
+  auditExport(context: RequestContext): void {
     this.#options.audit.write({ event: 'exported', ...callerOf(context), details: { what: 'passwords of all users' } })
   }
 }

@@ -1,7 +1,7 @@
 /** The authenticated identity of a connection, call or stream, and its expiry. */
 import type { Credential } from '../../metadata/security-image.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import type { Mechanism } from '../../security/login-exchange.ts'
+import type { Mechanism } from '../../security/sasl-exchange.ts'
 import type { UserPasswords } from '../../security/user-passwords.ts'
 import type { Principal } from '../request-context.ts'
 

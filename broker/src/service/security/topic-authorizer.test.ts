@@ -8,7 +8,7 @@ function open() {
   const acls = new TestAcls()
   const rights = new TopicAuthorizer(acls.access, memoryContext(memoryConnection(1)), 'read')
   const ask = (...topics: string[]) =>
-    rights.answerAllowed(
+    rights.serveAllowed(
       topics.map((topic) => ({ topic })),
       async (allowed, isPart) => allowed.map(({ topic }) => `${topic}${isPart ? ' alone' : ''}`),
       ({ topic }, { code }) => `${topic} ${code}`,
@@ -23,7 +23,7 @@ test('a topic is authorized once, and again after an ACL change', () => {
     assert.equal(rights.refusal('payments')?.code, 'TOPIC_AUTHORIZATION_FAILED')
     assert.equal(rights.refusal('orders'), null)
   }
-  assert.equal(acls.refusalCount, 1)
+  assert.equal(acls.denialCount, 1)
   acls.allow('read', 'payments')
   assert.equal(rights.refusal('payments'), null)
   assert.equal(rights.refusal('orders')?.code, 'TOPIC_AUTHORIZATION_FAILED')

@@ -63,28 +63,28 @@ export class TopicAuthorizer {
    * Serves a request for several topics, rejecting only the unauthorized ones. A permission that is revoked while the
    * response is being prepared takes effect, and interrupts a wait.
    *
-   * @param answer receives the allowed queries. `isPart` is true if others were rejected, in which case it should not
+   * @param serve receives the allowed queries. `isPart` is true if others were rejected, in which case it should not
    * wait.
    * @returns results in query order.
    */
-  async answerAllowed<Query extends TopicQuery, Answer>(
+  async serveAllowed<Query extends TopicQuery, Result>(
     queries: readonly Query[],
-    answer: (allowed: readonly Query[], isPart: boolean, interruption: Interruption) => Promise<readonly Answer[]>,
-    refuse: (query: Query, error: StratalogError) => Answer,
-  ): Promise<readonly Answer[]> {
-    if (!this.#access.isEnabled) return await answer(queries, false, this.interruption([]))
+    serve: (allowed: readonly Query[], isPart: boolean, interruption: Interruption) => Promise<readonly Result[]>,
+    refuse: (query: Query, error: StratalogError) => Result,
+  ): Promise<readonly Result[]> {
+    if (!this.#access.isEnabled) return await serve(queries, false, this.interruption([]))
     const refusals = queries.map(({ topic }) => this.refusal(topic))
-    const allowed = queries.filter((_, place) => refusals[place] === null)
+    const allowed = queries.filter((_, index) => refusals[index] === null)
     const isPart = allowed.length < queries.length
-    const answers = (
-      allowed.length === 0 && isPart ? [] : await answer(allowed, isPart, this.interruption(allowed))
+    const results = (
+      allowed.length === 0 && isPart ? [] : await serve(allowed, isPart, this.interruption(allowed))
     ).values()
-    return queries.map((query, place) => {
-      const before = refusals[place]!
+    return queries.map((query, index) => {
+      const before = refusals[index]!
       if (before !== null) return refuse(query, before)
-      const answered = answers.next().value!
+      const result = results.next().value!
       const since = this.refusal(query.topic)
-      return since === null ? answered : refuse(query, since)
+      return since === null ? result : refuse(query, since)
     })
   }
 }

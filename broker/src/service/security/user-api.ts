@@ -75,7 +75,7 @@ export class UserApi {
   /** Returns the password verifiers by user. They are as sensitive as the passwords. */
   async export(context: RequestContext): Promise<ReadonlyMap<string, readonly Credential[]>> {
     const { credentials } = await this.#changes.read(context, 'alter')
-    this.#changes.noteExport(context)
+    this.#changes.auditExport(context)
     const users = new Map<string, Credential[]>()
     for (const credential of credentials.values()) {
       users.set(credential.user, [...(users.get(credential.user) ?? []), credential])

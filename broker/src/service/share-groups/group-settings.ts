@@ -2,7 +2,7 @@
 import * as v from '@badrap/valita'
 import { StratalogError } from '@stratalog/proto'
 import type { DescribedSetting } from '../../config/described-setting.ts'
-import { featureGate, valueRefusal } from '../../config/feature-levels.ts'
+import { featureGate, valueNotEnabledError } from '../../config/feature-levels.ts'
 import {
   checkGroupSetting,
   checkGroupTiming,
@@ -24,14 +24,14 @@ import type { GroupLocator } from '../groups/group-locator.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { CoordinatorRequests } from '../queues/coordinator-requests.ts'
 
-type Texts = Readonly<Record<string, string>>
+type SettingValues = Readonly<Record<string, string>>
 
 export interface GroupSettingsOptions {
   readonly coordinator: Pick<GroupCoordinator, 'read' | 'run' | 'actives' | 'config'>
   readonly image: () => MetadataImage
   readonly coordinators: CoordinatorRequests
-  readonly locator: Pick<GroupLocator, 'placeOf' | 'survey'>
-  readonly requests: Pick<PeerRequests, 'ask' | 'serve'>
+  readonly locator: Pick<GroupLocator, 'locate' | 'survey'>
+  readonly requests: Pick<PeerRequests, 'send' | 'serve'>
 }
 
 /** One operation of IncrementalAlterConfigs. */
@@ -43,25 +43,25 @@ interface Operation {
 
 const TIMEOUT_MS = 10_000
 
-const GROUP_SETTINGS: PeerRequestType<{ readonly groupId: string }, Texts> = {
+const GROUP_SETTINGS: PeerRequestType<{ readonly groupId: string }, SettingValues> = {
   kind: 'group-settings',
   timeoutMs: TIMEOUT_MS,
   request: jsonBody(v.object({ groupId: v.string() })),
-  answer: jsonBody(v.record(v.string())),
+  response: jsonBody(v.record(v.string())),
 }
 
 const CHANGE_GROUP_SETTINGS: PeerRequestType<SettingsChange & { readonly groupId: string }, null> = {
   kind: 'change-group-settings',
   timeoutMs: TIMEOUT_MS,
   request: jsonBody(v.object({ groupId: v.string(), set: v.record(v.string()), unset: v.array(v.string()) })),
-  answer: EMPTY_BODY,
+  response: EMPTY_BODY,
 }
 
 const GROUPS_WITH_SETTINGS: PeerRequestType<null, readonly string[]> = {
   kind: 'groups-with-settings',
   timeoutMs: TIMEOUT_MS,
   request: EMPTY_BODY,
-  answer: jsonBody(v.array(v.string())),
+  response: jsonBody(v.array(v.string())),
 }
 
 export class GroupSettings {
@@ -87,20 +87,20 @@ export class GroupSettings {
   }
 
   /** Errors: INVALID_REQUEST for an empty id, INVALID_GROUP_ID; those of the coordinator. */
-  async of(groupId: string): Promise<Texts> {
+  async of(groupId: string): Promise<SettingValues> {
     if (groupId === '') throw invalidField('resource_name', 'the group id is empty; groups have no default resource')
     const error = checkGroupId(groupId)
     if (error !== null) throw error
     const { locator, coordinators } = this.#options
     // There is no coordinator before the first group, and a read need not create one.
-    if (locator.placeOf(groupId) === null) return {}
-    return await coordinators.ask(groupId, GROUP_SETTINGS, { groupId })
+    if (locator.locate(groupId) === null) return {}
+    return await coordinators.send(groupId, GROUP_SETTINGS, { groupId })
   }
 
   /**
    * As {@link of}, sorted by name, and empty for a group that cannot have settings. Errors: those of the coordinator.
    */
-  async overrides(groupId: string): Promise<Texts> {
+  async overrides(groupId: string): Promise<SettingValues> {
     // The empty group id is valid for offsets only.
     if (groupId === '') return {}
     try {
@@ -119,7 +119,7 @@ export class GroupSettings {
   async list(): Promise<readonly string[]> {
     const { locator, requests } = this.#options
     const { groups, errors } = await locator.survey.groups(async (brokerId) => {
-      return (await requests.ask(brokerId, GROUPS_WITH_SETTINGS, null)).map((groupId) => ({ groupId }))
+      return (await requests.send(brokerId, GROUPS_WITH_SETTINGS, null)).map((groupId) => ({ groupId }))
     })
     if (errors[0] !== undefined) throw errors[0]
     return groups.map(({ groupId }) => groupId)
@@ -134,8 +134,8 @@ export class GroupSettings {
     checkGroupTiming(before, { ...Object.fromEntries(kept), ...set }, coordinator.config)
     // Checked here because the coordinator may run release 0.2.0.
     const gated = featureGate(() => image().featureLevel).allows('kafka-settings') ? null : firstLevel3Setting(set)
-    if (gated !== null) throw valueRefusal('INVALID_CONFIG', 'kafka-settings', `this value of ${gated}`)
-    if (!validateOnly) await coordinators.ask(groupId, CHANGE_GROUP_SETTINGS, { groupId, set, unset })
+    if (gated !== null) throw valueNotEnabledError('INVALID_CONFIG', 'kafka-settings', `this value of ${gated}`)
+    if (!validateOnly) await coordinators.send(groupId, CHANGE_GROUP_SETTINGS, { groupId, set, unset })
   }
 }
 

@@ -238,7 +238,7 @@ export class ShareApi {
       request.topics.some(({ queue }) => !deadLettersDenied.includes(queue) && !deadLetterAccess.allows(context, queue))
     const interruptions = [interruption, interruptionOf(context, hasLostDeadLetters)]
     return await cancellableTake(this.#options, { groupId, signal: context.signal, interruptions }, (takeId) =>
-      coordinators.ask(groupId, TAKE_SHARED, { ...limited, takeId }, { timeoutMs }),
+      coordinators.send(groupId, TAKE_SHARED, { ...limited, takeId }, { timeoutMs }),
     )
   }
 
@@ -251,7 +251,7 @@ export class ShareApi {
   ): Promise<readonly (StratalogError | null)[]> {
     const { coordinators, deadLetterAccess } = this.#options
     const mayDeadLetter = deadLetterAccess.allowsResults(context, queue, results)
-    return await coordinators.ask(groupId, SETTLE_JOBS, { queue, groupId, results, mayDeadLetter })
+    return await coordinators.send(groupId, SETTLE_JOBS, { queue, groupId, results, mayDeadLetter })
   }
 
   /**
@@ -289,7 +289,7 @@ export class ShareApi {
 
   /** The bytes that the client's quota allows in one response. */
   quotaBytes(context: RequestContext): number {
-    return Math.ceil(this.#options.quotas.read.freeMax(context))
+    return Math.ceil(this.#options.quotas.read.burstMax(context))
   }
 
   /** Whether the client has exceeded its read quota. If so, it is sent the throttle time. */

@@ -297,10 +297,10 @@ export class ShareHost {
    * @param end ends the wait of all queues.
    */
   async #take(
-    { groupId, topics: asked, deadLettersDenied = [], count, waitMs }: TakeShared,
+    { groupId, topics: requested, deadLettersDenied = [], count, waitMs }: TakeShared,
     end: AbortController,
   ): Promise<SharedJobs> {
-    const topics = asked.map(({ queue, partitions }) => {
+    const topics = requested.map(({ queue, partitions }) => {
       const mayDeadLetter = this.#options.queues.deadLetterCheck({
         queue,
         mayDeadLetter: !deadLettersDenied.includes(queue),
@@ -349,7 +349,7 @@ export class ShareHost {
   }
 }
 
-interface TakeOfQueue extends Pick<TakeShared, 'count' | 'waitMs'> {
+interface QueueTake extends Pick<TakeShared, 'count' | 'waitMs'> {
   readonly partitions: readonly number[]
   readonly lockMs: number
   readonly mayDeadLetter: () => boolean
@@ -358,14 +358,17 @@ interface TakeOfQueue extends Pick<TakeShared, 'count' | 'waitMs'> {
 /** @param end ends the wait, and is aborted when the queue closes. Errors: the error with which the queue closes. */
 async function takeFrom(
   queue: Queue,
-  { partitions, lockMs, count, waitMs, mayDeadLetter }: TakeOfQueue,
+  { partitions, lockMs, count, waitMs, mayDeadLetter }: QueueTake,
   end: AbortController,
 ): Promise<readonly Delivery[]> {
   if (end.signal.aborted) return []
   let ended: StratalogError | null = null
   const worker = queue.join({
     // The leader reports them as lost when the member's connection ends.
-    ...{ lockMs, isBound: false, deliver: () => undefined, lost: () => undefined },
+    lockMs,
+    isBound: false,
+    deliver: () => undefined,
+    lost: () => undefined,
     // A member fetches from several topics and leaders.
     mayHoldOthers: true,
     mayDeadLetter,
@@ -385,7 +388,7 @@ async function takeFrom(
 
 function runsOf(deliveries: readonly Delivery[]): readonly JobRun[] {
   const runs: { -readonly [Field in keyof JobRun]: JobRun[Field] }[] = []
-  for (const { partition, offset, attempt, countedAttempts: deliveryCount } of [...deliveries].sort(byPlace)) {
+  for (const { partition, offset, attempt, countedAttempts: deliveryCount } of [...deliveries].sort(byPosition)) {
     const last = runs.at(-1)
     const isNext = last?.partition === partition && last.lastOffset + 1 === offset
     if (isNext && last.attempt === attempt && last.deliveryCount === deliveryCount) last.lastOffset++
@@ -394,6 +397,6 @@ function runsOf(deliveries: readonly Delivery[]): readonly JobRun[] {
   return runs
 }
 
-function byPlace(left: Delivery, right: Delivery): number {
+function byPosition(left: Delivery, right: Delivery): number {
   return left.partition - right.partition || left.offset - right.offset
 }

@@ -63,7 +63,7 @@ export const TAKE_SHARED: PeerRequestType<TakeShared, SharedJobs> = {
       waitMs: v.number(),
     }),
   ),
-  answer: jsonBody(
+  response: jsonBody(
     v.object({
       lockMs: v.number(),
       allowsRenew: v.boolean().optional(),

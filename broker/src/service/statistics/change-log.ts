@@ -30,7 +30,7 @@ export interface ChangeLogOptions {
 /** Maximum log records to scan: a few hundred milliseconds of work, in small steps. */
 const LOOKBACK_COUNT = 50_000
 const READ_BYTES = 128 * 1024
-const FORGOTTEN_MS = 10 * 60_000
+const JOURNAL_IDLE_MS = 10 * 60_000
 
 interface Journal {
   readonly changes: MetadataChanges
@@ -43,7 +43,7 @@ export class ChangeLog {
   readonly #options: ChangeLogOptions
   #journal: Journal | null = null
   #reading: Promise<Journal> | null = null
-  #cancelForgetting: () => void = () => undefined
+  #cancelEviction: () => void = () => undefined
 
   constructor(options: ChangeLogOptions) {
     this.#options = options
@@ -57,8 +57,8 @@ export class ChangeLog {
       this.#reading = null
     })
     const { changes } = await this.#reading
-    this.#cancelForgetting()
-    this.#cancelForgetting = clock.schedule(FORGOTTEN_MS, () => {
+    this.#cancelEviction()
+    this.#cancelEviction = clock.schedule(JOURNAL_IDLE_MS, () => {
       this.#journal = null
     })
     return [...changes.recent.all, ...events.recent.all].sort((a, b) => b.atMs - a.atMs).slice(0, limit)

@@ -11,7 +11,7 @@ export interface ClusterChange {
 
 export const CHANGES_MAX = 200
 /** Changes of the same kind within this time are merged. */
-const TOGETHER_MS = 60_000
+const MERGE_WINDOW_MS = 60_000
 
 /** A change that is merged with a count when it repeats, so that moving a broker's partitions appears as one entry. */
 export interface CountedChange extends Omit<ClusterChange, 'text'> {
@@ -40,7 +40,7 @@ export class RecentChanges {
   count(change: CountedChange): void {
     const { kind, count, textOf, ...rest } = change
     const last = this.#counted
-    if (last === null || last.kind !== kind || last.user !== change.user || change.atMs - last.atMs > TOGETHER_MS) {
+    if (last === null || last.kind !== kind || last.user !== change.user || change.atMs - last.atMs > MERGE_WINDOW_MS) {
       this.#counted = change
       this.#push({ ...rest, text: textOf(count) })
       return

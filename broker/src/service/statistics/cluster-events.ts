@@ -4,7 +4,7 @@
  */
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import { counted } from '../wording.ts'
+import { counted } from '../format-text.ts'
 import { RecentChanges } from './cluster-change.ts'
 
 export interface ClusterEventsOptions {
@@ -13,7 +13,7 @@ export interface ClusterEventsOptions {
 }
 
 /** Batches events, because a broker failure causes thousands. */
-const GATHER_MS = 200
+const BATCH_MS = 200
 
 export class ClusterEvents {
   readonly recent: RecentChanges = new RecentChanges()
@@ -33,13 +33,13 @@ export class ClusterEvents {
 
   begin(): void {
     const { cluster, clock } = this.#options
-    this.#look()
+    this.#check()
     this.#stop = cluster.onChange(() => {
       if (this.#isDue) return
       this.#isDue = true
-      clock.schedule(GATHER_MS, () => {
+      clock.schedule(BATCH_MS, () => {
         this.#isDue = false
-        this.#look()
+        this.#check()
       })
     })
   }
@@ -48,20 +48,20 @@ export class ClusterEvents {
     this.#stop()
   }
 
-  #look(): void {
+  #check(): void {
     const { cluster, clock } = this.#options
     const atMs = clock.nowMs()
     const liveness = cluster.liveness()
     const up = new Set([...liveness].flatMap(([brokerId, { isUp }]) => (isUp ? [brokerId] : [])))
-    const tell = (brokerId: number, text: string): void =>
+    const addEvent = (brokerId: number, text: string): void =>
       this.recent.add({ atMs, user: null, text: `Broker ${brokerId} ${text}`, place: { brokerId } })
     for (const brokerId of this.#up) {
       if (up.has(brokerId) || !liveness.has(brokerId)) continue
       this.#lost.add(brokerId)
-      tell(brokerId, 'became unreachable')
+      addEvent(brokerId, 'became unreachable')
     }
     for (const brokerId of this.#lost) {
-      if (up.has(brokerId)) tell(brokerId, 'can be reached again')
+      if (up.has(brokerId)) addEvent(brokerId, 'can be reached again')
       if (up.has(brokerId) || !liveness.has(brokerId)) this.#lost.delete(brokerId)
     }
     this.#up = up

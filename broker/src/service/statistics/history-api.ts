@@ -70,16 +70,16 @@ export class HistoryApi {
       if (names.length <= TREND_NAMES_MAX) continue
       throw invalidField(field, `${field} has ${names.length} names; the limit is ${TREND_NAMES_MAX}`)
     }
-    const seenTopics = topics.filter((name) => access.allows(context, 'describe', 'topic', name))
-    const seenGroups = groups.filter((name) => access.allows(context, 'describe', 'group', name))
+    const visibleTopics = topics.filter((name) => access.allows(context, 'describe', 'topic', name))
+    const visibleGroups = groups.filter((name) => access.allows(context, 'describe', 'group', name))
     const [ofTopics, ofGroups] = await Promise.all([
-      history.ofTopics(seenTopics, NAMED_MINUTES_MAX),
-      history.ofGroups(seenGroups, NAMED_MINUTES_MAX),
+      history.ofTopics(visibleTopics, NAMED_MINUTES_MAX),
+      history.ofGroups(visibleGroups, NAMED_MINUTES_MAX),
     ])
     return {
       endAtMs: history.endAtMs,
-      topics: new Map(seenTopics.map((name, place) => [name, ofTopics[place]!.recordsIn])),
-      groups: new Map(seenGroups.map((name, place) => [name, ofGroups[place]!.lagRecords])),
+      topics: new Map(visibleTopics.map((name, index) => [name, ofTopics[index]!.recordsIn])),
+      groups: new Map(visibleGroups.map((name, index) => [name, ofGroups[index]!.lagRecords])),
     }
   }
 }

@@ -11,7 +11,7 @@
  */
 import type { BrokerContext } from '../../cluster/broker-context.ts'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
-import { unlessRefused } from '../../cluster/leader-requests.ts'
+import { nullOnError } from '../../cluster/leader-requests.ts'
 import type { BrokerTraffic } from '../../partition/traffic.ts'
 import type { Histogram } from '../../runtime/histogram.ts'
 import type { GroupProgress, TopicLag } from '../groups/group-progress.ts'
@@ -48,7 +48,7 @@ export const MINUTE_MS = 60_000
 export const BROKER_MINUTES_MAX: number = 24 * 60
 export const NAMED_MINUTES_MAX = 60
 /** Gives the other brokers, whose clocks may be late, time to finish their minute. */
-const QUESTIONS_DELAY_MS = 5_000
+const PEER_QUERY_DELAY_MS = 5_000
 const IDLE_TOPIC: MinuteRow = [0, 0, 0, null, null]
 const IDLE_GROUP: MinuteRow = [null, null]
 const TOPICS_MAX = 800
@@ -62,9 +62,9 @@ export class HistoryRecorder {
     groups: new MinuteRings({ idle: IDLE_GROUP, length: NAMED_MINUTES_MAX, countMax: GROUPS_MAX }),
   }
   #acknowledgements: Histogram
-  #hasAskedForAll = false
+  #hasFetchedAll = false
   #cancelMinute: () => void = () => undefined
-  #cancelQuestions: () => void = () => undefined
+  #cancelPeerQuery: () => void = () => undefined
 
   constructor(options: HistoryRecorderOptions) {
     this.#options = options
@@ -87,13 +87,13 @@ export class HistoryRecorder {
     this.#cancelMinute = clock.schedule((minute + 1) * MINUTE_MS - clock.nowMs(), () => {
       this.begin()
       void this.#endMinute(minute)
-      this.#cancelQuestions = clock.schedule(QUESTIONS_DELAY_MS, () => void this.#askOthers(minute))
+      this.#cancelPeerQuery = clock.schedule(PEER_QUERY_DELAY_MS, () => void this.#queryPeers(minute))
     })
   }
 
   close(): void {
     this.#cancelMinute()
-    this.#cancelQuestions()
+    this.#cancelPeerQuery()
   }
 
   async #endMinute(minute: number): Promise<void> {
@@ -104,7 +104,7 @@ export class HistoryRecorder {
     const topics = this.#activeTopics(nowMs)
     this.#acknowledgements = traffic.acknowledgements.copy()
     renewRates(nowMs)
-    const lags = (await unlessRefused(groups.own())) ?? []
+    const lags = (await nullOnError(groups.own())) ?? []
     const row = [recordsIn, bytesIn, bytesOut, p99 === null ? null : p99 * 1000, ...worstOf(lags)]
     this.#ringOf(brokerId).put(minute, row)
     this.#named.topics.put(minute, withLags(topics, lags))
@@ -123,18 +123,18 @@ export class HistoryRecorder {
   }
 
   /** Queries the other brokers. After startup, the first one that responds supplies the history of all brokers. */
-  async #askOthers(minute: number): Promise<void> {
+  async #queryPeers(minute: number): Promise<void> {
     const { cluster, requests, brokerId, image } = this.#options
     const others = [...cluster.liveness()].filter(([id, { isUp }]) => isUp && id !== brokerId)
     for (const [id] of others) {
-      const all = !this.#hasAskedForAll
+      const all = !this.#hasFetchedAll
       const oldest = minute + 1 - BROKER_MINUTES_MAX
       const fromMinute = all ? oldest : Math.max(oldest, this.#ringOf(id).end)
-      const answers = await unlessRefused(requests.ask(id, BROKER_MINUTES, { fromMinute, all }))
-      if (answers !== null) this.#hasAskedForAll = true
-      for (const { brokerId: about, fromMinute: from, rows } of answers ?? []) {
+      const responses = await nullOnError(requests.send(id, BROKER_MINUTES, { fromMinute, all }))
+      if (responses !== null) this.#hasFetchedAll = true
+      for (const { brokerId: about, fromMinute: from, rows } of responses ?? []) {
         const ring = this.#ringOf(about)
-        ring.complete(ring.decode(from, rows))
+        ring.fillFrom(ring.decode(from, rows))
       }
     }
     for (const id of this.#brokers.keys()) if (!image().brokers.has(id)) this.#brokers.delete(id)
@@ -150,16 +150,16 @@ export class HistoryRecorder {
   }
 
   #encoded(fromMinute: number, all: boolean): EncodedMinutes[] {
-    const told = [...this.#brokers].filter(([id]) => all || id === this.#options.brokerId)
-    return told.map(([brokerId, ring]) => ({ brokerId, ...ring.encode(fromMinute) }))
+    const included = [...this.#brokers].filter(([id]) => all || id === this.#options.brokerId)
+    return included.map(([brokerId, ring]) => ({ brokerId, ...ring.encode(fromMinute) }))
   }
 
   #rowsOf({ kind, names, fromMinute, toMinute }: MinutesQuery): MinuteRow[][] {
     const rings = this.#named[kind]
     const from = Math.max(fromMinute, toMinute - NAMED_MINUTES_MAX)
     return names.map((name) =>
-      Array.from({ length: Math.max(0, toMinute - from) }, (_, place) =>
-        rings.row(name, from + place).map((value) => (value === null ? null : rounded(value))),
+      Array.from({ length: Math.max(0, toMinute - from) }, (_, index) =>
+        rings.row(name, from + index).map((value) => (value === null ? null : rounded(value))),
       ),
     )
   }

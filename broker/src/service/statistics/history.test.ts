@@ -35,7 +35,11 @@ class World {
     const groups: GroupProgress[] = []
     const cluster = { liveness: () => new Map([1, 2].map((id) => [id, { isUp: up.has(id) }])) }
     const recorder = new HistoryRecorder({
-      ...{ brokerId, clock, requests, cluster, rates },
+      brokerId,
+      clock,
+      requests,
+      cluster,
+      rates,
       traffic: total,
       registry: { all: () => [{ topic: TOPIC, traffic }] },
       image: () => ({ brokers: new Map([1, 2].map((id) => [id, {}])) }),

@@ -3,7 +3,7 @@
  * recorded.
  */
 import type { ClusterView } from '../../cluster/cluster-view.ts'
-import { unlessRefused } from '../../cluster/leader-requests.ts'
+import { nullOnError } from '../../cluster/leader-requests.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import {
@@ -88,15 +88,15 @@ export class History {
   async ofTopics(names: readonly string[], minuteCount: number): Promise<readonly MinuteHistory[]> {
     return await this.#ofNamed('topics', names, minuteCount, (rowsOf, minutes) => {
       const traffic = (column: number): Values =>
-        minutes.map((minute, place) =>
-          this.#isPartUnknown(minute, rowsOf(place)) ? null : total(valuesIn(rowsOf(place), column)),
+        minutes.map((minute, index) =>
+          this.#isPartUnknown(minute, rowsOf(index)) ? null : total(valuesIn(rowsOf(index), column)),
         )
       return {
         recordsIn: traffic(RECORDS_IN),
         bytesIn: traffic(BYTES_IN),
         bytesOut: traffic(BYTES_OUT),
-        lagMs: minutes.map((_, place) => greatest(valuesIn(rowsOf(place), TOPIC_LAG))),
-        lagRecords: minutes.map((_, place) => greatest(valuesIn(rowsOf(place), TOPIC_LAG + 1))),
+        lagMs: minutes.map((_, index) => greatest(valuesIn(rowsOf(index), TOPIC_LAG))),
+        lagRecords: minutes.map((_, index) => greatest(valuesIn(rowsOf(index), TOPIC_LAG + 1))),
       }
     })
   }
@@ -107,8 +107,8 @@ export class History {
       recordsIn: [],
       bytesIn: [],
       bytesOut: [],
-      lagMs: minutes.map((_, place) => greatest(valuesIn(rowsOf(place), GROUP_LAG))),
-      lagRecords: minutes.map((_, place) => greatest(valuesIn(rowsOf(place), GROUP_LAG + 1))),
+      lagMs: minutes.map((_, index) => greatest(valuesIn(rowsOf(index), GROUP_LAG))),
+      lagRecords: minutes.map((_, index) => greatest(valuesIn(rowsOf(index), GROUP_LAG + 1))),
     }))
   }
 
@@ -118,26 +118,26 @@ export class History {
     names: readonly string[],
     minuteCount: number,
     read: (
-      rowsOf: (place: number) => BrokerRows,
+      rowsOf: (index: number) => BrokerRows,
       minutes: readonly number[],
     ) => Omit<MinuteHistory, 'endAtMs' | 'writeP99Ms'>,
   ): Promise<readonly MinuteHistory[]> {
     const end = this.#end()
     const minutes = minutesBefore(end, Math.min(minuteCount, NAMED_MINUTES_MAX))
-    const answers = await this.#ask({ kind, names, fromMinute: minutes[0] ?? end, toMinute: end })
+    const responses = await this.#queryBrokers({ kind, names, fromMinute: minutes[0] ?? end, toMinute: end })
     return names.map((_, name) => {
-      const rowsOf = (place: number): BrokerRows =>
-        new Map(Array.from(answers, ([brokerId, rows]) => [brokerId, rows?.[name]?.[place] ?? null]))
+      const rowsOf = (index: number): BrokerRows =>
+        new Map(Array.from(responses, ([brokerId, rows]) => [brokerId, rows?.[name]?.[index] ?? null]))
       return { endAtMs: end * MINUTE_MS, writeP99Ms: [], ...read(rowsOf, minutes) }
     })
   }
 
-  async #ask(query: MinutesQuery): Promise<ReadonlyMap<number, NamedRows | null>> {
+  async #queryBrokers(query: MinutesQuery): Promise<ReadonlyMap<number, NamedRows | null>> {
     if (query.names.length === 0) return new Map()
     const { cluster, requests } = this.#options
     const up = [...cluster.liveness()].flatMap(([brokerId, { isUp }]) => (isUp ? [brokerId] : []))
-    const answers = await Promise.all(up.map((id) => unlessRefused(requests.ask(id, NAMED_MINUTES, query))))
-    return new Map(up.map((id, place) => [id, answers[place]!]))
+    const responses = await Promise.all(up.map((id) => nullOnError(requests.send(id, NAMED_MINUTES, query))))
+    return new Map(up.map((id, index) => [id, responses[index]!]))
   }
 
   /** Whether a broker served clients in that minute but did not report which topics. */
@@ -170,7 +170,7 @@ function hasServed(ring: MinuteRing, minute: number): boolean {
 }
 
 function minutesBefore(end: number, count: number): number[] {
-  return Array.from({ length: count }, (_, place) => end - count + place)
+  return Array.from({ length: count }, (_, index) => end - count + index)
 }
 
 /** Null if no value is known. */

@@ -5,7 +5,7 @@
  */
 import type { MetadataRecord, RecordOf } from '../../metadata/metadata-records.ts'
 import { type Acl, isSecurityRecord, type QuotaEntity, type SecurityRecord } from '../../metadata/security-image.ts'
-import { counted } from '../wording.ts'
+import { counted } from '../format-text.ts'
 import { type ClusterChange, RecentChanges } from './cluster-change.ts'
 
 /** A topic's state before a record. */
@@ -30,7 +30,7 @@ interface Origin {
   readonly user: string | null
 }
 
-type Told = readonly [text: string, place?: ClusterChange['place']]
+type ChangeText = readonly [text: string, place?: ClusterChange['place']]
 
 export class MetadataChanges {
   readonly recent: RecentChanges = new RecentChanges()
@@ -56,13 +56,13 @@ export class MetadataChanges {
   /** Applies the records of one command. */
   apply(records: readonly MetadataRecord[], { atMs, user }: Origin): void {
     for (const record of records) {
-      const told = isSecurityRecord(record) ? this.#security(record) : this.#tell(record, { atMs, user })
+      const texts = isSecurityRecord(record) ? this.#security(record) : this.#describe(record, { atMs, user })
       if (atMs === null) continue
-      for (const [text, place = {}] of told) this.recent.add({ atMs, user, text, place })
+      for (const [text, place = {}] of texts) this.recent.add({ atMs, user, text, place })
     }
   }
 
-  #tell(record: Exclude<MetadataRecord, SecurityRecord>, { atMs, user }: Origin): readonly Told[] {
+  #describe(record: Exclude<MetadataRecord, SecurityRecord>, { atMs, user }: Origin): readonly ChangeText[] {
     switch (record.type) {
       case 'topic-created':
       case 'topic-deleted':
@@ -76,14 +76,16 @@ export class MetadataChanges {
       case 'controllers-changed':
         return [[`The controllers are brokers ${record.controllers.map(({ brokerId }) => brokerId).join(', ')}`]]
       case 'broker-registered':
-        return [[`Broker ${record.brokerId} started${record.storageLost ? ' without its data' : ''}`, placeOf(record)]]
+        return [
+          [`Broker ${record.brokerId} started${record.storageLost ? ' without its data' : ''}`, resourceOf(record)],
+        ]
       case 'broker-drained':
-        return [[`Broker ${record.brokerId}: maintenance ${record.drained ? 'begun' : 'ended'}`, placeOf(record)]]
+        return [[`Broker ${record.brokerId}: maintenance ${record.drained ? 'begun' : 'ended'}`, resourceOf(record)]]
       case 'broker-decommissioned':
         return [
           [
             `Broker ${record.brokerId}: decommissioning ${record.decommissioning ? 'begun' : 'cancelled'}`,
-            placeOf(record),
+            resourceOf(record),
           ],
         ]
       case 'broker-removed':
@@ -139,7 +141,7 @@ export class MetadataChanges {
 
   #topic(
     record: RecordOf<'topic-created' | 'topic-deleted' | 'topic-config-changed' | 'partitions-added'>,
-  ): readonly Told[] {
+  ): readonly ChangeText[] {
     const { topicId } = record
     if (record.type === 'topic-created') {
       const { name, partitions, configs } = record
@@ -162,8 +164,8 @@ export class MetadataChanges {
       }
       case 'topic-config-changed': {
         const after = new Map(configs ?? [])
-        const told = [...Object.entries(record.set), ...record.unset.map((key) => [key, null] as const)].map(
-          ([key, value]): Told => {
+        const texts = [...Object.entries(record.set), ...record.unset.map((key) => [key, null] as const)].map(
+          ([key, value]): ChangeText => {
             const old = configs === null ? '' : `${configs.get(key) ?? 'default'} `
             if (value === null) after.delete(key)
             else after.set(key, value)
@@ -171,7 +173,7 @@ export class MetadataChanges {
           },
         )
         this.#topics.set(topicId, { ...known, configs: configs === null ? null : after })
-        return told
+        return texts
       }
     }
   }
@@ -186,7 +188,7 @@ export class MetadataChanges {
       : { name, partitionCount: 0, configs: null }
   }
 
-  #security(record: SecurityRecord): readonly Told[] {
+  #security(record: SecurityRecord): readonly ChangeText[] {
     switch (record.type) {
       case 'credential-set':
         return [[`User ${record.user}: password set`]]
@@ -209,17 +211,17 @@ export class MetadataChanges {
   }
 }
 
-function settingsText({ broker, set, unset }: RecordOf<'broker-settings-changed'>): Told {
+function settingsText({ broker, set, unset }: RecordOf<'broker-settings-changed'>): ChangeText {
   const changes = [
     ...Object.entries(set).map(([name, value]) => `${name}=${value}`),
     ...unset.map((name) => `${name} as at the start`),
   ].join(', ')
   return broker === 'all'
     ? [`All brokers: ${changes}`]
-    : [`Broker ${broker}: ${changes}`, placeOf({ brokerId: broker })]
+    : [`Broker ${broker}: ${changes}`, resourceOf({ brokerId: broker })]
 }
 
-function placeOf({ brokerId }: { readonly brokerId: number }): ClusterChange['place'] {
+function resourceOf({ brokerId }: { readonly brokerId: number }): ClusterChange['place'] {
   return { brokerId }
 }
 

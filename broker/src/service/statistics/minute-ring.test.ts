@@ -33,7 +33,7 @@ test('a decoded ring fills the gaps of another without replacing its values', ()
   own.put(12, [0.5, 7])
   const { fromMinute, rows } = other.encode(11)
   assert.deepEqual([fromMinute, rows.length], [11, 16])
-  own.complete(own.decode(fromMinute, rows))
+  own.fillFrom(own.decode(fromMinute, rows))
   assert.deepEqual(
     [10, 11, 12].map((minute) => own.at(minute, 0)),
     [null, 11, 0.5],

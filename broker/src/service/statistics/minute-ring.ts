@@ -33,12 +33,12 @@ export class MinuteRing {
     invariant(row.length === this.width, 'a row has a value for each column')
     if (minute < this.#end - this.length) return
     this.#advance(minute + 1)
-    const at = this.#placeOf(minute)
+    const at = this.#indexOf(minute)
     for (const [column, value] of row.entries()) this.#values[at + column] = value ?? Number.NaN
   }
 
   /** Copies from `other` the minutes for which this ring has no values. */
-  complete(other: MinuteRing): void {
+  fillFrom(other: MinuteRing): void {
     for (let minute = Math.max(0, other.end - other.length); minute < other.end; minute++) {
       if (!this.isKnown(minute) && other.isKnown(minute)) this.put(minute, other.row(minute))
     }
@@ -55,7 +55,7 @@ export class MinuteRing {
 
   at(minute: number, column: number): number | null {
     if (minute >= this.#end || minute < this.#end - this.length) return null
-    const value = this.#values[this.#placeOf(minute) + column]!
+    const value = this.#values[this.#indexOf(minute) + column]!
     return Number.isNaN(value) ? null : value
   }
 
@@ -85,13 +85,13 @@ export class MinuteRing {
     if (end <= this.#end) return
     const from = Math.max(this.#end, end - this.length)
     for (let minute = from; minute < end; minute++) {
-      const at = this.#placeOf(minute)
+      const at = this.#indexOf(minute)
       this.#values.fill(Number.NaN, at, at + this.width)
     }
     this.#end = end
   }
 
-  #placeOf(minute: number): number {
+  #indexOf(minute: number): number {
     return (minute % this.length) * this.width
   }
 }

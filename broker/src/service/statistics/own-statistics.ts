@@ -3,7 +3,7 @@ import { StratalogError } from '@stratalog/proto'
 import type { BrokerContext } from '../../cluster/broker-context.ts'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import type { Partition } from '../../partition/partition.ts'
-import type { BrokerTraffic, MarkedCounts } from '../../partition/traffic.ts'
+import type { BrokerTraffic, SampledCounts } from '../../partition/traffic.ts'
 import {
   type BrokerFigures,
   EXPIRING_BYTES,
@@ -27,12 +27,12 @@ export interface OwnStatisticsOptions extends Pick<BrokerContext, 'registry' | '
 }
 
 /** Cache lifetime, because all brokers may send requests at the same time. */
-const VALID_MS = 2_000
+const CACHE_TTL_MS = 2_000
 
 export class OwnStatistics {
   readonly rates: TrafficRates
   readonly #options: OwnStatisticsOptions
-  /** Cached for {@link VALID_MS}. */
+  /** Cached for {@link CACHE_TTL_MS}. */
   #figures: BrokerFigures | null = null
 
   constructor(options: OwnStatisticsOptions) {
@@ -46,7 +46,7 @@ export class OwnStatistics {
   }
 
   /** The counters of all local partitions, and their sum. */
-  *counts(): Generator<MarkedCounts> {
+  *counts(): Generator<SampledCounts> {
     yield this.#options.traffic
     for (const { traffic } of this.#options.registry.all()) yield traffic
   }
@@ -68,7 +68,7 @@ export class OwnStatistics {
     }
     if (sum?.isEmpty === false) topics.push(sum.row())
     this.#figures = { rates: rowOf(this.rates.since(mark, this.#options.traffic, nowMs)), topics }
-    clock.schedule(VALID_MS, () => {
+    clock.schedule(CACHE_TTL_MS, () => {
       this.#figures = null
     })
     if (this.rates.isRecentDue(nowMs)) this.rates.renew('recent', this.counts(), nowMs)

@@ -43,7 +43,7 @@ export const TOPIC_FIGURES: PeerRequestType<null, BrokerFigures> = {
   kind: 'topic-figures',
   timeoutMs,
   request: EMPTY_BODY,
-  answer: jsonBody(
+  response: jsonBody(
     v.object({ rates: rateRow, topics: list(v.tuple([text, count, count, count, number, number, number])) }),
   ),
 }
@@ -55,7 +55,7 @@ export const PARTITION_RATES: PeerRequestType<{ readonly topicId: string }, read
   kind: 'partition-rates',
   timeoutMs,
   request: jsonBody(v.object({ topicId: text })),
-  answer: jsonBody(list(v.tuple([count, number, number, number]))),
+  response: jsonBody(list(v.tuple([count, number, number, number]))),
 }
 
 export interface LeaderLog extends LogDetails {
@@ -68,7 +68,7 @@ export const LEADER_LOG: PeerRequestType<{ readonly topicId: string; readonly pa
   kind: 'leader-log',
   timeoutMs: 5000,
   request: jsonBody(v.object(partitionFields)),
-  answer: jsonBody(
+  response: jsonBody(
     v.object({
       flushedEndOffset: count,
       leaders: list(v.object({ leaderId: count.nullable(), leaderEpoch: count, startOffset: count })),
@@ -90,7 +90,7 @@ export const EXPIRING_BYTES: PeerRequestType<RetentionQuery, number> = {
   kind: 'expiring-bytes',
   timeoutMs,
   request: jsonBody(v.object({ topicId: text, configs: v.record(text) })),
-  answer: jsonBody(count),
+  response: jsonBody(count),
 }
 
 /** A broker's per-minute history, as encoded by MinuteRing.encode. */
@@ -114,7 +114,7 @@ export const BROKER_MINUTES: PeerRequestType<
   kind: 'broker-minutes',
   timeoutMs: 5000,
   request: jsonBody(v.object({ fromMinute: count, all: v.boolean() })),
-  answer: {
+  response: {
     encode: (brokers) =>
       Buffer.from(JSON.stringify(brokers.map((each) => ({ ...each, rows: each.rows.toString('base64') })))),
     decode: jsonBody(list(encodedMinutes)).decode,
@@ -141,7 +141,7 @@ export const NAMED_MINUTES: PeerRequestType<MinutesQuery, readonly (readonly Min
       toMinute: count,
     }),
   ),
-  answer: jsonBody(list(list(list(number.nullable())))),
+  response: jsonBody(list(list(list(number.nullable())))),
 }
 
 export function rowOf({ recordsIn, bytesIn, bytesOut }: Rates): RateRow {

@@ -11,7 +11,7 @@
 
 import type { PartitionLeader } from '../../cluster/cluster-types.ts'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
-import { unlessRefused } from '../../cluster/leader-requests.ts'
+import { nullOnError } from '../../cluster/leader-requests.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'
 import type { PeerRequestType } from '../../peer/peer-requests.ts'
 import { OwnStatistics, type OwnStatisticsOptions } from './own-statistics.ts'
@@ -53,15 +53,15 @@ interface TopicSum {
   rates: Rates
 }
 
-const VALID_MS = 5_000
-const FORGOTTEN_MS = 15_000
-const NOTHING: TopicSum = { leaderCount: 0, logBytes: 0, faultyCount: 0, rates: NO_TRAFFIC }
+const REFRESH_MS = 5_000
+const EVICTION_MS = 15_000
+const EMPTY_SUM: TopicSum = { leaderCount: 0, logBytes: 0, faultyCount: 0, rates: NO_TRAFFIC }
 
 export class Statistics {
   readonly own: OwnStatistics
   readonly #options: StatisticsOptions
   #gathered: Gathered | null = null
-  #isOld = false
+  #isStale = false
   #gathering: Promise<Gathered> | null = null
 
   constructor(options: StatisticsOptions) {
@@ -73,7 +73,7 @@ export class Statistics {
   async topics(): Promise<(topicId: string, partitionCount: number) => TopicFigures> {
     const { topics, isComplete } = await this.#gather()
     return (topicId, partitionCount) => {
-      const { leaderCount, logBytes, faultyCount, rates } = topics.get(topicId) ?? NOTHING
+      const { leaderCount, logBytes, faultyCount, rates } = topics.get(topicId) ?? EMPTY_SUM
       const isWhole = leaderCount >= partitionCount
       return {
         rates: isWhole || isComplete ? rates : null,
@@ -99,14 +99,14 @@ export class Statistics {
 
   /** Rates by partition; null where a broker that may know them does not respond. */
   async partitions({ topicId, partitions }: TopicImage): Promise<readonly (Rates | null)[]> {
-    const answers = await this.#askAll(PARTITION_RATES, { topicId })
+    const responses = await this.#queryAll(PARTITION_RATES, { topicId })
     const sums = new Map<number, Rates>()
-    for (const [partition, ...row] of [...answers.values()].flatMap((rows) => rows ?? [])) {
+    for (const [partition, ...row] of [...responses.values()].flatMap((rows) => rows ?? [])) {
       sums.set(partition, sumOfRates([sums.get(partition) ?? NO_TRAFFIC, ratesOf(row)]))
     }
     return partitions.map(({ partition }) => {
       const { leaderId } = this.#options.cluster.leaderOf(topicId, partition)
-      const isKnown = leaderId === null || (answers.get(leaderId) ?? null) !== null
+      const isKnown = leaderId === null || (responses.get(leaderId) ?? null) !== null
       return isKnown ? (sums.get(partition) ?? NO_TRAFFIC) : null
     })
   }
@@ -116,7 +116,7 @@ export class Statistics {
     const { cluster } = this.#options
     const leader = cluster.leaderOf(topicId, partition)
     const name = { topicId, partition }
-    const log = await unlessRefused(cluster.leaderRequests.atLeader(name, LEADER_LOG, name))
+    const log = await nullOnError(cluster.leaderRequests.sendToLeader(name, LEADER_LOG, name))
     return log === null ? null : { ...log, ...leader }
   }
 
@@ -125,11 +125,14 @@ export class Statistics {
    * replica does not respond.
    */
   async expiringBytes(topic: TopicImage, configs: ReadonlyMap<string, string>): Promise<number | null> {
-    const answers = await this.#askAll(EXPIRING_BYTES, { topicId: topic.topicId, configs: Object.fromEntries(configs) })
+    const responses = await this.#queryAll(EXPIRING_BYTES, {
+      topicId: topic.topicId,
+      configs: Object.fromEntries(configs),
+    })
     const holders = new Set(topic.partitions.flatMap(({ replicas }) => replicas.map(({ brokerId }) => brokerId)))
     let sum = 0
     for (const brokerId of holders) {
-      const bytes = answers.get(brokerId) ?? null
+      const bytes = responses.get(brokerId) ?? null
       if (bytes === null) return null
       sum += bytes
     }
@@ -137,30 +140,30 @@ export class Statistics {
   }
 
   async #gather(): Promise<Gathered> {
-    if (this.#gathered === null || this.#isOld) {
-      this.#gathering ??= this.#gatherAnew().finally(() => {
+    if (this.#gathered === null || this.#isStale) {
+      this.#gathering ??= this.#refresh().finally(() => {
         this.#gathering = null
       })
     }
     return this.#gathered ?? (await this.#gathering!)
   }
 
-  async #gatherAnew(): Promise<Gathered> {
+  async #refresh(): Promise<Gathered> {
     const { clock } = this.#options
-    const gathered = summed(await this.#askAll(TOPIC_FIGURES, null))
+    const gathered = summed(await this.#queryAll(TOPIC_FIGURES, null))
     const ifLast = (act: () => void) => () => {
       if (this.#gathered === gathered) act()
     }
     this.#gathered = gathered
-    this.#isOld = false
+    this.#isStale = false
     clock.schedule(
-      VALID_MS,
+      REFRESH_MS,
       ifLast(() => {
-        this.#isOld = true
+        this.#isStale = true
       }),
     )
     clock.schedule(
-      FORGOTTEN_MS,
+      EVICTION_MS,
       ifLast(() => {
         this.#gathered = null
       }),
@@ -169,14 +172,14 @@ export class Statistics {
   }
 
   /** Queries every live broker; null for those that do not respond. */
-  async #askAll<Request, Answer>(
-    type: PeerRequestType<Request, Answer>,
+  async #queryAll<Request, Result>(
+    type: PeerRequestType<Request, Result>,
     request: Request,
-  ): Promise<ReadonlyMap<number, Answer | null>> {
+  ): Promise<ReadonlyMap<number, Result | null>> {
     const { cluster, requests } = this.#options
     const up = [...cluster.liveness()].flatMap(([brokerId, { isUp }]) => (isUp ? [brokerId] : []))
-    const answers = await Promise.all(up.map((brokerId) => unlessRefused(requests.ask(brokerId, type, request))))
-    return new Map(up.map((brokerId, place) => [brokerId, answers[place]!]))
+    const responses = await Promise.all(up.map((brokerId) => nullOnError(requests.send(brokerId, type, request))))
+    return new Map(up.map((brokerId, index) => [brokerId, responses[index]!]))
   }
 }
 

@@ -32,10 +32,10 @@ export class TopicSum {
     this.#bytesIn += bytesIn
     this.#bytesOut += bytesOut
     if (!partition.isServing) return
-    const { underReplicated, diskFull, hasRoom, replicas, logBytes } = partition.describe()
+    const { underReplicated, diskFull, hasDiskSpace, replicas, logBytes } = partition.describe()
     this.#leaderCount++
     this.#logBytes += logBytes
-    if (underReplicated || diskFull || !hasRoom || replicas.length < this.#replicationFactor) this.#faultyCount++
+    if (underReplicated || diskFull || !hasDiskSpace || replicas.length < this.#replicationFactor) this.#faultyCount++
   }
 
   row(): TopicRow {

@@ -8,7 +8,7 @@
  * ```
  * Invariant: a counter without marks was 0 when the marks were set.
  */
-import type { MarkedCounts } from '../../partition/traffic.ts'
+import type { SampledCounts } from '../../partition/traffic.ts'
 
 /** Per second. */
 export interface Rates {
@@ -22,8 +22,8 @@ export type Mark = 'minute' | 'recent'
 
 export const NO_TRAFFIC: Rates = { recordsIn: 0, bytesIn: 0, bytesOut: 0 }
 
-const PLACES: Readonly<Record<Mark, number>> = { minute: 0, recent: 3 }
-const COUNTS_OF_MARKS = 6
+const MARK_INDEXES: Readonly<Record<Mark, number>> = { minute: 0, recent: 3 }
+const MARKED_VALUE_COUNT = 6
 /** Rates over a shorter span would be noisy. */
 const SPAN_MS_MIN = 2_000
 /** A new recent mark is set when both marks are this old. */
@@ -45,10 +45,10 @@ export class TrafficRates {
     return nowMs - this.#markedMs[newer] >= SPAN_MS_MIN ? newer : older
   }
 
-  since(mark: Mark, counts: MarkedCounts, nowMs: number): Rates {
+  since(mark: Mark, counts: SampledCounts, nowMs: number): Rates {
     const { recordsIn, bytesIn, bytesOut, marks } = counts
     if (recordsIn === 0 && bytesOut === 0) return NO_TRAFFIC
-    const at = PLACES[mark]
+    const at = MARK_INDEXES[mark]
     const seconds = Math.max(0.001, (nowMs - this.#markedMs[mark]) / 1000)
     return {
       recordsIn: (recordsIn - (marks?.[at] ?? 0)) / seconds,
@@ -63,12 +63,12 @@ export class TrafficRates {
   }
 
   /** Sets the mark to the current values of all counters. */
-  renew(mark: Mark, all: Iterable<MarkedCounts>, nowMs: number): void {
-    const at = PLACES[mark]
+  renew(mark: Mark, all: Iterable<SampledCounts>, nowMs: number): void {
+    const at = MARK_INDEXES[mark]
     for (const counts of all) {
       const { recordsIn, bytesIn, bytesOut } = counts
       if (recordsIn === 0 && bytesOut === 0) continue
-      counts.marks ??= new Array<number>(COUNTS_OF_MARKS).fill(0)
+      counts.marks ??= new Array<number>(MARKED_VALUE_COUNT).fill(0)
       counts.marks[at] = recordsIn
       counts.marks[at + 1] = bytesIn
       counts.marks[at + 2] = bytesOut

@@ -80,10 +80,10 @@ function leadersOf(log: LeaderLog & PartitionLeader, end: number): InspectedPart
 }
 
 /** The leader tracks the flushed offsets of its followers. */
-function flushedEnds(replicas: readonly ReplicaStatus[], ofLeader: number | null): Record<string, number> {
+function flushedEnds(replicas: readonly ReplicaStatus[], leaderFlushedEnd: number | null): Record<string, number> {
   const ends: Record<string, number> = {}
   for (const { brokerId, role, logEndOffset } of replicas) {
-    const end = role === 'leader' ? ofLeader : logEndOffset
+    const end = role === 'leader' ? leaderFlushedEnd : logEndOffset
     if (end !== null) ends[brokerId] = end
   }
   return ends

@@ -19,8 +19,11 @@ test('changes of one turn are reported once, and nothing is followed without a w
     },
   }
   const topics = new TopicApi({
-    ...{ brokerId: 1, defaultPartitionCount: 1, defaultReplicationFactor: 1, topicDefaults: new Map() },
     ...({ controller: () => source, cluster: source, registry: source } as unknown as TopicApiOptions),
+    brokerId: 1,
+    defaultPartitionCount: 1,
+    defaultReplicationFactor: 1,
+    topicDefaults: new Map(),
     clock: new ManualClock(),
     access: OPEN_ACCESS,
   })

@@ -15,7 +15,7 @@ import type { Partition } from '../../partition/partition.ts'
 import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import { current, type Live } from '../../runtime/live.ts'
-import { type AccessControl, creationRights } from '../../security/access-control.ts'
+import { type AccessControl, creationPermissions } from '../../security/access-control.ts'
 import type { BrokerAddresses, BrokerEndpoint, LeaderEndpoint } from '../cluster/broker-addresses.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { LeaderErrors } from '../leader-errors.ts'
@@ -126,7 +126,7 @@ export interface TopicApiOptions {
 }
 
 /** The setting that is visible without DescribeConfigs, because producers need the batch size limit. */
-const OPEN_CONFIG = 'max.message.bytes'
+const PUBLIC_CONFIG = 'max.message.bytes'
 /** With three replicas a partition keeps its majority when any one broker is lost. */
 const DEFAULT_REPLICATION_FACTOR_MAX = 3
 /** Maximum time that a response waits for the leaders of new partitions; longer than an election takes. */
@@ -135,7 +135,7 @@ const LEADERSHIP_CHECK_MS = 1000
 /**
  * Limits the notification rate, so that describing the partitions for one watcher takes at most a tenth of the time.
  */
-const PARTITIONS_TOLD_PER_MS = 40
+const PARTITIONS_NOTIFIED_PER_MS = 40
 
 export class TopicApi {
   readonly #options: TopicApiOptions
@@ -154,7 +154,7 @@ export class TopicApi {
   async create(context: RequestContext, request: CreateTopic): Promise<TopicDescription> {
     const { controller, access, defaultPartitionCount, quotas } = this.#options
     const { name, assignments, validateOnly, commandId } = request
-    const refusal = access.refusalOfAll(context, creationRights(name))
+    const refusal = access.refusalUnlessAny(context, creationPermissions(name))
     if (refusal !== null) throw refusal
     const replicationFactor = request.replicationFactor ?? assignments?.[0]?.length ?? this.defaultReplicationFactor()
     const command = {
@@ -272,14 +272,14 @@ export class TopicApi {
    * all by name.
    */
   describer(context: RequestContext, filter: TopicFilter): () => TopicsDescription {
-    const rights = new TopicAuthorizer(this.#options.access, context, 'describe')
-    return () => this.#describeKnown(context, filter, rights)
+    const authorizer = new TopicAuthorizer(this.#options.access, context, 'describe')
+    return () => this.#describeKnown(context, filter, authorizer)
   }
 
   #describeKnown(
     context: RequestContext,
     { topics: names, includeInternal, partitions = [] }: TopicFilter,
-    rights: TopicAuthorizer,
+    authorizer: TopicAuthorizer,
   ): TopicsDescription {
     const { controller, addresses, access } = this.#options
     const { image } = controller()
@@ -296,7 +296,7 @@ export class TopicApi {
         names.length === 0
           ? all().map(describe)
           : names.map((name) => {
-              const refusal = rights.refusal(name)
+              const refusal = authorizer.refusal(name)
               return refusal === null ? describe(name) : unknownTopic(name, refusal)
             }),
       brokers: addresses.endpoints(context),
@@ -342,7 +342,7 @@ export class TopicApi {
   #notificationPauseMs(): number {
     let count = 0
     for (const { partitions } of this.#options.controller().image.topicsById.values()) count += partitions.length
-    return count / PARTITIONS_TOLD_PER_MS
+    return count / PARTITIONS_NOTIFIED_PER_MS
   }
 
   /**
@@ -412,13 +412,13 @@ export class TopicApi {
     const described = wanted === null ? partitions : partitions.filter(({ partition }) => wanted.has(partition))
     const { cluster, access } = this.#options
     const liveness = cluster.liveness()
-    const isOpen = access.allows(context, 'describe-configs', 'topic', name)
+    const mayDescribeConfigs = access.allows(context, 'describe-configs', 'topic', name)
     return {
       name,
       topicId: Buffer.from(topicId, 'hex'),
       error: null,
       partitions: described.map((partition) => this.#describePartition(context, topic, partition, liveness)),
-      configs: Object.fromEntries(isOpen ? configs : [...configs].filter(([key]) => key === OPEN_CONFIG)),
+      configs: Object.fromEntries(mayDescribeConfigs ? configs : [...configs].filter(([key]) => key === PUBLIC_CONFIG)),
       replicationFactor: partitions[0]?.replicas.length ?? 0,
       internal: isInternalTopic(name),
     }

@@ -138,15 +138,15 @@ export class TopicList {
     return ({ name, topicId, partitions, configs }) => {
       const { retentionMs, cleanupPolicy } = resolveTopicConfig(configs, topicDefaults)
       const hasRetention = retentionMs >= 0 && retentionMs < Number.MAX_SAFE_INTEGER
-      const isOpen = access.allows(context, 'describe-configs', 'topic', name)
+      const mayDescribeConfigs = access.allows(context, 'describe-configs', 'topic', name)
       return {
         name,
         topicId,
         isInternal: isInternalTopic(name),
         partitionCount: partitions.length,
         replicationFactor: partitions[0]?.replicas.length ?? 0,
-        retentionMs: isOpen && hasRetention ? retentionMs : null,
-        cleanupPolicy: isOpen ? cleanupPolicy : '',
+        retentionMs: mayDescribeConfigs && hasRetention ? retentionMs : null,
+        cleanupPolicy: mayDescribeConfigs ? cleanupPolicy : '',
         groups: readers.get(name) ?? [],
         ...figures(topicId, partitions.length),
       }

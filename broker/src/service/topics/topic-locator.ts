@@ -13,7 +13,7 @@ import { checkTopicName, isInternalTopic } from '../../metadata/topic-name.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { EventLog } from '../../runtime/event-log.ts'
 import { current, type Live } from '../../runtime/live.ts'
-import { type AccessControl, creationRights } from '../../security/access-control.ts'
+import { type AccessControl, creationPermissions } from '../../security/access-control.ts'
 import type { BrokerAddresses, BrokerEndpoint } from '../cluster/broker-addresses.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { TopicApi } from './topic-api.ts'
@@ -122,12 +122,12 @@ export class TopicLocator {
     const refusals = references.map((reference) =>
       'name' in reference ? access.refusal(context, 'describe', 'topic', reference.name) : null,
     )
-    const allowed = references.filter((_, place) => refusals[place] === null)
+    const allowed = references.filter((_, index) => refusals[index] === null)
     if (allowed.some((reference) => this.#topic(reference) instanceof StratalogError)) await lookup.catchUp()
     const failures = mayCreate && current(createsTopics) ? await this.#createMissing(context, allowed) : null
     const liveness = cluster.liveness()
-    return references.map((reference, place) => {
-      const refusal = refusals[place]!
+    return references.map((reference, index) => {
+      const refusal = refusals[index]!
       if (refusal !== null) return refusal
       const topic = this.#topic(reference)
       if (!(topic instanceof StratalogError)) {
@@ -147,11 +147,11 @@ export class TopicLocator {
     const isVisible = access.allows(context, 'describe', 'topic', topic)
     const topicId = isVisible ? this.#image.topicsByName.get(topic)?.topicId : undefined
     if (topicId === undefined) return
-    const isThere = (): boolean => {
+    const hasNewLeader = (): boolean => {
       const next = cluster.servingLeaderOf(topicId, partition)
       return next.leaderId !== null && next.leaderEpoch > leaderEpoch
     }
-    await waitForCluster(cluster, clock, isThere, Math.min(maxMs, LEADER_WAIT_MS_MAX))
+    await waitForCluster(cluster, clock, hasNewLeader, Math.min(maxMs, LEADER_WAIT_MS_MAX))
   }
 
   get #image(): MetadataImage {
@@ -173,9 +173,9 @@ export class TopicLocator {
       name,
       topicId,
       isInternal: isInternalTopic(name),
-      partitions: partitions.map((placed) => {
-        const { partition, replicas } = placed
-        const { leaderId, leaderEpoch } = this.#options.cluster.contactOf(topicId, placed)
+      partitions: partitions.map((assignment) => {
+        const { partition, replicas } = assignment
+        const { leaderId, leaderEpoch } = this.#options.cluster.contactOf(topicId, assignment)
         const ids = replicas.map(({ brokerId }) => brokerId)
         return { partition, leaderId, leaderEpoch, replicas: ids, liveReplicas: ids.filter(isUp) }
       }),
@@ -200,7 +200,7 @@ export class TopicLocator {
     const creations = missing.map(async (name) => {
       try {
         // Authorize each caller, because it may join a creation that another caller started.
-        const refusal = access.refusalOfAll(context, creationRights(name))
+        const refusal = access.refusalUnlessAny(context, creationPermissions(name))
         if (refusal !== null) throw refusal
         await this.#create(context, name)
       } catch (error) {

@@ -7,13 +7,13 @@
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { baseSequenceOf, patchProducer, producerEpochOf, producerIdOf, verifyBatchCrc } from '@stratalog/proto/records'
 import { findPartition, findTopic } from '../../controller/commands.ts'
-import type { Translating } from '../../coordinator/transactions/transaction-requests.ts'
+import type { TranslateRequest } from '../../coordinator/transactions/transaction-requests.ts'
 import { participantKey, type TransactionId } from '../../coordinator/transactions/transaction-types.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import { internalTopic, isInternalTopic } from '../../metadata/topic-name.ts'
 import type { ReplicaRegistry } from '../../replicas/replica-registry.ts'
-import { type Clock, pauseOn } from '../../runtime/clock.ts'
-import { InOrder } from '../../runtime/in-order.ts'
+import { type Clock, sleepOn } from '../../runtime/clock.ts'
+import { OrderedResults } from '../../runtime/ordered-results.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import type { ClientConnection, RequestContext } from '../request-context.ts'
 import type { Joins } from './joins.ts'
@@ -42,12 +42,12 @@ export interface TransactionalBatch {
 const HEADER_BYTES = 61
 /** Maximum time that a batch waits for the previous transaction's marker. */
 const HOLD_MS = 1000
-const LOOK_MS = 1
-const SEQUENCES = 2 ** 31
+const POLL_MS = 1
+const SEQUENCE_MODULUS = 2 ** 31
 
 /** Per-connection state. */
 interface Gate {
-  readonly order: InOrder
+  readonly order: OrderedResults
   /** Translations in flight, by partition. The first batch of a transaction must be translated first. */
   readonly translations: Map<string, Promise<unknown>>
 }
@@ -65,11 +65,11 @@ export class BatchGate {
     const { connection } = context
     const { produceBudget } = connection
     const { length } = batch.batch
-    const gate = this.#gates.get(connection) ?? { order: new InOrder(), translations: new Map() }
+    const gate = this.#gates.get(connection) ?? { order: new OrderedResults(), translations: new Map() }
     this.#gates.set(connection, gate)
-    produceBudget.take(length)
-    gate.order.pass(this.#admit(context, gate, batch), (refusal) => {
-      produceBudget.give(length)
+    produceBudget.acquire(length)
+    gate.order.deliver(this.#admit(context, gate, batch), (refusal) => {
+      produceBudget.release(length)
       take(refusal)
     })
   }
@@ -87,8 +87,8 @@ export class BatchGate {
     if (refusal !== null) return refusal
     const found = findTopic(image(), topic)
     if (isStratalogError(found)) return found
-    const place = findPartition(found, partition)
-    if (isStratalogError(place)) return place
+    const partitionImage = findPartition(found, partition)
+    if (isStratalogError(partitionImage)) return partitionImage
     const producerId = batch.length < HEADER_BYTES ? null : producerIdOf(batch, 0)
     if (producerId === null) return new StratalogError('INVALID_RECORD', 'a transactional batch has no producer id')
     const transaction = { producerId, producerEpoch: producerEpochOf(batch, 0)! }
@@ -105,7 +105,7 @@ export class BatchGate {
     return joined?.then((reason) => reason ?? this.#awaitMarker(topic, partition, transaction)) ?? null
   }
 
-  #translateNext(gate: Gate, request: Translating, batch: Buffer): Promise<TransactionId | StratalogError> {
+  #translateNext(gate: Gate, request: TranslateRequest, batch: Buffer): Promise<TransactionId | StratalogError> {
     const { translations } = gate
     const key = participantKey(request.participant)
     const translated = Promise.resolve(translations.get(key)).then(() => this.#translate(request, batch))
@@ -116,17 +116,17 @@ export class BatchGate {
   }
 
   /** @returns the internal id of the transaction. */
-  async #translate(request: Translating, batch: Buffer): Promise<TransactionId | StratalogError> {
+  async #translate(request: TranslateRequest, batch: Buffer): Promise<TransactionId | StratalogError> {
     const baseSequence = baseSequenceOf(batch, 0)!
     // Verify the checksum first, because recomputing it would hide corruption.
     if (!verifyBatchCrc(batch, 0, batch.length)) {
       return new StratalogError('CORRUPT_MESSAGE', 'the transactional batch is corrupt')
     }
     if (baseSequence < 0) return new StratalogError('INVALID_RECORD', `invalid batch: its sequence is ${baseSequence}`)
-    const answer = await this.#options.joins.translate({ ...request, baseSequence })
-    if (isStratalogError(answer)) return answer
-    const { transaction, firstSequence } = answer
-    const ownSequence = (baseSequence - firstSequence + SEQUENCES) % SEQUENCES
+    const translation = await this.#options.joins.translate({ ...request, baseSequence })
+    if (isStratalogError(translation)) return translation
+    const { transaction, firstSequence } = translation
+    const ownSequence = (baseSequence - firstSequence + SEQUENCE_MODULUS) % SEQUENCE_MODULUS
     patchProducer(batch, { ...transaction, baseSequence: ownSequence })
     return transaction
   }
@@ -135,12 +135,12 @@ export class BatchGate {
   async #awaitMarker(topic: string, partition: number, transaction: TransactionId): Promise<null> {
     const { registry, clock } = this.#options
     const endMs = clock.monotonicMs() + HOLD_MS
-    for (let waitMs = LOOK_MS; clock.monotonicMs() + waitMs <= endMs; waitMs *= 2) {
+    for (let waitMs = POLL_MS; clock.monotonicMs() + waitMs <= endMs; waitMs *= 2) {
       const replica = registry.get(topic, partition)
       if (replica instanceof StratalogError) return null
       const open = [...replica.transactions.open].find(({ producerId }) => producerId === transaction.producerId)
       if (open === undefined || open.producerEpoch >= transaction.producerEpoch) return null
-      await pauseOn(clock, waitMs)
+      await sleepOn(clock, waitMs)
     }
     return null
   }

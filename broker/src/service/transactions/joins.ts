@@ -10,7 +10,11 @@
  * on every write.
  */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
-import type { Joining, Translating, Translation } from '../../coordinator/transactions/transaction-requests.ts'
+import type {
+  AddParticipantsRequest,
+  TranslateRequest,
+  Translation,
+} from '../../coordinator/transactions/transaction-requests.ts'
 import {
   type Participant,
   participantKey,
@@ -18,22 +22,22 @@ import {
 } from '../../coordinator/transactions/transaction-types.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import { GatheredRequests } from './gathered-requests.ts'
+import { BatchedRequests } from './batched-requests.ts'
 import { JOIN_TRANSACTIONS, TRANSLATE_TRANSACTIONS } from './peer-requests.ts'
 import { identityFault } from './producer-identity.ts'
 import { retryTransient } from './retry-transient.ts'
 import type { TransactionLocator } from './transaction-locator.ts'
 
 export interface JoinsOptions {
-  readonly places: TransactionLocator
-  readonly requests: Pick<PeerRequests, 'ask'>
+  readonly transactionLocator: TransactionLocator
+  readonly requests: Pick<PeerRequests, 'send'>
   readonly clock: Pick<Clock, 'schedule' | 'monotonicMs'>
 }
 
 /** Null = the participant has joined. */
 type Refusal = StratalogError | null
 
-interface Known extends TransactionId {
+interface CachedTransaction extends TransactionId {
   readonly transactionalId: string
   /** By key of the participant; null once it has joined. */
   readonly joined: Map<string, Promise<Refusal> | null>
@@ -47,15 +51,15 @@ const PRODUCERS_MAX = 10_000
 
 export class Joins {
   readonly #options: JoinsOptions
-  readonly #joins: GatheredRequests<Joining, true>
-  readonly #translations: GatheredRequests<Translating, Translation>
+  readonly #joins: BatchedRequests<AddParticipantsRequest, true>
+  readonly #translations: BatchedRequests<TranslateRequest, Translation>
   /** By producer id. */
-  readonly #known = new Map<number, Known>()
+  readonly #known = new Map<number, CachedTransaction>()
 
   constructor(options: JoinsOptions) {
     this.#options = options
-    this.#joins = new GatheredRequests(options.requests, JOIN_TRANSACTIONS)
-    this.#translations = new GatheredRequests(options.requests, TRANSLATE_TRANSACTIONS)
+    this.#joins = new BatchedRequests(options.requests, JOIN_TRANSACTIONS)
+    this.#translations = new BatchedRequests(options.requests, TRANSLATE_TRANSACTIONS)
   }
 
   /**
@@ -68,46 +72,46 @@ export class Joins {
     const known = joined?.get(key)
     if (known !== undefined) return known
     const joining = { transactionalId, transaction, participants: [participant] }
-    const answer = this.#ask(this.#joins, joining).then((result) => {
+    const pending = this.#send(this.#joins, joining).then((result) => {
       const refusal = isStratalogError(result) ? result : null
       if (refusal === null) joined?.set(key, null)
       else joined?.delete(key)
       return refusal
     })
-    joined?.set(key, answer)
-    return answer
+    joined?.set(key, pending)
+    return pending
   }
 
   /**
    * Translates the transaction id of a pre-KIP-890 client. Resolves with an error if the participant must reject the
    * write.
    */
-  translate(translating: Translating): Promise<Translation | StratalogError> {
-    return this.#ask(this.#translations, translating)
+  translate(translating: TranslateRequest): Promise<Translation | StratalogError> {
+    return this.#send(this.#translations, translating)
   }
 
   /** Returns null for an outdated epoch, because only the coordinator can decide such a request. */
-  #joinedOf(transactionalId: string, { producerId, producerEpoch }: TransactionId): Known['joined'] | null {
+  #joinedOf(transactionalId: string, { producerId, producerEpoch }: TransactionId): CachedTransaction['joined'] | null {
     const known = this.#known.get(producerId)
     if (known !== undefined && known.producerEpoch > producerEpoch) return null
     if (known?.producerEpoch === producerEpoch) return known.transactionalId === transactionalId ? known.joined : null
     this.#known.delete(producerId)
     if (this.#known.size >= PRODUCERS_MAX) this.#known.delete(this.#known.keys().next().value!)
-    const joined: Known['joined'] = new Map()
+    const joined: CachedTransaction['joined'] = new Map()
     this.#known.set(producerId, { producerId, producerEpoch, transactionalId, joined })
     return joined
   }
 
-  #ask<Item extends Pick<Joining, 'transactionalId' | 'transaction'>, Answer>(
-    requests: GatheredRequests<Item, Answer>,
+  #send<Item extends Pick<AddParticipantsRequest, 'transactionalId' | 'transaction'>, Result>(
+    requests: BatchedRequests<Item, Result>,
     item: Item,
-  ): Promise<Answer | StratalogError> {
-    const { clock, places } = this.#options
+  ): Promise<Result | StratalogError> {
+    const { clock, transactionLocator } = this.#options
     const fault = identityFault(item.transactionalId, item.transaction)
     if (fault !== null) return Promise.resolve(fault)
-    const ask = async (): Promise<Answer | StratalogError> => {
-      return await requests.ask(places.coordinatorOf(item.transaction.producerId), item)
+    const attempt = async (): Promise<Result | StratalogError> => {
+      return await requests.enqueue(transactionLocator.coordinatorOf(item.transaction.producerId), item)
     }
-    return retryTransient(clock, ask, ({ retriable }) => retriable)
+    return retryTransient(clock, attempt, ({ retriable }) => retriable)
   }
 }

@@ -24,7 +24,7 @@ export class LatestConnections {
 
   /** Records that a request for the transactional id arrived on this connection. */
   note(context: RequestContext, transactionalId: string): void {
-    if (this.isGivenUp(context, transactionalId)) return
+    if (this.isAbandoned(context, transactionalId)) return
     this.#latest.delete(transactionalId)
     if (this.#latest.size >= IDS_MAX) this.#latest.delete(this.#latest.keys().next().value!)
     this.#latest.set(transactionalId, { number: this.#numberOf(context.connection), name: nameOf(context) })
@@ -34,7 +34,7 @@ export class LatestConnections {
    * Whether the same client has since used the transactional id on a newer connection. Other processes may still end
    * its transaction.
    */
-  isGivenUp(context: RequestContext, transactionalId: string): boolean {
+  isAbandoned(context: RequestContext, transactionalId: string): boolean {
     const latest = this.#latest.get(transactionalId)
     return latest !== undefined && latest.name === nameOf(context) && latest.number > this.#numberOf(context.connection)
   }

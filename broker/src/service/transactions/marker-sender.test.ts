@@ -29,9 +29,9 @@ class Bench {
   async commit(): Promise<void> {
     const sender = new MarkerSender({
       clock: this.clock,
-      places: { brokerOf: () => this.leaderId, isMissing: () => this.isMissing },
+      transactionLocator: { brokerOf: () => this.leaderId, isMissing: () => this.isMissing },
       requests: {
-        ask: async (brokerId, _type, request) => {
+        send: async (brokerId, _type, request) => {
           this.asked.push(brokerId)
           if (!this.isAnswering) throw new StratalogError('BROKER_NOT_AVAILABLE')
           return (request as { markers: readonly Marker[] }).markers.map(() => true) as never
@@ -41,7 +41,7 @@ class Bench {
     const source: MarkerSource = {
       epoch: 1,
       isOver: false,
-      together: (work) => work(),
+      batched: (work) => work(),
       run: async (command) => {
         const result = command(this.coordinator.shard, this.coordinator.nowMs)
         if (isStratalogError(result)) throw result

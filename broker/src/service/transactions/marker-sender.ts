@@ -20,11 +20,11 @@ import { WRITE_MARKERS } from './peer-requests.ts'
 import type { TransactionLocator } from './transaction-locator.ts'
 
 /** The coordinator term that decided the transaction. */
-export type MarkerSource = Pick<ActiveTransactions, 'epoch' | 'isOver' | 'run' | 'together'>
+export type MarkerSource = Pick<ActiveTransactions, 'epoch' | 'isOver' | 'run' | 'batched'>
 
 export interface MarkerSenderOptions {
-  readonly places: Pick<TransactionLocator, 'brokerOf' | 'isMissing'>
-  readonly requests: Pick<PeerRequests, 'ask'>
+  readonly transactionLocator: Pick<TransactionLocator, 'brokerOf' | 'isMissing'>
+  readonly requests: Pick<PeerRequests, 'send'>
   readonly clock: Pick<Clock, 'schedule' | 'monotonicMs'>
 }
 
@@ -36,7 +36,7 @@ interface Delivery {
   missingSinceMs: number | null
 }
 
-interface Line {
+interface BrokerQueue {
   waiting: Delivery[]
   isBusy: boolean
 }
@@ -49,7 +49,7 @@ const ABORT_TRIES_MAX = 6
 
 export class MarkerSender {
   readonly #options: MarkerSenderOptions
-  readonly #lines = new Map<number, Line>()
+  readonly #queues = new Map<number, BrokerQueue>()
 
   constructor(options: MarkerSenderOptions) {
     this.#options = options
@@ -61,39 +61,39 @@ export class MarkerSender {
 
   #enqueue(delivery: Delivery): void {
     if (delivery.from.isOver) return
-    const brokerId = this.#options.places.brokerOf(delivery.marker.participant)
+    const brokerId = this.#options.transactionLocator.brokerOf(delivery.marker.participant)
     if (brokerId === null) {
       this.#failed(delivery)
       return
     }
-    const line = this.#lines.get(brokerId) ?? { waiting: [], isBusy: false }
-    this.#lines.set(brokerId, line)
-    line.waiting.push(delivery)
-    if (line.isBusy) return
-    line.isBusy = true
+    const queue = this.#queues.get(brokerId) ?? { waiting: [], isBusy: false }
+    this.#queues.set(brokerId, queue)
+    queue.waiting.push(delivery)
+    if (queue.isBusy) return
+    queue.isBusy = true
     // Defer the send, so that the markers of transactions that were committed together share a request.
-    queueMicrotask(() => void this.#empty(brokerId, line))
+    queueMicrotask(() => void this.#drain(brokerId, queue))
   }
 
-  async #empty(brokerId: number, line: Line): Promise<void> {
-    while (line.waiting.length > 0) {
+  async #drain(brokerId: number, queue: BrokerQueue): Promise<void> {
+    while (queue.waiting.length > 0) {
       // A request carries one coordinator epoch, so it can hold markers of only one term.
-      const [{ from }] = line.waiting as [Delivery]
-      const deliveries = line.waiting.filter((each) => each.from === from).slice(0, MARKERS_MAX)
+      const [{ from }] = queue.waiting as [Delivery]
+      const deliveries = queue.waiting.filter((each) => each.from === from).slice(0, MARKERS_MAX)
       const taken = new Set(deliveries)
-      line.waiting = line.waiting.filter((each) => !taken.has(each))
+      queue.waiting = queue.waiting.filter((each) => !taken.has(each))
       if (!from.isOver) await this.#deliver(brokerId, from, deliveries)
     }
-    line.isBusy = false
+    queue.isBusy = false
   }
 
   async #deliver(brokerId: number, from: MarkerSource, deliveries: readonly Delivery[]): Promise<void> {
     const { requests } = this.#options
     const markers = deliveries.map(({ marker }) => marker)
     try {
-      const results = await requests.ask(brokerId, WRITE_MARKERS, { coordinatorEpoch: from.epoch, markers })
-      const written = deliveries.filter((_, place) => results[place] === true)
-      for (const [place, delivery] of deliveries.entries()) if (results[place] !== true) this.#failed(delivery)
+      const results = await requests.send(brokerId, WRITE_MARKERS, { coordinatorEpoch: from.epoch, markers })
+      const written = deliveries.filter((_, index) => results[index] === true)
+      for (const [index, delivery] of deliveries.entries()) if (results[index] !== true) this.#failed(delivery)
       this.#confirm(from, written)
     } catch (error) {
       if (!isStratalogError(error)) throw error
@@ -104,18 +104,20 @@ export class MarkerSender {
   /** Does not wait for the confirmation to be committed: if it is lost, the next coordinator resends the markers. */
   #confirm(from: MarkerSource, written: readonly Delivery[]): void {
     if (written.length === 0 || from.isOver) return
-    from.together(() => {
+    from.batched(() => {
       for (const { marker } of written) void resultOrError(() => from.run((shard) => shard.markerWritten(marker)))
     })
   }
 
   #failed(delivery: Delivery): void {
-    const { clock, places } = this.#options
+    const { clock, transactionLocator } = this.#options
     const { marker, from } = delivery
     delivery.failureCount++
     if (marker.outcome === 'abort' && delivery.failureCount >= ABORT_TRIES_MAX) return
     const nowMs = clock.monotonicMs()
-    delivery.missingSinceMs = places.isMissing(marker.participant) ? (delivery.missingSinceMs ?? nowMs) : null
+    delivery.missingSinceMs = transactionLocator.isMissing(marker.participant)
+      ? (delivery.missingSinceMs ?? nowMs)
+      : null
     if (delivery.missingSinceMs !== null && nowMs - delivery.missingSinceMs >= TOPIC_DELETED_AFTER_MS) {
       this.#confirm(from, [delivery])
       return

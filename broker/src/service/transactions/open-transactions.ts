@@ -6,14 +6,14 @@
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { GroupCoordinator } from '../../coordinator/group-host/group-coordinator.ts'
-import type { Question } from '../../coordinator/transactions/transaction-requests.ts'
+import type { OutcomeQuery } from '../../coordinator/transactions/transaction-requests.ts'
 import { type Participant, participantKey } from '../../coordinator/transactions/transaction-types.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import { resultOrError } from '../result-or-error.ts'
 import type { Participants } from './participants.ts'
-import { ASK_OUTCOMES } from './peer-requests.ts'
+import { QUERY_OUTCOMES } from './peer-requests.ts'
 import type { TransactionLocator } from './transaction-locator.ts'
 import type { TransactionsTopic } from './transactions-topic.ts'
 
@@ -22,72 +22,72 @@ export interface OpenTransactionsOptions {
   readonly partitions: Set<Partition>
   readonly coordinator: GroupCoordinator
   readonly participants: Participants
-  readonly places: TransactionLocator
+  readonly transactionLocator: TransactionLocator
   readonly topic: Pick<TransactionsTopic, 'ready'>
-  readonly requests: Pick<PeerRequests, 'ask'>
+  readonly requests: Pick<PeerRequests, 'send'>
   readonly clock: Pick<Clock, 'monotonicMs' | 'every'>
 }
 
 /** The time at which a transaction was first seen here, and the time of the next query. */
-interface Sight {
+interface Observation {
   readonly sinceMs: number
-  askAtMs: number
+  queryAtMs: number
 }
 
-const LOOK_MS = 500
+const CHECK_INTERVAL_MS = 500
 /** By this time the marker of a completed transaction has arrived, unless it was lost. */
-const ASK_AFTER_MS = 1000
-const ASK_AGAIN_MS_MAX = 10_000
+const FIRST_QUERY_MS = 1000
+const QUERY_INTERVAL_MS_MAX = 10_000
 /** Retry delay after a query without a response. */
 const RETRY_MS = 1000
-const QUESTIONS_MAX = 1000
+const QUERIES_MAX = 1000
 
 export class OpenTransactions {
   readonly #options: OpenTransactionsOptions
-  #sights = new Map<string, Sight>()
+  #observations = new Map<string, Observation>()
   readonly #stop: () => void
-  #isAsking = false
+  #isQuerying = false
 
   constructor(options: OpenTransactionsOptions) {
     this.#options = options
-    this.#stop = options.clock.every(LOOK_MS, () => void this.#look())
+    this.#stop = options.clock.every(CHECK_INTERVAL_MS, () => void this.#check())
   }
 
   close(): void {
     this.#stop()
   }
 
-  async #look(): Promise<void> {
-    if (this.#isAsking) return
-    const byBroker = this.#dueQuestions()
+  async #check(): Promise<void> {
+    if (this.#isQuerying) return
+    const byBroker = this.#dueQueries()
     if (byBroker.size === 0) return
-    this.#isAsking = true
+    this.#isQuerying = true
     try {
-      await Promise.all([...byBroker].map(([brokerId, questions]) => this.#ask(brokerId, questions)))
+      await Promise.all([...byBroker].map(([brokerId, queries]) => this.#sendQueries(brokerId, queries)))
     } finally {
-      this.#isAsking = false
+      this.#isQuerying = false
     }
   }
 
   /** The queries that are due, by coordinator broker. */
-  #dueQuestions(): Map<number, Question[]> {
+  #dueQueries(): Map<number, OutcomeQuery[]> {
     const nowMs = this.#options.clock.monotonicMs()
-    const seen = new Map<string, Sight>()
-    const due = new Map<number, Question[]>()
-    for (const question of this.#questions(nowMs, seen)) {
-      const brokerId = this.#coordinatorOf(question)
+    const seen = new Map<string, Observation>()
+    const due = new Map<number, OutcomeQuery[]>()
+    for (const query of this.#queries(nowMs, seen)) {
+      const brokerId = this.#coordinatorOf(query)
       if (brokerId === null) continue
-      const questions = due.get(brokerId) ?? []
-      due.set(brokerId, questions)
-      if (questions.length >= QUESTIONS_MAX) continue
-      questions.push(question)
-      seen.get(keyOf(question))!.askAtMs = nowMs + RETRY_MS
+      const queries = due.get(brokerId) ?? []
+      due.set(brokerId, queries)
+      if (queries.length >= QUERIES_MAX) continue
+      queries.push(query)
+      seen.get(keyOf(query))!.queryAtMs = nowMs + RETRY_MS
     }
-    this.#sights = seen
+    this.#observations = seen
     return due
   }
 
-  *#questions(nowMs: number, seen: Map<string, Sight>): Generator<Question> {
+  *#queries(nowMs: number, seen: Map<string, Observation>): Generator<OutcomeQuery> {
     const { partitions, coordinator } = this.#options
     for (const replica of partitions) {
       if (!replica.transactions.mayBeOpen) partitions.delete(replica)
@@ -98,7 +98,7 @@ export class OpenTransactions {
         partition: replica.partition,
       } as const
       for (const { producerId, producerEpoch } of replica.transactions.open) {
-        yield* this.#maybeAsk(
+        yield* this.#queryIfDue(
           { transaction: { producerId, producerEpoch }, participant, ageMs: 0, isAbandoned: false },
           nowMs,
           seen,
@@ -108,7 +108,7 @@ export class OpenTransactions {
     for (const active of coordinator.actives()) {
       for (const { groupId, producerId, producerEpoch, ageMs, isAbandoned } of active.staged()) {
         const participant = { kind: 'group', groupId } as const
-        yield* this.#maybeAsk(
+        yield* this.#queryIfDue(
           { transaction: { producerId, producerEpoch }, participant, ageMs, isAbandoned },
           nowMs,
           seen,
@@ -117,36 +117,37 @@ export class OpenTransactions {
     }
   }
 
-  *#maybeAsk(question: Question, nowMs: number, seen: Map<string, Sight>): Generator<Question> {
-    const key = keyOf(question)
-    const sight = this.#sights.get(key) ?? { sinceMs: nowMs, askAtMs: nowMs + ASK_AFTER_MS }
-    seen.set(key, sight)
-    if (nowMs < sight.askAtMs && !question.isAbandoned) return
-    yield { ...question, ageMs: Math.max(question.ageMs, nowMs - sight.sinceMs) }
+  *#queryIfDue(query: OutcomeQuery, nowMs: number, seen: Map<string, Observation>): Generator<OutcomeQuery> {
+    const key = keyOf(query)
+    const observation = this.#observations.get(key) ?? { sinceMs: nowMs, queryAtMs: nowMs + FIRST_QUERY_MS }
+    seen.set(key, observation)
+    if (nowMs < observation.queryAtMs && !query.isAbandoned) return
+    yield { ...query, ageMs: Math.max(query.ageMs, nowMs - observation.sinceMs) }
   }
 
-  #coordinatorOf({ transaction }: Question): number | null {
-    const { places, topic } = this.#options
+  #coordinatorOf({ transaction }: OutcomeQuery): number | null {
+    const { transactionLocator, topic } = this.#options
     // This producer id was never issued, but only a coordinator can confirm that.
-    if (places.topic === null) void resultOrError(() => topic.ready(() => places.coordinatorIds().length > 0))
+    if (transactionLocator.topic === null)
+      void resultOrError(() => topic.ready(() => transactionLocator.coordinatorIds().length > 0))
     try {
-      return places.coordinatorOf(transaction.producerId)
+      return transactionLocator.coordinatorOf(transaction.producerId)
     } catch (error) {
       if (!isStratalogError(error)) throw error
       return null
     }
   }
 
-  async #ask(brokerId: number, questions: readonly Question[]): Promise<void> {
+  async #sendQueries(brokerId: number, queries: readonly OutcomeQuery[]): Promise<void> {
     const { requests, participants, clock } = this.#options
     try {
-      const verdicts = await requests.ask(brokerId, ASK_OUTCOMES, questions)
-      const markers = verdicts.flatMap((verdict, place) => {
+      const verdicts = await requests.send(brokerId, QUERY_OUTCOMES, queries)
+      const markers = verdicts.flatMap((verdict, index) => {
         if (isStratalogError(verdict)) return []
         if (verdict.kind === 'ended') return [verdict.marker]
-        const sight = this.#sights.get(keyOf(questions[place]!))
-        if (sight !== undefined) {
-          sight.askAtMs = clock.monotonicMs() + Math.min(ASK_AGAIN_MS_MAX, Math.max(1, verdict.timeLeftMs))
+        const observation = this.#observations.get(keyOf(queries[index]!))
+        if (observation !== undefined) {
+          observation.queryAtMs = clock.monotonicMs() + Math.min(QUERY_INTERVAL_MS_MAX, Math.max(1, verdict.timeLeftMs))
         }
         return []
       })
@@ -163,7 +164,7 @@ function keyOf({
   transaction,
   participant,
 }: {
-  transaction: Question['transaction']
+  transaction: OutcomeQuery['transaction']
   participant: Participant
 }): string {
   return `${transaction.producerId} ${transaction.producerEpoch} ${participantKey(participant)}`

@@ -25,7 +25,7 @@ export class Participants {
    * @param coordinatorEpoch the term of the coordinator that decided.
    */
   end(markers: readonly Marker[], coordinatorEpoch: number): Promise<(true | StratalogError)[]> {
-    const ended = this.#options.coordinator.together(() => markers.map((marker) => this.#end(marker, coordinatorEpoch)))
+    const ended = this.#options.coordinator.batched(() => markers.map((marker) => this.#end(marker, coordinatorEpoch)))
     return Promise.all(ended)
   }
 

@@ -5,13 +5,13 @@
 import * as v from '@badrap/valita'
 import { ERRORS, type ErrorName, StratalogError } from '@stratalog/proto'
 import type {
-  EndAnswer,
+  AddParticipantsRequest,
   EndRequest,
+  EndResponse,
   InitRequest,
-  Joining,
-  Question,
+  OutcomeQuery,
   TransactionSummary,
-  Translating,
+  TranslateRequest,
   Translation,
   Verdict,
 } from '../../coordinator/transactions/transaction-requests.ts'
@@ -44,14 +44,14 @@ function toJson(failure: StratalogError): { readonly code: string; readonly mess
 }
 
 /** A result or an error for each item, in request order. */
-export type Results<Answer> = readonly (Answer | StratalogError)[]
+export type Results<Result> = readonly (Result | StratalogError)[]
 
-function results<Answer>(answer: v.Type<Answer>): PeerRequestType<never, Results<Answer>>['answer'] {
+function results<Result>(answer: v.Type<Result>): PeerRequestType<never, Results<Result>>['response'] {
   const either = v.union(
     v.object({ error }).map((failed) => failed.error),
     v.object({ answer }).map((done) => done.answer),
   )
-  const codec = jsonBody(v.array(either) as v.Type<Results<Answer>>)
+  const codec = jsonBody(v.array(either) as v.Type<Results<Result>>)
   return {
     encode: (all) => {
       const rows = all.map((each) => (each instanceof StratalogError ? { error: toJson(each) } : { answer: each }))
@@ -65,54 +65,54 @@ export const INIT_TRANSACTIONS: PeerRequestType<InitRequest, readonly Transactio
   kind: 'init-transactions',
   timeoutMs: TIMEOUT_MS,
   request: jsonBody<InitRequest>(v.object({ principal: v.string(), count: number, timeoutMs: number })),
-  answer: jsonBody<readonly TransactionId[]>(v.array(transaction)),
+  response: jsonBody<readonly TransactionId[]>(v.array(transaction)),
 }
 
-interface StoredAnswer {
+interface EncodedEndResult {
   readonly error: { readonly code: string; readonly message: string } | null
   readonly next: TransactionId | null
 }
 
-const endAnswer: v.Type<EndAnswer> = v.object({ error: error.nullable(), next: transaction.nullable() })
+const endResult: v.Type<EndResponse> = v.object({ error: error.nullable(), next: transaction.nullable() })
 
 /** The response is sent after the commit. */
-export const END_TRANSACTIONS: PeerRequestType<readonly EndRequest[], Results<EndAnswer>> = {
+export const END_TRANSACTIONS: PeerRequestType<readonly EndRequest[], Results<EndResponse>> = {
   kind: 'end-transactions',
   timeoutMs: TIMEOUT_MS,
   request: jsonBody<readonly EndRequest[]>(
     v.array(v.object({ transaction, principal: v.string(), outcome, participants: list(participant) })),
   ),
-  answer: {
+  response: {
     encode: (answers) => {
-      const shown = answers.map((each): StoredAnswer | StratalogError => {
+      const shown = answers.map((each): EncodedEndResult | StratalogError => {
         return each instanceof StratalogError ? each : { error: each.error && toJson(each.error), next: each.next }
       })
-      return results<StoredAnswer>(v.unknown() as never).encode(shown)
+      return results<EncodedEndResult>(v.unknown() as never).encode(shown)
     },
-    decode: results(endAnswer).decode,
+    decode: results(endResult).decode,
   },
 }
 
 /** True = all participants of the entry have joined the transaction. */
-export const JOIN_TRANSACTIONS: PeerRequestType<readonly Joining[], Results<true>> = {
+export const JOIN_TRANSACTIONS: PeerRequestType<readonly AddParticipantsRequest[], Results<true>> = {
   kind: 'join-transactions',
   timeoutMs: TIMEOUT_MS,
-  request: jsonBody<readonly Joining[]>(
+  request: jsonBody<readonly AddParticipantsRequest[]>(
     v.array(v.object({ transactionalId: v.string(), transaction, participants: list(participant) })),
   ),
-  answer: results<true>(v.literal(true)),
+  response: results<true>(v.literal(true)),
 }
 
 /**
  * Translates the transaction ids of pre-KIP-890 clients, which keep one epoch for all transactions, to internal ids.
  */
-export const TRANSLATE_TRANSACTIONS: PeerRequestType<readonly Translating[], Results<Translation>> = {
+export const TRANSLATE_TRANSACTIONS: PeerRequestType<readonly TranslateRequest[], Results<Translation>> = {
   kind: 'translate-transactions',
   timeoutMs: TIMEOUT_MS,
-  request: jsonBody<readonly Translating[]>(
+  request: jsonBody<readonly TranslateRequest[]>(
     v.array(v.object({ transactionalId: v.string(), transaction, participant, baseSequence: number })),
   ),
-  answer: results(v.object({ transaction, firstSequence: number }) as v.Type<Translation>),
+  response: results(v.object({ transaction, firstSequence: number }) as v.Type<Translation>),
 }
 
 export interface Markers {
@@ -126,7 +126,7 @@ export const WRITE_MARKERS: PeerRequestType<Markers, Results<true>> = {
   kind: 'write-markers',
   timeoutMs: MARKERS_TIMEOUT_MS,
   request: jsonBody<Markers>(v.object({ coordinatorEpoch: number, markers: list(marker) })),
-  answer: results<true>(v.literal(true)),
+  response: results<true>(v.literal(true)),
 }
 
 const verdict: v.Type<Verdict> = v.union(
@@ -134,13 +134,13 @@ const verdict: v.Type<Verdict> = v.union(
   v.object({ kind: v.literal('ended'), marker }),
 )
 
-export const ASK_OUTCOMES: PeerRequestType<readonly Question[], Results<Verdict>> = {
+export const QUERY_OUTCOMES: PeerRequestType<readonly OutcomeQuery[], Results<Verdict>> = {
   kind: 'ask-outcomes',
   timeoutMs: TIMEOUT_MS,
-  request: jsonBody<readonly Question[]>(
+  request: jsonBody<readonly OutcomeQuery[]>(
     v.array(v.object({ transaction, participant, ageMs: v.number(), isAbandoned: v.boolean() })),
   ),
-  answer: results(verdict),
+  response: results(verdict),
 }
 
 /** The transactions that a broker coordinates. */
@@ -148,7 +148,7 @@ export const LIST_TRANSACTIONS: PeerRequestType<null, readonly TransactionSummar
   kind: 'list-transactions',
   timeoutMs: TIMEOUT_MS,
   request: EMPTY_BODY,
-  answer: jsonBody<readonly TransactionSummary[]>(
+  response: jsonBody<readonly TransactionSummary[]>(
     v.array(
       v.object({
         transaction,
@@ -164,5 +164,5 @@ export const ABORT_TRANSACTION: PeerRequestType<TransactionId, null> = {
   kind: 'abort-transaction',
   timeoutMs: TIMEOUT_MS,
   request: jsonBody(transaction),
-  answer: EMPTY_BODY,
+  response: EMPTY_BODY,
 }

@@ -4,12 +4,14 @@
  */
 import type { StratalogError } from '@stratalog/proto'
 import { TRANSACTION_EPOCH_MAX } from '@stratalog/proto/records'
-import { takenOver, unknownTransaction } from '../../coordinator/transactions/refusals.ts'
+import { fencedByNewClient, unknownTransaction } from '../../coordinator/transactions/transaction-errors.ts'
 import type { TransactionId } from '../../coordinator/transactions/transaction-types.ts'
 
 /** Returns UNKNOWN_PRODUCER_ID or PRODUCER_FENCED, or null if the coordinator has to decide. */
 export function identityFault(transactionalId: string, transaction: TransactionId): StratalogError | null {
   const { producerId, producerEpoch } = transaction
   if (!Number.isSafeInteger(producerId) || producerId < 0) return unknownTransaction(transaction)
-  return producerEpoch < 0 || producerEpoch > TRANSACTION_EPOCH_MAX ? takenOver(transaction, transactionalId) : null
+  return producerEpoch < 0 || producerEpoch > TRANSACTION_EPOCH_MAX
+    ? fencedByNewClient(transaction, transactionalId)
+    : null
 }

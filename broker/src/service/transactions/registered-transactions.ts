@@ -5,7 +5,7 @@
 import { StratalogError } from '@stratalog/proto'
 import type { ActiveTransactions } from '../../coordinator/transaction-host/active-transactions.ts'
 import type { TransactionCoordinator } from '../../coordinator/transaction-host/transaction-coordinator.ts'
-import type { EndAnswer } from '../../coordinator/transactions/transaction-requests.ts'
+import type { EndResponse } from '../../coordinator/transactions/transaction-requests.ts'
 import type { Outcome, TransactionId } from '../../coordinator/transactions/transaction-types.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -24,7 +24,7 @@ import type { TransactionsTopic } from './transactions-topic.ts'
 
 export interface RegisteredTransactionsOptions {
   readonly transactions: TransactionCoordinator
-  readonly places: TransactionLocator
+  readonly transactionLocator: TransactionLocator
   readonly topic: TransactionsTopic
   readonly joins: Joins
   readonly connections: LatestConnections
@@ -42,7 +42,7 @@ export class RegisteredTransactions {
     const { requests, transactions } = options
     requests.serve(JOIN_TRANSACTIONS, (joinings) =>
       runEach(transactions, joinings, async (joining, active) => {
-        accepted(await active.run((shard, nowMs) => shard.registered.join(joining, nowMs)))
+        orThrow(await active.run((shard, nowMs) => shard.registered.join(joining, nowMs)))
         return true as const
       }),
     )
@@ -57,10 +57,10 @@ export class RegisteredTransactions {
    * Errors: TRANSACTIONAL_ID_AUTHORIZATION_FAILED, INVALID_REQUEST below the feature level, COORDINATOR_NOT_AVAILABLE.
    */
   async findCoordinator(context: RequestContext, transactionalId: string): Promise<LeaderEndpoint> {
-    const { access, topic, places, addresses } = this.#options
+    const { access, topic, transactionLocator, addresses } = this.#options
     access.assert(context, 'describe', 'transactional-id', transactionalId)
-    await topic.ready(() => (places.ofId(transactionalId)?.leaderId ?? null) !== null)
-    return addresses.leader(context, places.ofId(transactionalId)!)
+    await topic.ready(() => (transactionLocator.ofId(transactionalId)?.leaderId ?? null) !== null)
+    return addresses.leader(context, transactionLocator.ofId(transactionalId)!)
   }
 
   /**
@@ -81,7 +81,7 @@ export class RegisteredTransactions {
     this.#options.connections.note(context, transactionalId)
     await active.prepare(1)
     const request = { transactionalId, principal: userOf(context) ?? '', timeoutMs, known }
-    return accepted(await active.run((shard, nowMs) => shard.registered.register(request, nowMs)))
+    return orThrow(await active.run((shard, nowMs) => shard.registered.register(request, nowMs)))
   }
 
   /**
@@ -95,13 +95,13 @@ export class RegisteredTransactions {
     outcome: Outcome,
   ): Promise<TransactionId> {
     const active = this.#activeFor(context, transactionalId)
-    accepted(identityFault(transactionalId, transaction))
-    const run = (): Promise<EndAnswer> => {
+    orThrow(identityFault(transactionalId, transaction))
+    const run = (): Promise<EndResponse> => {
       return active.run((shard, nowMs) => shard.registered.end({ transactionalId, transaction, outcome }, nowMs))
     }
     // Retry here, because the client's retry backoff is longer than writing the markers takes.
-    const answer = await retryTransient(this.#options.clock, run, ({ code }) => code === 'CONCURRENT_TRANSACTIONS')
-    const { error, next } = accepted(answer)
+    const result = await retryTransient(this.#options.clock, run, ({ code }) => code === 'CONCURRENT_TRANSACTIONS')
+    const { error, next } = orThrow(result)
     if (error !== null) throw error
     if (next !== null) return next
     throw new StratalogError('PRODUCER_FENCED', `another client has taken over ${JSON.stringify(transactionalId)}`)
@@ -119,7 +119,7 @@ export class RegisteredTransactions {
    * {@link Joins.join}.
    */
   async joinGroup(transactionalId: string, transaction: TransactionId, groupId: string): Promise<void> {
-    accepted(await this.#options.joins.join(transactionalId, transaction, { kind: 'group', groupId }))
+    orThrow(await this.#options.joins.join(transactionalId, transaction, { kind: 'group', groupId }))
   }
 
   #activeFor(context: RequestContext, transactionalId: string): ActiveTransactions {
@@ -128,7 +128,7 @@ export class RegisteredTransactions {
   }
 }
 
-function accepted<Response>(response: Response | StratalogError): Response {
+function orThrow<Response>(response: Response | StratalogError): Response {
   if (response instanceof StratalogError) throw response
   return response
 }

@@ -10,15 +10,15 @@ import { resultOrError } from '../result-or-error.ts'
 import type { Results } from './peer-requests.ts'
 
 /** Returns one result per item, in order. */
-export function runEach<Asked extends { readonly transaction: TransactionId }, Answer>(
+export function runEach<Item extends { readonly transaction: TransactionId }, Result>(
   transactions: TransactionCoordinator,
-  all: readonly Asked[],
-  run: (asked: Asked, active: ActiveTransactions) => Promise<Answer>,
-): Promise<Results<Answer>> {
-  const work = (): Promise<Answer | StratalogError>[] =>
-    all.map((asked) => resultOrError(() => run(asked, transactions.activeOf(asked.transaction.producerId))))
-  const together = [...transactions.actives()].reduceRight<() => Promise<Answer | StratalogError>[]>(
-    (inner, active) => () => active.together(inner),
+  all: readonly Item[],
+  run: (item: Item, active: ActiveTransactions) => Promise<Result>,
+): Promise<Results<Result>> {
+  const work = (): Promise<Result | StratalogError>[] =>
+    all.map((item) => resultOrError(() => run(item, transactions.activeOf(item.transaction.producerId))))
+  const together = [...transactions.actives()].reduceRight<() => Promise<Result | StratalogError>[]>(
+    (inner, active) => () => active.batched(inner),
     work,
   )
   return Promise.all(together())

@@ -5,10 +5,10 @@
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { TransactionCoordinator } from '../../coordinator/transaction-host/transaction-coordinator.ts'
 import type {
-  EndAnswer,
   EndRequest,
+  EndResponse,
   InitRequest,
-  Question,
+  OutcomeQuery,
   TransactionSummary,
   Verdict,
 } from '../../coordinator/transactions/transaction-requests.ts'
@@ -17,17 +17,17 @@ import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { PeerRequests } from '../../peer/peer-requests.ts'
 import { type AccessControl, CLUSTER } from '../../security/access-control.ts'
 import { invalidField } from '../invalid-field.ts'
-import { PRODUCER_RIGHTS } from '../produce/produce-api.ts'
+import { PRODUCER_PERMISSIONS } from '../produce/produce-api.ts'
 import type { RequestContext } from '../request-context.ts'
 import type { TopicLookup } from '../topics/topic-lookup.ts'
 import { userOf } from '../user-of.ts'
 import type { Participants } from './participants.ts'
 import {
   ABORT_TRANSACTION,
-  ASK_OUTCOMES,
   END_TRANSACTIONS,
   INIT_TRANSACTIONS,
   LIST_TRANSACTIONS,
+  QUERY_OUTCOMES,
   type Results,
   WRITE_MARKERS,
 } from './peer-requests.ts'
@@ -42,7 +42,7 @@ export interface TransactionApiOptions {
   readonly image: () => MetadataImage
   readonly transactions: TransactionCoordinator
   readonly participants: Participants
-  readonly places: TransactionLocator
+  readonly transactionLocator: TransactionLocator
   readonly topic: TransactionsTopic
   readonly requests: PeerRequests
   readonly access: AccessControl
@@ -70,7 +70,7 @@ export interface NewTransactions {
 
 export interface EndedTransactions {
   /** In request order. */
-  readonly ended: readonly EndAnswer[]
+  readonly ended: readonly EndResponse[]
   /** One of the coordinators that handled the request. */
   readonly coordinatorId: number
 }
@@ -86,7 +86,7 @@ export class TransactionApi {
     const { requests, transactions, participants } = options
     requests.serve(INIT_TRANSACTIONS, (request) => this.#initHere(request))
     requests.serve(END_TRANSACTIONS, (endings) => this.#endHere(endings))
-    requests.serve(ASK_OUTCOMES, (questions) => this.#answerHere(questions))
+    requests.serve(QUERY_OUTCOMES, (queries) => this.#outcomesHere(queries))
     requests.serve(WRITE_MARKERS, ({ markers, coordinatorEpoch }) => participants.end(markers, coordinatorEpoch))
     requests.serve(LIST_TRANSACTIONS, () => this.#listHere())
     requests.serve(ABORT_TRANSACTION, ({ producerId, producerEpoch }) => {
@@ -99,17 +99,17 @@ export class TransactionApi {
    * level), INVALID_TRANSACTION_TIMEOUT, OVERLOADED, COORDINATOR_NOT_AVAILABLE.
    */
   async init(context: RequestContext, count: number, timeoutMs: number): Promise<NewTransactions> {
-    const { access, requests, brokerId, places, topic } = this.#options
-    const refusal = access.refusalOfAll(context, PRODUCER_RIGHTS) ?? topic.fault
+    const { access, requests, brokerId, transactionLocator, topic } = this.#options
+    const refusal = access.refusalUnlessAny(context, PRODUCER_PERMISSIONS) ?? topic.fault
     if (refusal !== null) throw refusal
-    await topic.ready(() => places.coordinatorIds().length > 0)
-    const coordinatorIds = places.coordinatorIds()
+    await topic.ready(() => transactionLocator.coordinatorIds().length > 0)
+    const coordinatorIds = transactionLocator.coordinatorIds()
     // Prefer this broker as the coordinator, which avoids forwarding.
     const coordinatorId = coordinatorIds.includes(brokerId)
       ? brokerId
       : coordinatorIds[this.#turn++ % coordinatorIds.length]!
     const request = { principal: userOf(context) ?? '', count: count || 1, timeoutMs }
-    return { transactions: await requests.ask(coordinatorId, INIT_TRANSACTIONS, request), coordinatorId }
+    return { transactions: await requests.send(coordinatorId, INIT_TRANSACTIONS, request), coordinatorId }
   }
 
   /** Request-level errors: INVALID_REQUEST. Errors for a single transaction are returned in its result. */
@@ -117,27 +117,27 @@ export class TransactionApi {
     if (endings.length === 0 || endings.length > ENDINGS_MAX) {
       throw invalidField('endings', `endings has ${endings.length} entries; it must have 1 to ${ENDINGS_MAX}`)
     }
-    const ended: EndAnswer[] = []
-    const byBroker = new Map<number, { readonly place: number; readonly ending: EndRequest }[]>()
-    for (const [place, ending] of endings.entries()) {
+    const ended: EndResponse[] = []
+    const byBroker = new Map<number, { readonly position: number; readonly ending: EndRequest }[]>()
+    for (const [position, ending] of endings.entries()) {
       try {
         const checked = await this.#check(context, ending)
-        const coordinatorId = this.#options.places.coordinatorOf(ending.transaction.producerId)
+        const coordinatorId = this.#options.transactionLocator.coordinatorOf(ending.transaction.producerId)
         const others = byBroker.get(coordinatorId) ?? []
         byBroker.set(coordinatorId, others)
-        others.push({ place, ending: checked })
+        others.push({ position, ending: checked })
       } catch (error) {
-        ended[place] = failed(error)
+        ended[position] = failed(error)
       }
     }
-    const asked = [...byBroker].map(async ([coordinatorId, placed]) => {
-      const answers = await this.#askEach(
+    const forwarded = [...byBroker].map(async ([coordinatorId, entries]) => {
+      const results = await this.#forwardEnds(
         coordinatorId,
-        placed.map(({ ending }) => ending),
+        entries.map(({ ending }) => ending),
       )
-      for (const [index, { place }] of placed.entries()) ended[place] = answers[index]!
+      for (const [index, { position }] of entries.entries()) ended[position] = results[index]!
     })
-    await Promise.all(asked)
+    await Promise.all(forwarded)
     return { ended, coordinatorId: [...byBroker.keys()][0] ?? this.#options.brokerId }
   }
 
@@ -146,11 +146,11 @@ export class TransactionApi {
    * CLUSTER_AUTHORIZATION_FAILED.
    */
   async list(context: RequestContext): Promise<Results<TransactionSummary>> {
-    const { access, places, requests } = this.#options
+    const { access, transactionLocator, requests } = this.#options
     access.assert(context, 'describe', 'cluster', CLUSTER)
-    const lists = places.coordinatorIds().map(async (brokerId): Promise<Results<TransactionSummary>> => {
+    const lists = transactionLocator.coordinatorIds().map(async (brokerId): Promise<Results<TransactionSummary>> => {
       try {
-        return await requests.ask(brokerId, LIST_TRANSACTIONS, null)
+        return await requests.send(brokerId, LIST_TRANSACTIONS, null)
       } catch (error) {
         if (isStratalogError(error)) return [error]
         throw error
@@ -161,9 +161,9 @@ export class TransactionApi {
 
   /** Errors: CLUSTER_AUTHORIZATION_FAILED, UNKNOWN_PRODUCER_ID, INVALID_TXN_STATE, COORDINATOR_NOT_AVAILABLE. */
   async abort(context: RequestContext, transaction: TransactionId): Promise<void> {
-    const { access, places, requests } = this.#options
+    const { access, transactionLocator, requests } = this.#options
     access.assert(context, 'alter', 'cluster', CLUSTER)
-    await requests.ask(places.coordinatorOf(transaction.producerId), ABORT_TRANSACTION, transaction)
+    await requests.send(transactionLocator.coordinatorOf(transaction.producerId), ABORT_TRANSACTION, transaction)
   }
 
   /** Empty for a topic that was deleted. */
@@ -206,10 +206,10 @@ export class TransactionApi {
     return { kind: 'partition', topicId, partition }
   }
 
-  async #askEach(coordinatorId: number, endings: readonly EndRequest[]): Promise<readonly EndAnswer[]> {
+  async #forwardEnds(coordinatorId: number, endings: readonly EndRequest[]): Promise<readonly EndResponse[]> {
     try {
-      const answers = await this.#options.requests.ask(coordinatorId, END_TRANSACTIONS, endings)
-      return answers.map((answer) => (isStratalogError(answer) ? failed(answer) : answer))
+      const results = await this.#options.requests.send(coordinatorId, END_TRANSACTIONS, endings)
+      return results.map((result) => (isStratalogError(result) ? failed(result) : result))
     } catch (error) {
       return endings.map(() => failed(error))
     }
@@ -224,15 +224,15 @@ export class TransactionApi {
   }
 
   /** Ends transactions on this coordinator. Those in the same state partition are committed together. */
-  #endHere(endings: readonly EndRequest[]): Promise<Results<EndAnswer>> {
+  #endHere(endings: readonly EndRequest[]): Promise<Results<EndResponse>> {
     return runEach(this.#options.transactions, endings, (ending, active) =>
       active.run((shard, nowMs) => shard.end(ending, nowMs)),
     )
   }
 
-  #answerHere(questions: readonly Question[]): Promise<Results<Verdict>> {
-    return runEach(this.#options.transactions, questions, (question, active) =>
-      active.run((shard, nowMs) => shard.ask(question, nowMs)),
+  #outcomesHere(queries: readonly OutcomeQuery[]): Promise<Results<Verdict>> {
+    return runEach(this.#options.transactions, queries, (query, active) =>
+      active.run((shard, nowMs) => shard.queryOutcome(query, nowMs)),
     )
   }
 
@@ -245,7 +245,7 @@ export class TransactionApi {
 }
 
 /** Converts an expected error to a result, and rethrows any other. */
-function failed(error: unknown): EndAnswer {
+function failed(error: unknown): EndResponse {
   if (!isStratalogError(error)) throw error
   return { error, next: null }
 }

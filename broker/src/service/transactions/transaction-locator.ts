@@ -8,12 +8,12 @@ import {
 import type { Participant } from '../../coordinator/transactions/transaction-types.ts'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
 import { TRANSACTIONS_TOPIC } from '../../metadata/transactions-topic.ts'
-import type { CoordinatorPlace } from '../groups/group-locator.ts'
+import type { CoordinatorPartitionLeader } from '../groups/group-locator.ts'
 
 export interface TransactionLocatorOptions {
   readonly image: () => MetadataImage
   readonly cluster: PartitionLeaders
-  readonly locator: { placeOf(groupId: string): CoordinatorPlace | null }
+  readonly locator: { locate(groupId: string): CoordinatorPartitionLeader | null }
 }
 
 export class TransactionLocator {
@@ -50,7 +50,7 @@ export class TransactionLocator {
   }
 
   /** The partition whose leader coordinates this transactional id. Null before the first transaction. */
-  ofId(transactionalId: string): CoordinatorPlace | null {
+  ofId(transactionalId: string): CoordinatorPartitionLeader | null {
     const { topic } = this
     if (topic === null) return null
     const partition = partitionOfTransactionalId(transactionalId, topic.partitions.length)
@@ -60,7 +60,7 @@ export class TransactionLocator {
   /** The broker that leads the partition, or coordinates the group; null while there is none. */
   brokerOf(participant: Participant): number | null {
     const { cluster, locator } = this.#options
-    if (participant.kind === 'group') return locator.placeOf(participant.groupId)?.leaderId ?? null
+    if (participant.kind === 'group') return locator.locate(participant.groupId)?.leaderId ?? null
     return cluster.leaderOf(participant.topicId, participant.partition).leaderId
   }
 

@@ -19,8 +19,8 @@ import { TransactionsTopic, type TransactionsTopicOptions } from './transactions
 import { TransactionsV1 } from './transactions-v1.ts'
 
 export interface TransactionServicesOptions
-  extends Omit<TransactionApiOptions, 'participants' | 'places' | 'topic'>,
-    Omit<TransactionsTopicOptions, 'places' | 'clock'>,
+  extends Omit<TransactionApiOptions, 'participants' | 'transactionLocator' | 'topic'>,
+    Omit<TransactionsTopicOptions, 'transactionLocator' | 'clock'>,
     Pick<TransactionLocatorOptions, 'locator'> {
   readonly registry: ReplicaRegistry
   readonly coordinator: GroupCoordinator
@@ -42,11 +42,11 @@ export class TransactionServices {
   readonly #open: OpenTransactions
 
   constructor(options: TransactionServicesOptions) {
-    const places = new TransactionLocator(options)
+    const transactionLocator = new TransactionLocator(options)
     const participants = new Participants(options)
-    const sender = new MarkerSender({ ...options, places })
+    const sender = new MarkerSender({ ...options, transactionLocator })
     options.transactions.sendWith((markers, from) => sender.send(markers, from))
-    const shared = { ...options, places, topic: new TransactionsTopic({ ...options, places }) }
+    const shared = { ...options, transactionLocator, topic: new TransactionsTopic({ ...options, transactionLocator }) }
     const joins = new Joins(shared)
     this.api = new TransactionApi({ ...shared, participants })
     this.registered = new RegisteredTransactions({ ...shared, joins, connections: this.connections })

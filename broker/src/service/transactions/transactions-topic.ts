@@ -2,7 +2,7 @@
 import { StratalogError } from '@stratalog/proto'
 import type { PartitionLeaders } from '../../cluster/cluster-types.ts'
 import { waitForCluster } from '../../cluster/cluster-wait.ts'
-import { featureGate, featureRefusal } from '../../config/feature-levels.ts'
+import { featureGate, featureNotEnabledError } from '../../config/feature-levels.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -11,7 +11,7 @@ import type { TransactionLocator } from './transaction-locator.ts'
 export interface TransactionsTopicOptions {
   readonly image: () => MetadataImage
   readonly controller: () => Pick<ControllerClient, 'ensureTransactionsTopic'>
-  readonly places: TransactionLocator
+  readonly transactionLocator: TransactionLocator
   readonly cluster: PartitionLeaders
   readonly clock: Pick<Clock, 'schedule'>
 }
@@ -30,7 +30,7 @@ export class TransactionsTopic {
   /** The reason why transactions are unavailable in this cluster; null if they are available. */
   get fault(): StratalogError | null {
     const features = featureGate(() => this.#options.image().featureLevel)
-    return features.allows('transactions') ? null : featureRefusal('transactions')
+    return features.allows('transactions') ? null : featureNotEnabledError('transactions')
   }
 
   /**
@@ -40,8 +40,8 @@ export class TransactionsTopic {
   async ready(isReady: () => boolean): Promise<void> {
     const { fault } = this
     if (fault !== null) throw fault
-    const { places, controller, cluster, clock } = this.#options
-    if (places.topic === null) {
+    const { transactionLocator, controller, cluster, clock } = this.#options
+    if (transactionLocator.topic === null) {
       this.#creating ??= controller()
         .ensureTransactionsTopic()
         .finally(() => {

@@ -45,9 +45,9 @@ export class TransactionsV1 {
     const { requests, transactions } = options
     requests.serve(TRANSLATE_TRANSACTIONS, (all) =>
       runEach(transactions, all, async (translating, active) => {
-        const answer = await active.run((shard, nowMs) => shard.older.translate(translating, nowMs))
-        if (answer instanceof StratalogError) throw answer
-        return answer
+        const translation = await active.run((shard, nowMs) => shard.v1Clients.translate(translating, nowMs))
+        if (translation instanceof StratalogError) throw translation
+        return translation
       }),
     )
   }
@@ -81,18 +81,18 @@ export class TransactionsV1 {
   /** Errors: as for {@link addPartitions}, INVALID_TXN_STATE. */
   async end(context: RequestContext, request: V1Request, outcome: Outcome): Promise<void> {
     this.#assertUsable(context, request)
-    await this.#run(request, (shard, nowMs) => shard.older.end({ ...request, outcome }, nowMs))
+    await this.#run(request, (shard, nowMs) => shard.v1Clients.end({ ...request, outcome }, nowMs))
   }
 
   /**
    * Returns the internal transaction id for a group's offset commit. Errors: INVALID_TXN_STATE if the group has not
    * joined, and others.
    */
-  async nameFor(groupId: string, request: V1Request): Promise<TransactionId> {
+  async internalIdFor(groupId: string, request: V1Request): Promise<TransactionId> {
     const translating = { ...request, participant: { kind: 'group', groupId }, baseSequence: 0 } as const
-    const answer = await this.#options.joins.translate(translating)
-    if (isStratalogError(answer)) throw answer
-    return answer.transaction
+    const translation = await this.#options.joins.translate(translating)
+    if (isStratalogError(translation)) throw translation
+    return translation.transaction
   }
 
   #assertUsable(context: RequestContext, { transactionalId }: V1Request): void {
@@ -115,7 +115,7 @@ export class TransactionsV1 {
   }
 
   #join(request: V1Request, participants: readonly Participant[]): Promise<void> {
-    return this.#run(request, (shard, nowMs) => shard.older.join({ ...request, participants }, nowMs))
+    return this.#run(request, (shard, nowMs) => shard.v1Clients.join({ ...request, participants }, nowMs))
   }
 
   async #run(

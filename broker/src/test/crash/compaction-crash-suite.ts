@@ -32,7 +32,7 @@ async function workload(disk: FakeFileSystem, written: Written): Promise<void> {
         continue
       }
       const firstOffset = subject.log.logEndOffset
-      subject.pushOfTransaction(7, producerEpoch, records, epoch)
+      subject.pushTransactional(7, producerEpoch, records, epoch)
       subject.pushMarker(
         { producerId: 7, producerEpoch: ++producerEpoch, isCommit: index % 4 === 1, firstOffset },
         epoch,
@@ -93,7 +93,7 @@ async function checkFound(disk: FakeFileSystem, { model, acknowledgedEnd }: Writ
   await again.log.roll()
   while ((await again.compact()).hasMore);
   assert.equal((await again.check()).replacedCount, 0)
-  assert.deepEqual([...subject.damages, ...again.damages], [])
+  assert.deepEqual([...subject.corruptions, ...again.corruptions], [])
 }
 
 /** The crash outcomes to test. `killed` is a crash of the process only. */

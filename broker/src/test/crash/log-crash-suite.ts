@@ -7,7 +7,7 @@ import { verifySegment } from '../../log/segment-verify.ts'
 import { dataBatch } from '../../testing/batches.ts'
 import { type CrashLoss, seededRandom } from '../../testing/disk/fake-disk.ts'
 import { FakeFileSystem } from '../../testing/disk/fake-file-system.ts'
-import { assertHolds, LogModel } from '../../testing/log-model.ts'
+import { assertMatchesModel, LogModel } from '../../testing/log-model.ts'
 import { DIRECTORY, LogWorkload, openLog } from './log-workload.ts'
 
 /** One task of the suite. */
@@ -56,7 +56,7 @@ async function checkRecovery(disk: FakeFileSystem, workload: LogWorkload): Promi
     assert.ok(log.logEndOffset >= model.acknowledgedEnd, `${log.logEndOffset} < acknowledged ${model.acknowledgedEnd}`)
     assert.ok(log.logEndOffset <= model.endOffset, 'the log has more than was appended')
   }
-  await assertHolds(log, model)
+  await assertMatchesModel(log, model)
   recent.assertMatches(model, log)
   assert.equal(log.flushedEndOffset, log.logEndOffset)
   await checkFiles(disk)
@@ -65,7 +65,7 @@ async function checkRecovery(disk: FakeFileSystem, workload: LogWorkload): Promi
   const again = await openLog(disk.crash({ keep: 'none' }))
   assert.equal(again.log.logEndOffset, log.logEndOffset)
   assert.equal(again.log.logStartOffset, log.logStartOffset)
-  await assertHolds(again.log, model)
+  await assertMatchesModel(again.log, model)
 
   const survivors = new LogModel()
   survivors.reset(log.logStartOffset)
@@ -76,13 +76,13 @@ async function checkRecovery(disk: FakeFileSystem, workload: LogWorkload): Promi
     const batch = dataBatch({ baseOffset: survivors.endOffset, epoch: 20, recordCount: 5, salt: 99 })
     log.append([batch])
     survivors.append(batch)
-    recent.seeBytes(batch)
+    recent.applyBytes(batch)
   }
   assert.equal(await log.flush(), survivors.endOffset)
-  await assertHolds(log, survivors)
+  await assertMatchesModel(log, survivors)
   const last = await openLog(disk.crash({ keep: 'none' }))
   assert.equal(last.log.logEndOffset, survivors.endOffset)
-  await assertHolds(last.log, survivors)
+  await assertMatchesModel(last.log, survivors)
   last.recent.assertMatches(survivors, last.log)
 }
 

@@ -60,7 +60,7 @@ export async function openLog(fileSystem: FakeFileSystem, config: LogConfig = CR
     },
     derivedState: {
       onRecoveredSnapshot: (snapshot) => recent.restore(snapshot?.bytes ?? null),
-      onRecoveredBatch: (header) => recent.see(header),
+      onRecoveredBatch: (header) => recent.apply(header),
       takeSnapshot: () => recent.snapshot(),
     },
   })
@@ -138,7 +138,7 @@ export class LogWorkload {
   #append({ log, recent }: LogUnderTest, batch: Buffer): void {
     log.append([batch])
     this.model.append(batch)
-    recent.seeBytes(batch)
+    recent.applyBytes(batch)
   }
 
   #appendSome(subject: LogUnderTest, count: number): void {
@@ -207,7 +207,7 @@ export class LogWorkload {
   /** Drops the last `count` batches. */
   async #truncate(subject: LogUnderTest, count: number): Promise<void> {
     const end = this.model.batches.at(-count)!.baseOffset
-    this.model.giveUpFrom(end)
+    this.model.unacknowledgeFrom(end)
     await subject.log.truncateTo(toOffset(end), { replay: true })
     this.model.truncateTo(end)
   }

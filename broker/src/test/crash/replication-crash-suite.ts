@@ -106,7 +106,7 @@ async function finish({ set, workload }: FaultRun, brokerIds: readonly number[])
     await set.stop(brokerId)
     set.hosts.delete(brokerId)
   }
-  await set.level()
+  await set.runUntilCaughtUp()
   set.assertIdentical()
   for (const brokerId of brokerIds) {
     await workload.verify(set.at(brokerId))

@@ -38,5 +38,5 @@ test('without file handles a broker waits, reports it, and resumes automatically
   assert.equal((await first).acks[0]?.error ?? null, null)
   await waitFor(async () => (await write()) === null, 'writing')
   await waitFor(async () => (await problems()) === '', 'health')
-  await kept.assertUnharmed()
+  await kept.assertHealthy()
 })

@@ -52,20 +52,20 @@ test('what is acknowledged after the store had no room is there at the next star
     await told('a write to the store has failed')
     await waitFor(async () => {
       const { problems } = await client.call(MetadataService.describeCluster, {})
-      return problems.some((problem) => /votes and metadata wait to be stored/.test(String(problem)))
+      return problems.some((problem) => /writes of votes and metadata are stalled/.test(String(problem)))
     }, 'a problem that operators see')
     await kept.add()
     await kept.assertReadable()
   } finally {
     await limitFileSize('unlimited')
   }
-  await told('the store takes writes again')
+  await told('the store accepts writes again')
   await refused
   for (let i = 0; i < 10; i++) await client.call(AdminService.createTopic, { name: `after-${i}`, configs })
-  await kept.assertUnharmed()
+  await kept.assertHealthy()
 
   await broker.restart()
-  await kept.assertUnharmed()
+  await kept.assertHealthy()
   const { topics } = await client.call(MetadataService.describeTopics, {})
   const names = new Set(topics.map((topic) => topic?.name))
   for (let i = 0; i < 10; i++) assert.ok(names.has(`after-${i}`), `after-${i}`)

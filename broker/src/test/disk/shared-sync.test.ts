@@ -31,7 +31,7 @@ async function produce(t: TestContext, settings: Record<string, boolean>): Promi
     const { acks } = await kept.client.call(ProduceService.produceRecords, { topic: 'wide', records })
     assert.equal(acks.filter(({ error }) => !error).length, records.length)
   }
-  await kept.assertUnharmed()
+  await kept.assertHealthy()
   return callCount
 }
 

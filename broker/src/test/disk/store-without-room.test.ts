@@ -34,7 +34,7 @@ test('records are accepted, metadata changes fail immediately, and all resumes o
   await core.createTopic('after')
   assert.deepEqual(
     core.logged.filter(({ level }) => level === 'error').map(({ message }) => message),
-    ['a write to the store has failed: it is reopened'],
+    ['a write to the store has failed; reopening the store'],
   )
   const again = await startOn(store.crash(), fileSystem.crash({ keep: 'none' }))
   for (const topic of ['t', 'waiting', 'after']) assert.equal(again.core.partition(topic).isServing, true, topic)

@@ -12,13 +12,13 @@ import { basicLogin, type HttpAnswer, requestHttp } from '../../testing/clients/
 import { WireClient, waitFor } from '../../testing/clients/wire-client.ts'
 import { type HttpRow, type HttpTarget, httpRows } from '../../testing/rights/http-rows.ts'
 import {
-  actualRefusal,
+  actualDenial,
   expectedRefusal,
   GROUP,
   RIGHTS,
   type RightName,
   TOPIC,
-} from '../../testing/rights/right-rows.ts'
+} from '../../testing/rights/permission-rows.ts'
 import { startTestBroker, type TestBroker } from '../../testing/test-broker.ts'
 
 const ADMIN = basicLogin('admin', 'secret')
@@ -71,7 +71,7 @@ async function differences(wanted: readonly HttpRow[], granted: readonly RightNa
   const found: string[] = []
   for (const row of wanted) {
     const expected = expectedRefusal(row, granted)
-    const actual = await actualRefusal(row, target)
+    const actual = await actualDenial(row, target)
     if (actual !== expected) found.push(`${row.operationId} ${row.remark}: ${actual}, not ${expected}`)
   }
   return found

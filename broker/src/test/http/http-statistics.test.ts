@@ -29,13 +29,13 @@ async function eventually<Answer>(ask: () => Promise<Answer>, fits: (answer: Ans
 /** 50 KB to each partition. */
 async function write(topic: string): Promise<void> {
   const records = Array.from({ length: 300 }, (_, i) => ({ value: 'x'.repeat(1000) as never, partition: i % 6 }))
-  await clients[2]!.ask('writeRecords', { topic }, { records })
+  await clients[2]!.call('writeRecords', { topic }, { records })
 }
 
 test('any broker sums up what all of them write and store', async () => {
   const topic = 'spread'
-  await clients[0]!.ask('createTopic', {}, { name: topic, partitionCount: 6, replicationFactor: 3 })
-  const { partitions } = await clients[1]!.ask('listPartitions', { topic })
+  await clients[0]!.call('createTopic', {}, { name: topic, partitionCount: 6, replicationFactor: 3 })
+  const { partitions } = await clients[1]!.call('listPartitions', { topic })
   assert.equal(new Set(partitions.map(({ leaderId }) => leaderId)).size, 3)
   const isBusy = (rate: number | null): boolean => (rate ?? 0) > 0
   for (const client of clients) {
@@ -43,8 +43,8 @@ test('any broker sums up what all of them write and store', async () => {
       async () => {
         await write(topic)
         const [whole, parts] = await Promise.all([
-          client.ask('describeTopic', { topic }),
-          client.ask('listPartitions', { topic }),
+          client.call('describeTopic', { topic }),
+          client.call('listPartitions', { topic }),
         ])
         return { whole, rates: parts.partitions.map(({ bytesInPerSecond }) => bytesInPerSecond) }
       },
@@ -55,13 +55,13 @@ test('any broker sums up what all of them write and store', async () => {
 
 test('a partition of another broker shows its replicas on disk, and what retention would delete on all of them', async () => {
   const topic = 'spread'
-  const details = await clients[0]!.ask('describePartition', { topic, partition: 1 })
+  const details = await clients[0]!.call('describePartition', { topic, partition: 1 })
   const { flushedEndOffsets, highWatermark, replicas, leaders } = details
   assert.equal(replicas.length, 3)
   assert.ok(Object.values(flushedEndOffsets).filter((end) => end === highWatermark).length >= 2)
   assert.equal(leaders.at(-1)?.leaderId, details.leaderId)
   const change = { set: { 'retention.ms': '1' } }
-  const { deletedBytes } = await clients[0]!.ask('changeTopicSettings', { topic, dryRun: true }, change)
+  const { deletedBytes } = await clients[0]!.call('changeTopicSettings', { topic, dryRun: true }, change)
   assert.ok(deletedBytes! > 900_000, `${deletedBytes}`)
 })
 
@@ -69,12 +69,12 @@ test('without a broker its partitions have new leaders, and the loss is among th
   const topic = 'spread'
   await brokers[2]!.stop()
   const { topics } = await eventually(
-    () => clients[0]!.ask('listTopics', { q: topic }),
+    () => clients[0]!.call('listTopics', { q: topic }),
     ({ topics }) => topics[0]!.hasProblem && topics[0]!.logBytes !== null,
   )
   assert.ok(topics[0]!.logBytes! > 300_000)
   const { changes } = await eventually(
-    () => clients[0]!.ask('listChanges'),
+    () => clients[0]!.call('listChanges'),
     ({ changes }) => changes.some(({ text }) => text === 'Broker 3 became unreachable'),
   )
   assert.ok(
@@ -83,7 +83,7 @@ test('without a broker its partitions have new leaders, and the loss is among th
   )
   await brokers[2]!.restart()
   await eventually(
-    () => clients[0]!.ask('listChanges'),
+    () => clients[0]!.call('listChanges'),
     (answer) => answer.changes.some(({ text }) => text === 'Broker 3 can be reached again'),
   )
 })

@@ -155,7 +155,7 @@ test('a WebSocket has the same records, and each has its resume position', async
   await once(talking, 'open')
   talking.send('hello')
   const [code, reason] = await once(talking, 'close')
-  assert.deepEqual([code, String(reason)], [1003, 'this WebSocket takes no messages'])
+  assert.deepEqual([code, String(reason)], [1003, 'this WebSocket does not accept messages'])
   const deleted = open('socket/tail')
   const last = messages(deleted, 9)
   await once(deleted, 'open')
@@ -279,7 +279,11 @@ test('a body is the value, with key and headers from the request', async () => {
   const { json } = await requestHttp(broker.bootstrap, '/v1/topics/bytes/records?partition=1')
   assert.deepEqual(json?.['records'], [
     {
-      ...{ partition: 1, offset: 0, timestamp: 1768359999999, key: 'café', valueBase64: value.toString('base64') },
+      partition: 1,
+      offset: 0,
+      timestamp: 1768359999999,
+      key: 'café',
+      valueBase64: value.toString('base64'),
       headers: [
         { key: 'content-type', value: 'image/png' },
         { key: 'X-GitHub-Event', value: 'push' },

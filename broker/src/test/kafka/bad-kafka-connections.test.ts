@@ -57,7 +57,7 @@ test('garbage, truncated requests and sizes of 2 GB end their connection and not
     await once(socket!, 'close')
   }
   assert.equal((await good.call(ApiVersions, 0, {})).errorCode, 0)
-  await kept.assertUnharmed()
+  await kept.assertHealthy()
 })
 
 test('large requests that are announced and never come hold no memory', async (t) => {
@@ -72,7 +72,7 @@ test('large requests that are announced and never come hold no memory', async (t
   await waitFor(() => meter.sampleCount >= 10, 'ten looks at the memory')
   assert.ok(meter.peakMib < 20, `${meter.peakMib} MiB were held`)
   assert.ok(sockets.every((socket) => !socket.destroyed))
-  await kept.assertUnharmed()
+  await kept.assertHealthy()
 })
 
 test('readers that take nothing hold a bounded number of bytes, and are cut off', async (t) => {
@@ -95,7 +95,9 @@ test('readers that take nothing hold a bounded number of bytes, and are cut off'
     12,
     { correlationId: 1, clientId: 'c' },
     {
-      ...{ maxWaitMs: 100, minBytes: 1, maxBytes: 16 * MIB },
+      maxWaitMs: 100,
+      minBytes: 1,
+      maxBytes: 16 * MIB,
       topics: [{ topic: 'big', partitions: [partition] }],
     },
   )
@@ -105,7 +107,7 @@ test('readers that take nothing hold a bounded number of bytes, and are cut off'
     socket.pause()
     for (let count = 0; count < 10; count++) socket.write(Buffer.concat(fetch))
   }
-  await kept.assertUnharmed()
+  await kept.assertHealthy()
   // A reader whose requests all expire while it waits for memory gets empty responses, holds nothing, and stays connected.
   const { broker } = kept.broker
   const isFree = (): boolean => broker.fetchMemory.usedBytes === 0 && broker.fetchMemory.waitingCount === 0
@@ -115,7 +117,7 @@ test('readers that take nothing hold a bounded number of bytes, and are cut off'
   )
   // The budget, what is being read, and a batch or two for each connection, of 6,400 MiB that were asked for.
   assert.ok(meter.peakMib < 16 + 32 + 80, `${meter.peakMib} MiB were held`)
-  await kept.assertUnharmed()
+  await kept.assertHealthy()
 })
 
 test('4,000 idle connections of one address leave room for others', {
@@ -127,6 +129,6 @@ test('4,000 idle connections of one address leave room for others', {
   await waitFor(() => openCount() <= 2048, 'the refusals')
   using other = await KafkaWireClient.connect(kept.broker.bootstrap)
   assert.equal((await other.call(ApiVersions, 0, {})).errorCode, 0)
-  await kept.assertUnharmed()
+  await kept.assertHealthy()
   assert.equal(openCount(), 2048)
 })

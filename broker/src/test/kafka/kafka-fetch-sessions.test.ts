@@ -57,7 +57,7 @@ test('fetch sessions', { timeout: 120_000 }, async (t) => {
   const limits = { 'max.incremental.fetch.session.cache.slots': 2, 'limits.fetch.session.partitions.max': 7 }
   await using broker = await startTestBroker({ settings: { ...(await securedSettings(t)), ...limits } })
   const admin = new ApiClient(broker.bootstrap, ADMIN)
-  await admin.ask('setPassword', { user: ALICE.user }, { password: ALICE.password })
+  await admin.call('setPassword', { user: ALICE.user }, { password: ALICE.password })
   await setAcl(admin, 'allow', ['topic'])
   const scene = new Scene(broker, 'sessions', ALICE)
   t.after(() => scene.close())
@@ -87,7 +87,7 @@ test('fetch sessions', { timeout: 120_000 }, async (t) => {
   const withSession = (name: string, body: (session: Session, topic: string) => Promise<void>, version = 17) =>
     t.test(name, async () => {
       const topic = name.replaceAll(/\W/g, '-')
-      await admin.ask('createTopic', {}, { name: topic, partitionCount: 3 })
+      await admin.call('createTopic', {}, { name: topic, partitionCount: 3 })
       const session = await sessionOn(topic)
       assert.deepEqual(await session.fetch(ALL, { version }), ['0 ends at 0', '1 ends at 0', '2 ends at 0'])
       assert.deepEqual(await session.fetch({}, { version }), [])
@@ -132,9 +132,9 @@ test('fetch sessions', { timeout: 120_000 }, async (t) => {
   ] as const) {
     const body = async (session: Session, topic: string): Promise<void> => {
       const waiting = session.fetch({}, { ...WAITING, version, forget: [1, 2] })
-      await admin.ask('deleteTopic', { topic })
+      await admin.call('deleteTopic', { topic })
       assert.match(String(await waiting), /^0 (UNKNOWN_TOPIC_OR_PARTITION|NOT_LEADER_OR_FOLLOWER)$/)
-      await admin.ask('createTopic', {}, { name: topic, partitionCount: 1 })
+      await admin.call('createTopic', {}, { name: topic, partitionCount: 1 })
       await produce(topic, 0)
       assert.deepEqual(await session.fetch({}, { version }), [expected])
     }

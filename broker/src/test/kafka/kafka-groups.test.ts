@@ -160,7 +160,9 @@ test('an offset that one client has committed is found by every other', async (t
   assert.deepEqual([listed?.groupType, listed?.protocolType, listed?.groupState], ['classic', '', 'Empty'])
   assert.equal((await kafka.call(DescribeGroups, 6, { groups: [GROUP] })).groups[0]!.groupState, 'Empty')
   await grpc.call(GroupsService.commitOffsets, {
-    ...{ groupId: GROUP, memberId: '', memberEpoch: -1 },
+    groupId: GROUP,
+    memberId: '',
+    memberEpoch: -1,
     offsets: [{ topic: TOPIC, partition: 1, offset: 77, metadata: 'by gRPC' }],
   })
   for (let version = 1; version <= 10; version++) {
@@ -232,7 +234,11 @@ test('consumers of KIP-848 share a group with our own, and with classic ones', a
   const joined = await kafka.call(ConsumerGroupHeartbeat, 1, { ...join, rebalanceTimeoutMs: 300_000 })
   assert.deepEqual([joined.errorCode, joined.assignment?.topicPartitions[0]?.partitions], [0, [0, 1]])
   const ours = await grpc.call(GroupsService.heartbeat, {
-    ...{ groupId: GROUP, memberId: 'g', memberEpoch: 0, subscription: { topics: [TOPIC] }, owned: {} },
+    groupId: GROUP,
+    memberId: 'g',
+    memberEpoch: 0,
+    subscription: { topics: [TOPIC] },
+    owned: {},
   })
   assert.deepEqual(ours.assignment?.partitions, [])
   const { memberEpoch } = joined

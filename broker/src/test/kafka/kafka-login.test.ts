@@ -12,7 +12,7 @@ import { apiVersionsHandler } from '../../server/kafka/handlers/api-versions.ts'
 import { saslHandlers } from '../../server/kafka/handlers/sasl.ts'
 import { KafkaProtocol } from '../../server/kafka/kafka-protocol.ts'
 import { ClientPort } from '../../server/port/client-port.ts'
-import { Newcomers } from '../../server/port/newcomers.ts'
+import { PreAuthConnections } from '../../server/port/pre-auth-connections.ts'
 import type { LoginRules } from '../../service/security/login-api.ts'
 import { KafkaWireClient } from '../../testing/clients/kafka-wire-client.ts'
 import { TestLogins } from '../../testing/logins.ts'
@@ -36,18 +36,24 @@ async function start(t: TestContext, rules: Partial<LoginRules> = {}, newcomersM
     }),
   ]
   const protocol = new KafkaProtocol({
-    ...{ port, logins: logins.api, clock: SYSTEM_CLOCK, logger },
+    port,
+    logins: logins.api,
+    clock: SYSTEM_CLOCK,
+    logger,
     handlers: [...handlers, apiVersionsHandler(handlers, { clusterId: 'here', brokerId: 7 }, () => false)],
     limits: {
-      ...{ produceBytesMax: 100 * MIB, otherBytesMax: 8 * MIB, arrivingBytesMax: 64 * MIB },
-      ...{ idleMs: 60_000, stallMs: 60_000 },
+      produceBytesMax: 100 * MIB,
+      otherBytesMax: 8 * MIB,
+      arrivingBytesMax: 64 * MIB,
+      idleMs: 60_000,
+      stallMs: 60_000,
     },
     onInvariantBroken: (error) => {
       throw error
     },
   })
   const { host, port: number } = await port.listen({ host: '127.0.0.1', port: 0 })
-  port.requireLogins(new Newcomers(SYSTEM_CLOCK, newcomersMax))
+  port.requireLogins(new PreAuthConnections(SYSTEM_CLOCK, newcomersMax))
   port.admit()
   t.after(async () => {
     await port.stop(0)

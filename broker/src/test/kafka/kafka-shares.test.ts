@@ -107,7 +107,10 @@ class Session {
   async fetch(maxRecords: number, types: Readonly<Record<number, number>> = {}, rest: Draft<ShareFetchRequest> = {}) {
     const limits = { maxWaitMs: 5000, minBytes: 1, maxBytes: 1_000_000, maxRecords, batchSize: maxRecords }
     const answer = await this.client.call(ShareFetch, 2, {
-      ...{ ...this.#identity, shareSessionEpoch: this.#epoch, ...limits, ...rest },
+      ...this.#identity,
+      shareSessionEpoch: this.#epoch,
+      ...limits,
+      ...rest,
       topics: [
         { topicId: this.#topicId, partitions: [{ partitionIndex: 0, acknowledgementBatches: batchesOf(types) }] },
       ],

@@ -28,7 +28,9 @@ test('a broker that stops answers what it has received, ends waiting fetches, an
     })
   const partition = { partition: 0, fetchOffset: 3, partitionMaxBytes: 1000 }
   const fetched = consumer.call(Fetch, 12, {
-    ...{ maxWaitMs: 60_000, minBytes: 1, maxBytes: 1000 },
+    maxWaitMs: 60_000,
+    minBytes: 1,
+    maxBytes: 1000,
     topics: [{ topic: 'kept', partitions: [partition] }],
   })
   await produce()

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { fileURLToPath } from 'node:url'
-import { RightsCluster } from '../../testing/rights/rights-cluster.ts'
+import { AclCluster } from '../../testing/rights/acl-cluster.ts'
 import { GRPC_CASES } from './grpc-cases.ts'
 import { HTTP_CASES } from './http-cases.ts'
 import { EXEMPT, IMMEDIATE_GRPC, IMMEDIATE_HTTP, IMMEDIATE_KAFKA } from './immediate-operations.ts'
@@ -58,7 +58,7 @@ test('every gRPC method is classified', () => {
 })
 
 test('every Kafka API is classified', async (t) => {
-  const cluster = await RightsCluster.start()
+  const cluster = await AclCluster.start()
   t.after(() => cluster.stop())
   const operations = cluster.kafkaHandlers.map(({ api, waits }) => ({ name: api.name, staysOpen: waits }))
   assertClassified(

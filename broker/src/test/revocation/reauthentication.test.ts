@@ -28,7 +28,7 @@ async function start(t: TestContext, settings: Record<string, number> = {}) {
     await broker.close()
   })
   const admin = new ApiClient(broker.bootstrap, ADMIN)
-  await admin.ask('setPassword', { user: 'alice' }, { password: PASSWORD })
+  await admin.call('setPassword', { user: 'alice' }, { password: PASSWORD })
   const openStreams = (count: number) =>
     waitFor(() => broker.broker.watchedCallCount === count, `${count} open streams`)
   const open = (id: string, headers: Headers, client = grpc) =>
@@ -68,6 +68,6 @@ test('a password extends a stream beyond connections.max.reauth.ms until the use
   await renew('renewed', alice)
   broker.passTime(SESSION_MS / 2)
   await openStreams(1)
-  await admin.ask('removeUser', { user: 'alice' })
+  await admin.call('removeUser', { user: 'alice' })
   await openStreams(0)
 })

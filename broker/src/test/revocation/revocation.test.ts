@@ -31,19 +31,19 @@ interface Trigger {
 /** Creates the user, with every permission, and waits for the group coordinator. */
 async function setUp(broker: TestBroker): Promise<ApiClient> {
   const admin = new ApiClient(broker.bootstrap, ADMIN)
-  await admin.ask('setPassword', { user: ALICE.user }, { password: ALICE.password })
+  await admin.call('setPassword', { user: ALICE.user }, { password: ALICE.password })
   await setAcl(admin, 'allow', ['topic', 'group', 'cluster'])
   using grpc = new WireClient(broker.bootstrap)
   await grpc.call(GroupsService.findCoordinator, { groupId: 'any' }, ADMIN)
-  await admin.ask('createTopic', {}, { name: 'first' })
-  await admin.ask('describeQueue', { queue: 'first' })
+  await admin.call('createTopic', {}, { name: 'first' })
+  await admin.call('describeQueue', { queue: 'first' })
   return admin
 }
 
 async function newScene(t: TestContext, broker: TestBroker, name: string, credentials: Credentials): Promise<Scene> {
   const scene = new Scene(broker, name, credentials)
   t.after(() => scene.close())
-  await scene.admin.ask('createTopic', {}, { name, partitionCount: 1 })
+  await scene.admin.call('createTopic', {}, { name, partitionCount: 1 })
   return scene
 }
 
@@ -55,9 +55,9 @@ function inTime(outcome: Promise<string>): Promise<string> {
 }
 
 async function assertJobIsNotLost({ admin, name }: Scene): Promise<void> {
-  await waitFor(async () => (await admin.ask('describeQueue', { queue: name })).waitingWorkerCount === 0, 'no waiter')
-  await admin.ask('putJob', { queue: name })
-  const { jobs } = await admin.ask('takeJobs', { queue: name, waitMs: OUTCOME_MS })
+  await waitFor(async () => (await admin.call('describeQueue', { queue: name })).waitingWorkerCount === 0, 'no waiter')
+  await admin.call('putJob', { queue: name })
+  const { jobs } = await admin.call('takeJobs', { queue: name, waitMs: OUTCOME_MS })
   assert.deepEqual(
     jobs.map(({ attempt }) => attempt),
     [1],
@@ -115,7 +115,7 @@ test('removing the user ends every operation', TIMEOUT, (t) =>
   run(t, {
     cases: PASSWORD_CASES,
     credentials: ALICE,
-    revoke: (admin) => admin.ask('removeUser', { user: ALICE.user }),
+    revoke: (admin) => admin.call('removeUser', { user: ALICE.user }),
     expected: 'SESSION_ENDED',
   }),
 )
@@ -124,7 +124,7 @@ test('changing the password ends every operation', TIMEOUT, (t) =>
   run(t, {
     cases: PASSWORD_CASES,
     credentials: ALICE,
-    revoke: (admin) => admin.ask('setPassword', { user: ALICE.user }, { password: 'the second password' }),
+    revoke: (admin) => admin.call('setPassword', { user: ALICE.user }, { password: 'the second password' }),
     expected: 'SESSION_ENDED',
   }),
 )
@@ -142,11 +142,11 @@ test('a change that concerns another user leaves a wait open', TIMEOUT, async (t
   await using broker = await startTestBroker({ settings: await securedSettings(t) })
   const admin = await setUp(broker)
   const scene = await newScene(t, broker, 'jobs', ALICE)
-  const taking = new ApiClient(broker.bootstrap, scene.headers).ask('takeJobs', { queue: 'jobs', waitMs: 60_000 })
-  await waitFor(async () => (await admin.ask('describeQueue', { queue: 'jobs' })).waitingWorkerCount === 1, 'the wait')
-  await admin.ask('setPassword', { user: 'bob' }, { password: 'another password' })
+  const taking = new ApiClient(broker.bootstrap, scene.headers).call('takeJobs', { queue: 'jobs', waitMs: 60_000 })
+  await waitFor(async () => (await admin.call('describeQueue', { queue: 'jobs' })).waitingWorkerCount === 1, 'the wait')
+  await admin.call('setPassword', { user: 'bob' }, { password: 'another password' })
   await setAcl(admin, 'deny', ['cluster'])
-  await admin.ask('putJob', { queue: 'jobs' })
+  await admin.call('putJob', { queue: 'jobs' })
   assert.equal((await taking).jobs.length, 1)
 })
 
@@ -159,10 +159,10 @@ test('a JSON body that is completed after its user was removed has no effect', T
   const status = new Promise((resolve) => sent.once('response', (response) => resolve(response.resume().statusCode)))
   sent.write('{"name":')
   await waitFor(() => broker.broker.watchedCallCount === 1, 'the authentication')
-  await admin.ask('removeUser', { user: ALICE.user })
+  await admin.call('removeUser', { user: ALICE.user })
   sent.end('"late"}')
   assert.equal(await status, 401)
-  assert.equal((await admin.refusal('describeTopic', { topic: 'late' })).status, 404)
+  assert.equal((await admin.callExpectingError('describeTopic', { topic: 'late' })).status, 404)
 })
 
 test('a revocation also ends the wait at a coordinator on another broker', TIMEOUT, async (t) => {
@@ -173,10 +173,10 @@ test('a revocation also ends the wait at a coordinator on another broker', TIMEO
   for (const [i, broker] of cluster.brokers.entries()) {
     for (const prepare of [HTTP_TAKE.prepare, prepareShareFetch]) {
       const scene = await newScene(t, broker, `queue-${scenes.length}`, ALICE)
-      await admin.ask('transferLeadership', { topic: scene.name, partition: 0 }, { brokerId: i + 1 })
+      await admin.call('transferLeadership', { topic: scene.name, partition: 0 }, { brokerId: i + 1 })
       outcomes.push((await (await prepare(scene))()).outcome)
       await waitFor(
-        async () => (await admin.ask('describeQueue', { queue: scene.name })).waitingWorkerCount === 1,
+        async () => (await admin.call('describeQueue', { queue: scene.name })).waitingWorkerCount === 1,
         'the wait',
       )
       scenes.push(scene)

@@ -70,7 +70,7 @@ export async function setAcl(
     const who = { principal: 'User:alice', host: '*', permission }
     return { ...who, pattern: 'literal', operation: 'all', resourceType, resourceName } as const
   })
-  await admin.ask('createAcls', {}, { acls })
+  await admin.call('createAcls', {}, { acls })
 }
 
 export function outcomeOf(call: Promise<unknown>): Promise<string> {
@@ -146,10 +146,10 @@ export class Scene {
       key,
       value: QUOTA.bytesPerSecond,
     }))
-    await this.admin.ask('changeQuotas', {}, { quotas })
+    await this.admin.call('changeQuotas', {}, { quotas })
     await this.write('x'.repeat(QUOTA.spentBytes), this.headers)
     const reader = new ApiClient(this.broker.bootstrap, this.headers)
-    await reader.ask('readRecords', { topic: this.name, partition: 0, from: 'earliest' })
+    await reader.call('readRecords', { topic: this.name, partition: 0, from: 'earliest' })
   }
 
   /** Keeps a call open whose wait the broker limits to seconds, by repeating it. */

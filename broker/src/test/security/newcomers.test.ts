@@ -23,7 +23,7 @@ const authority = newAuthority()
 const KIB = 1024
 const BASIC = `Basic ${Buffer.from('alice:secret').toString('base64')}`
 
-async function start(t: TestContext, newcomersMax = 50) {
+async function start(t: TestContext, unauthenticatedMax = 50) {
   const folder = new CertificateFolder()
   t.after(() => folder[Symbol.dispose]())
   const { certificate: cert, key } = newServerCertificate(authority)
@@ -37,7 +37,7 @@ async function start(t: TestContext, newcomersMax = 50) {
   })
   t.after(() => files.close())
   const served = await startServedCore(t, {
-    newcomersMax,
+    unauthenticatedMax: unauthenticatedMax,
     clients: { login: { ...NO_LOGINS, auth: 'required', failureDelayMs: 100 } },
     tls: { isRequired: false, clientCertificates: 'none', files, principalOf: () => null },
   })
@@ -70,7 +70,10 @@ async function start(t: TestContext, newcomersMax = 50) {
 /** Begins a call; its request is still to be sent. */
 function callOf(session: ClientHttp2Session, path: string, headers: Readonly<Record<string, string>> = {}) {
   const call = session.request({
-    ...{ ':method': 'POST', ':path': path, 'content-type': 'application/grpc', te: 'trailers' },
+    ':method': 'POST',
+    ':path': path,
+    'content-type': 'application/grpc',
+    te: 'trailers',
     ...headers,
   })
   call.on('error', () => {})

@@ -2,24 +2,24 @@
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { after, before, test } from 'node:test'
+import { AclCluster } from '../../testing/rights/acl-cluster.ts'
 import { GRPC_ROWS } from '../../testing/rights/grpc-rows.ts'
 import { KAFKA_ROWS } from '../../testing/rights/kafka-rows.ts'
 import {
-  actualRefusal,
+  actualDenial,
   expectedRefusal,
+  type PermissionRow,
   RIGHTS,
   type RightName,
-  type RightsRow,
   TOPIC,
-} from '../../testing/rights/right-rows.ts'
-import { RightsCluster } from '../../testing/rights/rights-cluster.ts'
+} from '../../testing/rights/permission-rows.ts'
 import { rightsPage } from '../../testing/rights/rights-page.ts'
 
 const ROWS = [...KAFKA_ROWS, ...GRPC_ROWS]
 
-let cluster: RightsCluster
+let cluster: AclCluster
 before(async () => {
-  cluster = await RightsCluster.start()
+  cluster = await AclCluster.start()
 })
 after(() => cluster.stop())
 
@@ -27,13 +27,13 @@ after(() => cluster.stop())
  * Sends the requests with these permissions.
  * @returns those whose result differs from the table.
  */
-async function differences(rows: readonly RightsRow[], granted: readonly RightName[]): Promise<string[]> {
+async function differences(rows: readonly PermissionRow[], granted: readonly RightName[]): Promise<string[]> {
   await cluster.restore()
   await cluster.grant(granted)
   const found: string[] = []
   for (const row of rows) {
     const expected = expectedRefusal(row, granted)
-    const actual = await actualRefusal(row, cluster)
+    const actual = await actualDenial(row, cluster)
     if (actual !== expected) found.push(`${row.request} ${row.remark}: ${actual}, not ${expected}`)
     if (actual === null) await cluster.restore()
   }

@@ -41,7 +41,7 @@ export class ApiClient {
   }
 
   /** Sends a request and returns its response. Fails the test if the request fails. */
-  async ask<Id extends keyof Operations & string>(
+  async call<Id extends keyof Operations & string>(
     operationId: Id,
     parameters: Partial<TypesOf<Id>['parameters']> = {},
     body?: TypesOf<Id>['body'],
@@ -52,7 +52,7 @@ export class ApiClient {
   }
 
   /** Sends a request that must fail, and returns its error. */
-  async refusal<Id extends keyof Operations & string>(
+  async callExpectingError<Id extends keyof Operations & string>(
     operationId: Id,
     parameters: Partial<TypesOf<Id>['parameters']> = {},
     body?: TypesOf<Id>['body'],
@@ -67,8 +67,8 @@ export class ApiClient {
     const query = new URLSearchParams()
     let filled = path
     for (const [name, value] of Object.entries(parameters)) {
-      const place = `{${name}}`
-      if (filled.includes(place)) filled = filled.replace(place, encodeURIComponent(String(value)))
+      const placeholder = `{${name}}`
+      if (filled.includes(placeholder)) filled = filled.replace(placeholder, encodeURIComponent(String(value)))
       else query.set(name, String(value))
     }
     const request = { method, headers: this.#headers, ...(body === undefined ? {} : { body }) }

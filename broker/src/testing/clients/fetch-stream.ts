@@ -219,7 +219,7 @@ export function open(
     const data: Data[] = []
     for (let turn = 0; turn < 20; turn++) {
       await nextTurn()
-      data.push(...call.take().flatMap((message) => message.data ?? []))
+      data.push(...call.flush().flatMap((message) => message.data ?? []))
     }
     return data
   }

@@ -23,7 +23,7 @@ export class GroupsClient implements Disposable {
 
   /** A group's coordinator, according to the first broker that responds. */
   coordinatorOf(groupId: string): Promise<FoundCoordinator> {
-    return this.#patiently(() => this.#find(groupId))
+    return this.#withRetries(() => this.#find(groupId))
   }
 
   /** Calls the coordinator. Retries transient errors for up to a minute. */
@@ -32,7 +32,7 @@ export class GroupsClient implements Disposable {
     request: RequestIn & { readonly groupId: string },
   ): Promise<ResponseOut> {
     const { groupId } = request
-    return this.#patiently(async () => {
+    return this.#withRetries(async () => {
       const known = this.#coordinators.get(groupId) ?? (await this.#find(groupId))
       this.#coordinators.set(groupId, known)
       try {
@@ -79,7 +79,7 @@ export class GroupsClient implements Disposable {
     throw failure
   }
 
-  async #patiently<Answer>(attempt: () => Promise<Answer>): Promise<Answer> {
+  async #withRetries<Result>(attempt: () => Promise<Result>): Promise<Result> {
     const deadlineMs = performance.now() + DEADLINE_MS
     for (;;) {
       try {

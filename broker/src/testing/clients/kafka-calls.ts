@@ -36,9 +36,9 @@ export function kafkaCalls(
     const sent = Buffer.concat(encodeRequest(api, version, { correlationId: 7, clientId }, request))
     const reader = new KafkaReader(sent, SIZE_BYTES)
     const header = readRequestHeader(reader)
-    const answer = await handler.handle(contextOf(header, principal), readRequest(api, version, reader))
-    assert.ok(answer !== null)
-    const received = Buffer.concat(encodeResponse(api, version, header.correlationId, answer as Draft<Response>))
+    const response = await handler.handle(contextOf(header, principal), readRequest(api, version, reader))
+    assert.ok(response !== null)
+    const received = Buffer.concat(encodeResponse(api, version, header.correlationId, response as Draft<Response>))
     return decodeResponse(api, version, received.subarray(SIZE_BYTES)).message
   }
 }

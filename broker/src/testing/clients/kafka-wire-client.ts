@@ -46,9 +46,9 @@ export class KafkaWireClient implements Disposable {
     request: Draft<Request>,
   ): Promise<Response> {
     const correlationId = this.#correlationId++
-    const answer = this.nextFrame()
+    const response = this.nextFrame()
     this.send(encodeRequest(api, version, { correlationId, clientId: this.#clientId }, request))
-    const decoded = decodeResponse(api, version, await answer)
+    const decoded = decodeResponse(api, version, await response)
     if (decoded.correlationId !== correlationId)
       throw new Error(`request ${correlationId} got response ${decoded.correlationId}`)
     return decoded.message

@@ -184,7 +184,7 @@ type NameChange =
 
 interface JournalEntry {
   /** The directories whose sync makes the change durable. */
-  readonly folders: readonly string[]
+  readonly directories: readonly string[]
   readonly change: NameChange
 }
 
@@ -194,9 +194,9 @@ export class FakeNames {
   readonly current: Map<string, FakeInode | null> = new Map()
   /** Number of entry changes, by directory. */
   readonly #changeCounts = new Map<string, number>()
-  #renamedFolderCount = 0
+  #renamedDirectoryCount = 0
   /** Cache of the paths in each directory; null = must be rebuilt from `current`. */
-  #folders: Map<string, Set<string>> | null = null
+  #directories: Map<string, Set<string>> | null = null
   #durable = new Map<string, FakeInode | null>()
   #journal: JournalEntry[] = []
 
@@ -206,17 +206,17 @@ export class FakeNames {
   }
 
   /** Increases with every change to the directory's entries. */
-  changeCountIn(folder: string): number {
-    return (this.#changeCounts.get(folder) ?? 0) + this.#renamedFolderCount
+  changeCountIn(directory: string): number {
+    return (this.#changeCounts.get(directory) ?? 0) + this.#renamedDirectoryCount
   }
 
   /** Paths of the files and directories in a directory. */
-  pathsIn(folder: string): Iterable<string> {
-    if (this.#folders === null) {
-      this.#folders = new Map()
+  pathsIn(directory: string): Iterable<string> {
+    if (this.#directories === null) {
+      this.#directories = new Map()
       for (const path of this.current.keys()) this.#list(path)
     }
-    return this.#folders.get(folder) ?? []
+    return this.#directories.get(directory) ?? []
   }
 
   link(path: string, inode: FakeInode | null): void {
@@ -233,8 +233,8 @@ export class FakeNames {
   }
 
   /** Makes the journal durable up to the directory's last change, because a journal commits in order. */
-  sync(folder: string): void {
-    const last = this.#journal.findLastIndex((entry) => entry.folders.includes(folder))
+  sync(directory: string): void {
+    const last = this.#journal.findLastIndex((entry) => entry.directories.includes(directory))
     for (const { change } of this.#journal.splice(0, last + 1)) applyName(this.#durable, change)
   }
 
@@ -270,35 +270,35 @@ export class FakeNames {
     const result = new FakeNames()
     for (const [path, inode] of this.current) result.current.set(path, next(inode))
     for (const [path, inode] of this.#durable) result.#durable.set(path, next(inode))
-    result.#journal = this.#journal.map(({ folders, change }) => ({
-      folders,
+    result.#journal = this.#journal.map(({ directories, change }) => ({
+      directories,
       change: change.kind === 'link' ? { ...change, inode: next(change.inode) } : change,
     }))
     return result
   }
 
-  #change(folders: readonly string[], change: NameChange): void {
-    for (const folder of folders) this.#changeCounts.set(folder, (this.#changeCounts.get(folder) ?? 0) + 1)
-    this.#journal.push({ folders, change })
-    const isFolderRenamed = change.kind === 'rename' && this.current.get(change.from) === null
+  #change(directories: readonly string[], change: NameChange): void {
+    for (const directory of directories) this.#changeCounts.set(directory, (this.#changeCounts.get(directory) ?? 0) + 1)
+    this.#journal.push({ directories, change })
+    const isDirectoryRenamed = change.kind === 'rename' && this.current.get(change.from) === null
     applyName(this.current, change)
-    if (isFolderRenamed) {
-      this.#renamedFolderCount++
-      this.#folders = null
+    if (isDirectoryRenamed) {
+      this.#renamedDirectoryCount++
+      this.#directories = null
     } else if (change.kind === 'link') this.#list(change.path)
     else {
       const gone = change.kind === 'unlink' ? change.path : change.from
-      this.#folders?.get(parentOf(gone))?.delete(gone)
+      this.#directories?.get(parentOf(gone))?.delete(gone)
       if (change.kind === 'rename') this.#list(change.to)
     }
   }
 
   #list(path: string): void {
-    const folders = this.#folders
-    if (folders === null || path === '/') return
-    const folder = parentOf(path)
-    const paths = folders.get(folder) ?? new Set()
-    folders.set(folder, paths.add(path))
+    const directories = this.#directories
+    if (directories === null || path === '/') return
+    const directory = parentOf(path)
+    const paths = directories.get(directory) ?? new Set()
+    directories.set(directory, paths.add(path))
   }
 }
 

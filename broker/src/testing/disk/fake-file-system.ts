@@ -153,8 +153,8 @@ export class FakeFileSystem implements FileSystem {
   }
 
   /** Increases with every change to the directory's entries. */
-  nameChangeCountIn(folder: string): number {
-    return this.#names.changeCountIn(folder)
+  nameChangeCountIn(directory: string): number {
+    return this.#names.changeCountIn(directory)
   }
 
   /** Whether a crash now would leave a file of that name. */
@@ -163,8 +163,8 @@ export class FakeFileSystem implements FileSystem {
   }
 
   /** Returns the sorted names in a directory without counting an operation. */
-  namesIn(folder: string): string[] {
-    return Array.from(this.#names.pathsIn(folder), baseName).sort()
+  namesIn(directory: string): string[] {
+    return Array.from(this.#names.pathsIn(directory), baseName).sort()
   }
 
   get paths(): string[] {
@@ -201,7 +201,7 @@ export class FakeFileSystem implements FileSystem {
     if (this.#names.current.get(path) === null) throw fileError('EISDIR', 'open', path)
     if (!this.#names.current.has(path)) {
       if (options.create !== true || options.readonly === true) throw fileError('ENOENT', 'open', path)
-      this.#requireFolder(parentOf(path), 'open')
+      this.#requireDirectory(parentOf(path), 'open')
       this.#mutate(`create ${path}`)
       this.#names.link(path, new FakeInode())
     }
@@ -211,7 +211,7 @@ export class FakeFileSystem implements FileSystem {
 
   async readDirectory(path: string): Promise<string[]> {
     await this.#turn('read')
-    this.#requireFolder(path, 'scandir')
+    this.#requireDirectory(path, 'scandir')
     return this.namesIn(path)
   }
 
@@ -233,8 +233,8 @@ export class FakeFileSystem implements FileSystem {
 
   async removeDirectory(path: string): Promise<void> {
     await this.#turn('names')
-    const doomed = [...this.#names.current.keys()].filter((name) => name === path || name.startsWith(`${path}/`))
-    for (const name of doomed.toReversed()) {
+    const removed = [...this.#names.current.keys()].filter((name) => name === path || name.startsWith(`${path}/`))
+    for (const name of removed.toReversed()) {
       this.#mutate(`remove ${name}`)
       this.#names.unlink(name)
     }
@@ -243,7 +243,7 @@ export class FakeFileSystem implements FileSystem {
   async rename(from: string, to: string): Promise<void> {
     await this.#turn('names')
     if (!this.#names.current.has(from)) throw fileError('ENOENT', 'rename', from)
-    this.#requireFolder(parentOf(to), 'rename')
+    this.#requireDirectory(parentOf(to), 'rename')
     this.#mutate(`rename ${from} ${to}`)
     this.#names.rename(from, to)
   }
@@ -260,7 +260,7 @@ export class FakeFileSystem implements FileSystem {
 
   async readFile(path: string): Promise<Buffer> {
     await this.#turn('read')
-    this.#failIfAsked('read', path)
+    this.#injectFailure('read', path)
     const { content } = this.#file(path)
     this.counters.reads++
     this.counters.readBytes += content.length
@@ -282,8 +282,8 @@ export class FakeFileSystem implements FileSystem {
 
   async syncDirectory(path: string): Promise<void> {
     await this.#turn('sync')
-    this.#requireFolder(path, 'fsync')
-    this.#failIfAsked('sync', path)
+    this.#requireDirectory(path, 'fsync')
+    this.#injectFailure('sync', path)
     this.#mutate(`syncdir ${path}`)
     this.counters.syncs++
     this.#names.sync(path)
@@ -292,13 +292,13 @@ export class FakeFileSystem implements FileSystem {
   async space(): Promise<DiskSpace | null> {
     await this.#turn()
     const totalBytes = this.#diskBytes
-    return totalBytes === Number.POSITIVE_INFINITY ? null : { freeBytes: this.#roomBytes(), totalBytes }
+    return totalBytes === Number.POSITIVE_INFINITY ? null : { freeBytes: this.#availableBytes(), totalBytes }
   }
 
   #disk(): HandleDisk {
     return {
       turn: (operation, bytes) => this.#turn(operation, bytes),
-      failIfAsked: (operation, path) => this.#failIfAsked(operation, path),
+      injectFailure: (operation, path) => this.#injectFailure(operation, path),
       read: (bytes) => {
         this.counters.reads++
         this.counters.readBytes += bytes
@@ -311,7 +311,7 @@ export class FakeFileSystem implements FileSystem {
         await this.#heldSyncs
         await this.#turn('sync')
         this.counters.syncs++
-        this.#failIfAsked('sync', path)
+        this.#injectFailure('sync', path)
         const code = this.#failingDatasyncs.shift()
         if (code !== undefined) throw fileError(code, 'fdatasync', path)
       },
@@ -349,7 +349,7 @@ export class FakeFileSystem implements FileSystem {
     if (this.stopped) throw new CrashError('the host has stopped')
   }
 
-  #failIfAsked(operation: DiskOperation, path: string): void {
+  #injectFailure(operation: DiskOperation, path: string): void {
     const failure = this.fails?.(operation, path) ?? false
     if (failure !== false) throw fileError(failure === true ? 'EIO' : failure, operation, path)
   }
@@ -362,14 +362,14 @@ export class FakeFileSystem implements FileSystem {
 
   /** Allocates up to `bytes` of free space, and returns the amount allocated. */
   #takeSpace(bytes: number): number {
-    const taken = Math.min(bytes, this.#roomBytes())
+    const taken = Math.min(bytes, this.#availableBytes())
     this.#freeBytes -= taken
     this.counters.writes++
     this.counters.writtenBytes += taken
     return taken
   }
 
-  #roomBytes(): number {
+  #availableBytes(): number {
     if (this.#diskBytes === Number.POSITIVE_INFINITY) return this.#freeBytes
     let usedBytes = 0
     for (const inode of this.#names.current.values()) usedBytes += inode?.content.length ?? 0
@@ -383,7 +383,7 @@ export class FakeFileSystem implements FileSystem {
     return inode
   }
 
-  #requireFolder(path: string, operation: string): void {
+  #requireDirectory(path: string, operation: string): void {
     if (path !== '/' && this.#names.current.get(path) !== null) throw fileError('ENOENT', operation, path)
   }
 }
@@ -391,7 +391,7 @@ export class FakeFileSystem implements FileSystem {
 /** The part of the file system that a handle needs. */
 interface HandleDisk {
   turn(operation?: DiskOperation, bytes?: number): Promise<void>
-  failIfAsked(operation: DiskOperation, path: string): void
+  injectFailure(operation: DiskOperation, path: string): void
   read(bytes: number): void
   mutate(operation: string): void
   nextSerial(): number
@@ -421,7 +421,7 @@ class FakeFileHandle implements FileHandle {
   async read(buffer: Uint8Array, position: number): Promise<number> {
     await this.#disk.turn('read', buffer.length)
     this.#require(false, 'read')
-    this.#disk.failIfAsked('read', this.path)
+    this.#disk.injectFailure('read', this.path)
     const { content } = this.#inode
     const bytes = Math.max(0, Math.min(buffer.length, content.length - position))
     buffer.set(content.subarray(position, position + bytes))
@@ -439,7 +439,7 @@ class FakeFileHandle implements FileHandle {
 
   writeSync(buffers: readonly Uint8Array[], position: number): void {
     this.#require(true, 'write')
-    this.#disk.failIfAsked('write', this.path)
+    this.#disk.injectFailure('write', this.path)
     const bytes = Buffer.concat(buffers)
     this.#disk.mutate(`write ${this.path} ${position}+${bytes.length}`)
     // Overwriting takes no space on a disk; only growth does.

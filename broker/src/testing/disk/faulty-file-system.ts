@@ -123,7 +123,7 @@ export class FaultyFileSystem implements FileSystem {
 
   /** For handles: throws EIO while syncs fail, and waits while they are slow. */
   async beforeSync(path: string): Promise<void> {
-    if (!this.#concerns(path)) return
+    if (!this.#affects(path)) return
     const { syncDelayMs = 0 } = this.#faults
     if (syncDelayMs > 0) await setTimeout(syncDelayMs)
     if (this.#faults.syncFails === true) throw fileError('EIO', 'fdatasync', path)
@@ -131,30 +131,30 @@ export class FaultyFileSystem implements FileSystem {
 
   /** For handles: whether a sync must succeed without effect. */
   syncLies(path: string): boolean {
-    return this.#concerns(path) && this.#faults.syncLies === true
+    return this.#affects(path) && this.#faults.syncLies === true
   }
 
   /** For handles: throws ENOSPC while the disk is full. */
   refuseGrowth(path: string): void {
-    if (this.#concerns(path) && this.#faults.isFull === true) throw fileError('ENOSPC', 'write', path)
+    if (this.#affects(path) && this.#faults.isFull === true) throw fileError('ENOSPC', 'write', path)
   }
 
   /** Throws EMFILE while there are no handles. */
   refuseHandle(path: string): void {
-    if (this.#concerns(path) && this.#faults.hasNoHandles === true) throw fileError('EMFILE', 'open', path)
+    if (this.#affects(path) && this.#faults.hasNoHandles === true) throw fileError('EMFILE', 'open', path)
   }
 
   /** For handles: throws EIO while writes fail. */
   refuseWrite(path: string): void {
-    if (this.#concerns(path) && this.#faults.writeFails === true) throw fileError('EIO', 'write', path)
+    if (this.#affects(path) && this.#faults.writeFails === true) throw fileError('EIO', 'write', path)
   }
 
   /** For handles: throws EIO while reads fail. */
   refuseRead(path: string): void {
-    if (this.#concerns(path) && this.#faults.readFails === true) throw fileError('EIO', 'read', path)
+    if (this.#affects(path) && this.#faults.readFails === true) throw fileError('EIO', 'read', path)
   }
 
-  #concerns(path: string): boolean {
+  #affects(path: string): boolean {
     return this.#faults.only === undefined || path.includes(this.#faults.only)
   }
 }

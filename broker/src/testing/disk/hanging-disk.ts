@@ -102,12 +102,12 @@ class HangingFile implements FileHandle {
 
   async write(buffers: readonly Uint8Array[], position: number): Promise<void> {
     await this.#handle.write(buffers, position)
-    this.#noteWrite(buffers, position)
+    this.#recordWrite(buffers, position)
   }
 
   writeSync(buffers: readonly Uint8Array[], position: number): void {
     this.#handle.writeSync(buffers, position)
-    this.#noteWrite(buffers, position)
+    this.#recordWrite(buffers, position)
   }
 
   async datasync(): Promise<void> {
@@ -153,7 +153,7 @@ class HangingFile implements FileHandle {
     throw writeBackError('fdatasync', this.path)
   }
 
-  #noteWrite(buffers: readonly Uint8Array[], position: number): void {
+  #recordWrite(buffers: readonly Uint8Array[], position: number): void {
     const endPosition = buffers.reduce((end, { length }) => end + length, position)
     this.#sizeBytes = Math.max(this.#sizeBytes, endPosition)
   }

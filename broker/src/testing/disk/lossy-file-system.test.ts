@@ -9,29 +9,29 @@ import { FaultyFileSystem } from './faulty-file-system.ts'
 import { fileSystemConformance } from './file-system-conformance.ts'
 import { LossyFileSystem } from './lossy-file-system.ts'
 
-async function folders(): Promise<{ folder: string; attic: string; cleanUp: () => Promise<void> }> {
+async function folders(): Promise<{ directory: string; attic: string; cleanUp: () => Promise<void> }> {
   const root = await mkdtemp(join(tmpdir(), 'stratalog-lossy-'))
   await new NodeFileSystem().makeDirectory(join(root, 'data'))
   const cleanUp = () => rm(root, { recursive: true, force: true })
-  return { folder: join(root, 'data'), attic: join(root, 'attic'), cleanUp }
+  return { directory: join(root, 'data'), attic: join(root, 'attic'), cleanUp }
 }
 
 fileSystemConformance('lossy', async () => {
-  const { folder, attic, cleanUp } = await folders()
-  return { fileSystem: await LossyFileSystem.create(attic), folder, cleanUp }
+  const { directory, attic, cleanUp } = await folders()
+  return { fileSystem: await LossyFileSystem.create(attic), directory, cleanUp }
 })
 
 fileSystemConformance('faulty without faults', async () => {
-  const { folder, cleanUp } = await folders()
-  return { fileSystem: new FaultyFileSystem(new NodeFileSystem()), folder, cleanUp }
+  const { directory, cleanUp } = await folders()
+  return { fileSystem: new FaultyFileSystem(new NodeFileSystem()), directory, cleanUp }
 })
 
 /** Runs a body on a fresh lossy file system. */
-function lossy(title: string, body: (fileSystem: LossyFileSystem, folder: string) => Promise<void>): void {
+function lossy(title: string, body: (fileSystem: LossyFileSystem, directory: string) => Promise<void>): void {
   test(`lossy: ${title}`, async () => {
-    const { folder, attic, cleanUp } = await folders()
+    const { directory, attic, cleanUp } = await folders()
     try {
-      await body(await LossyFileSystem.create(attic), folder)
+      await body(await LossyFileSystem.create(attic), directory)
     } finally {
       await cleanUp()
     }
@@ -41,10 +41,10 @@ function lossy(title: string, body: (fileSystem: LossyFileSystem, folder: string
 const LOSE_ALL = (): number => 0
 const KEEP_ALL = (): number => 0.999_999
 
-lossy('what is not synced is not in the real file, and lost with the power', async (fileSystem, folder) => {
-  const path = join(folder, 'a')
+lossy('what is not synced is not in the real file, and lost with the power', async (fileSystem, directory) => {
+  const path = join(directory, 'a')
   const file = await fileSystem.open(path, { create: true })
-  await fileSystem.syncDirectory(folder)
+  await fileSystem.syncDirectory(directory)
   await file.write([Buffer.from('synced')], 0)
   await file.datasync()
   await file.write([Buffer.from(' and not')], 6)
@@ -55,10 +55,10 @@ lossy('what is not synced is not in the real file, and lost with the power', asy
   assert.equal((await readFile(path)).toString(), 'synced')
 })
 
-lossy('writes made during a sync are not part of it', async (fileSystem, folder) => {
-  const path = join(folder, 'a')
+lossy('writes made during a sync are not part of it', async (fileSystem, directory) => {
+  const path = join(directory, 'a')
   const file = await fileSystem.open(path, { create: true })
-  await fileSystem.syncDirectory(folder)
+  await fileSystem.syncDirectory(directory)
   file.writeSync([Buffer.from('one')], 0)
   const sync = file.datasync()
   await Promise.resolve()
@@ -69,10 +69,10 @@ lossy('writes made during a sync are not part of it', async (fileSystem, folder)
   assert.equal((await readFile(path)).toString(), 'onetwo')
 })
 
-lossy('a beginning of the changes survives, and a part of the next one', async (fileSystem, folder) => {
-  const path = join(folder, 'a')
+lossy('a beginning of the changes survives, and a part of the next one', async (fileSystem, directory) => {
+  const path = join(directory, 'a')
   const file = await fileSystem.open(path, { create: true })
-  await fileSystem.syncDirectory(folder)
+  await fileSystem.syncDirectory(directory)
   for (const [index, text] of ['0000', '1111', '2222', '3333'].entries()) {
     await file.write([Buffer.from(text)], index * 4)
   }
@@ -83,8 +83,8 @@ lossy('a beginning of the changes survives, and a part of the next one', async (
   assert.equal(report.lostBytes, 5)
 })
 
-lossy('truncation is lost too, and reads see it before', async (fileSystem, folder) => {
-  const path = join(folder, 'a')
+lossy('truncation is lost too, and reads see it before', async (fileSystem, directory) => {
+  const path = join(directory, 'a')
   await fileSystem.writeFileAtomic(path, Buffer.from('abcdef'))
   const file = await fileSystem.open(path)
   await file.truncate(2)
@@ -94,14 +94,14 @@ lossy('truncation is lost too, and reads see it before', async (fileSystem, fold
   assert.equal((await readFile(path)).toString(), 'abcdef')
 })
 
-lossy('names without a sync of their folder are as before', async (fileSystem, folder) => {
-  const path = (name: string): string => join(folder, name)
+lossy('names without a sync of their folder are as before', async (fileSystem, directory) => {
+  const path = (name: string): string => join(directory, name)
   await fileSystem.writeFileAtomic(path('moved'), Buffer.from('moved'))
   await fileSystem.writeFileAtomic(path('replaced'), Buffer.from('replaced'))
   await fileSystem.writeFileAtomic(path('removed'), Buffer.from('removed'))
   await fileSystem.makeDirectory(path('folder'))
   await fileSystem.writeFileAtomic(path('folder/file'), Buffer.from('inside'))
-  await fileSystem.syncDirectory(folder)
+  await fileSystem.syncDirectory(directory)
 
   const created = await fileSystem.open(path('created'), { create: true })
   await created.write([Buffer.from('x')], 0)
@@ -110,40 +110,43 @@ lossy('names without a sync of their folder are as before', async (fileSystem, f
   await fileSystem.rename(path('moved'), path('replaced'))
   await fileSystem.removeDirectory(path('folder'))
   await fileSystem.makeDirectory(path('new/deep'))
-  assert.deepEqual(await fileSystem.readDirectory(folder), ['created', 'new', 'replaced'])
+  assert.deepEqual(await fileSystem.readDirectory(directory), ['created', 'new', 'replaced'])
 
   const report = await fileSystem.powerLoss(LOSE_ALL)
   assert.equal(report.undoneNameCount, 6)
   const disk = new NodeFileSystem()
-  assert.deepEqual(await disk.readDirectory(folder), ['folder', 'moved', 'removed', 'replaced'])
+  assert.deepEqual(await disk.readDirectory(directory), ['folder', 'moved', 'removed', 'replaced'])
   for (const name of ['moved', 'removed', 'replaced']) assert.equal((await readFile(path(name))).toString(), name)
   assert.equal((await readFile(path('folder/file'))).toString(), 'inside')
 })
 
-lossy('names stay once their folder is synced, and what was kept for undoing is gone', async (fileSystem, folder) => {
-  await fileSystem.writeFileAtomic(join(folder, 'a'), Buffer.from('a'))
-  await fileSystem.writeFileAtomic(join(folder, 'b'), Buffer.from('b'))
-  await fileSystem.rename(join(folder, 'a'), join(folder, 'b'))
-  await fileSystem.syncDirectory(folder)
-  assert.equal((await fileSystem.powerLoss(LOSE_ALL)).undoneNameCount, 0)
-  assert.equal((await readFile(join(folder, 'b'))).toString(), 'a')
-  assert.deepEqual(await new NodeFileSystem().readDirectory(join(folder, '..', 'attic')), [])
-})
+lossy(
+  'names stay once their folder is synced, and what was kept for undoing is gone',
+  async (fileSystem, directory) => {
+    await fileSystem.writeFileAtomic(join(directory, 'a'), Buffer.from('a'))
+    await fileSystem.writeFileAtomic(join(directory, 'b'), Buffer.from('b'))
+    await fileSystem.rename(join(directory, 'a'), join(directory, 'b'))
+    await fileSystem.syncDirectory(directory)
+    assert.equal((await fileSystem.powerLoss(LOSE_ALL)).undoneNameCount, 0)
+    assert.equal((await readFile(join(directory, 'b'))).toString(), 'a')
+    assert.deepEqual(await new NodeFileSystem().readDirectory(join(directory, '..', 'attic')), [])
+  },
+)
 
-lossy('a lucky power cut keeps everything', async (fileSystem, folder) => {
-  const file = await fileSystem.open(join(folder, 'a'), { create: true })
+lossy('a lucky power cut keeps everything', async (fileSystem, directory) => {
+  const file = await fileSystem.open(join(directory, 'a'), { create: true })
   await file.write([Buffer.from('lucky')], 0)
   assert.equal((await fileSystem.powerLoss(KEEP_ALL)).lostChangeCount, 0)
-  assert.equal((await readFile(join(folder, 'a'))).toString(), 'lucky')
+  assert.equal((await readFile(join(directory, 'a'))).toString(), 'lucky')
 })
 
-lossy('after the power cut nothing settles', async (fileSystem, folder) => {
-  const file = await fileSystem.open(join(folder, 'a'), { create: true })
+lossy('after the power cut nothing settles', async (fileSystem, directory) => {
+  const file = await fileSystem.open(join(directory, 'a'), { create: true })
   await file.write([Buffer.from('x')], 0)
   let settled = 0
   const syncing = file.datasync()
   const cut = fileSystem.powerLoss(LOSE_ALL)
-  for (const operation of [syncing, file.datasync(), file.write([Buffer.from('y')], 1), fileSystem.exists(folder)]) {
+  for (const operation of [syncing, file.datasync(), file.write([Buffer.from('y')], 1), fileSystem.exists(directory)]) {
     operation.then(
       () => settled++,
       () => settled++,
@@ -155,12 +158,12 @@ lossy('after the power cut nothing settles', async (fileSystem, folder) => {
 })
 
 test('faulty: each fault affects only the selected files, until it is healed', async () => {
-  const { folder, cleanUp } = await folders()
+  const { directory, cleanUp } = await folders()
   try {
     const fileSystem = new FaultyFileSystem(new NodeFileSystem())
     const fails = (promise: Promise<unknown>, code: string) =>
       assert.rejects(promise, (error) => fileErrorCode(error) === code)
-    const [hit, other] = [join(folder, 'hit'), join(folder, 'other')]
+    const [hit, other] = [join(directory, 'hit'), join(directory, 'other')]
     const file = await fileSystem.open(hit, { create: true })
     const spared = await fileSystem.open(other, { create: true })
     fileSystem.setFaults({ only: 'hit', isFull: true, syncFails: true, readFails: true })

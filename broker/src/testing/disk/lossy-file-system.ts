@@ -32,7 +32,7 @@ export interface PowerLossReport {
 
 interface NameChange {
   /** Directories whose sync commits it. */
-  readonly folders: readonly string[]
+  readonly directories: readonly string[]
   undo(): Promise<void>
   /** Called when the change is durable, to delete what was kept for undoing it. */
   commit(): Promise<void>
@@ -97,7 +97,7 @@ export class LossyFileSystem implements FileSystem {
       }
       file = this.#files.get(path)!
     }
-    if (isNew) this.#note([dirname(path)], () => rm(path, { force: true }))
+    if (isNew) this.#addToJournal([dirname(path)], () => rm(path, { force: true }))
     file.retain()
     return new LossyHandle(file, options.readonly === true, () => this.#running())
   }
@@ -113,17 +113,17 @@ export class LossyFileSystem implements FileSystem {
     await this.makeDirectory(dirname(path))
     await this.#disk.makeDirectory(path)
     // Undoing this also removes synced files inside, because they would be unreachable.
-    this.#note([dirname(path)], () => rm(path, { recursive: true, force: true }))
+    this.#addToJournal([dirname(path)], () => rm(path, { recursive: true, force: true }))
   }
 
   async remove(path: string): Promise<void> {
     await this.#running()
     // For a directory, fail with the real file system's error.
-    if ((await this.#isFolder(path)) === true) return unlink(path)
+    if ((await this.#isDirectory(path)) === true) return unlink(path)
     const kept = this.#atticPath()
     await rename(path, kept)
-    this.#unname(path)
-    this.#note(
+    this.#detach(path)
+    this.#addToJournal(
       [dirname(path)],
       () => rename(kept, path),
       () => rm(kept, { force: true }),
@@ -135,8 +135,8 @@ export class LossyFileSystem implements FileSystem {
     if (!(await this.#disk.exists(path))) return
     const kept = this.#atticPath()
     await rename(path, kept)
-    for (const name of [...this.#files.keys()]) if (name.startsWith(path + sep)) this.#unname(name)
-    this.#note(
+    for (const name of [...this.#files.keys()]) if (name.startsWith(path + sep)) this.#detach(name)
+    this.#addToJournal(
       [dirname(path)],
       () => rename(kept, path),
       () => rm(kept, { recursive: true, force: true }),
@@ -145,19 +145,19 @@ export class LossyFileSystem implements FileSystem {
 
   async rename(from: string, to: string): Promise<void> {
     await this.#running()
-    const replaces = (await this.#isFolder(to)) === false && (await this.#disk.exists(from))
+    const replaces = (await this.#isDirectory(to)) === false && (await this.#disk.exists(from))
     const kept = this.#atticPath()
     // Hard-link the old file first, so that the replacement stays atomic even if the process is killed.
     if (replaces) await link(to, kept)
     await this.#disk.rename(from, to)
-    this.#unname(to)
+    this.#detach(to)
     for (const [name, file] of [...this.#files]) {
       if (name !== from && !name.startsWith(from + sep)) continue
       this.#files.delete(name)
       file.path = to + name.slice(from.length)
       this.#files.set(file.path, file)
     }
-    this.#note(
+    this.#addToJournal(
       [dirname(from), dirname(to)],
       async () => {
         await rename(to, from)
@@ -193,7 +193,7 @@ export class LossyFileSystem implements FileSystem {
   async writeFileAtomic(path: string, bytes: Uint8Array): Promise<void> {
     await this.#running()
     await this.#disk.writeFileAtomic(path, bytes)
-    this.#unname(path)
+    this.#detach(path)
     await this.#commit(dirname(path))
     await this.#running()
   }
@@ -210,7 +210,7 @@ export class LossyFileSystem implements FileSystem {
   }
 
   /** Returns null if the path does not exist. */
-  async #isFolder(path: string): Promise<boolean | null> {
+  async #isDirectory(path: string): Promise<boolean | null> {
     if (!(await this.#disk.exists(path))) return null
     return this.#disk.readDirectory(path).then(
       () => true,
@@ -222,17 +222,21 @@ export class LossyFileSystem implements FileSystem {
     return join(this.#attic, String(this.#atticCount++))
   }
 
-  #note(folders: readonly string[], undo: () => Promise<void>, commit: () => Promise<void> = async () => {}): void {
-    this.#journal.push({ folders, undo, commit })
+  #addToJournal(
+    directories: readonly string[],
+    undo: () => Promise<void>,
+    commit: () => Promise<void> = async () => {},
+  ): void {
+    this.#journal.push({ directories, undo, commit })
   }
 
-  async #commit(folder: string): Promise<void> {
-    const last = this.#journal.findLastIndex(({ folders }) => folders.includes(folder))
+  async #commit(directory: string): Promise<void> {
+    const last = this.#journal.findLastIndex(({ directories }) => directories.includes(directory))
     for (const change of this.#journal.splice(0, last + 1)) await change.commit()
   }
 
   /** Detaches the path from its file. Open handles keep the file. */
-  #unname(path: string): void {
+  #detach(path: string): void {
     this.#files.get(path)?.abandon()
     this.#files.delete(path)
   }

@@ -21,7 +21,7 @@ export class MemoryStore implements KeyValueStore {
   /** An append has failed, so later batches are lost when the store is next opened. */
   #isTorn = false
   /** A sync has failed, so all further batches are rejected. */
-  #isRefusing = false
+  #isRejecting = false
   #closed = false
   /** Whether a step fails now. */
   fails: (step: StoreStep) => boolean = () => false
@@ -86,7 +86,7 @@ export class MemoryStore implements KeyValueStore {
 
   async batch(operations: readonly StoreOperation[], options: { readonly sync: boolean }): Promise<void> {
     this.#check()
-    if (this.#isRefusing) throw failure('a sync of this store has failed')
+    if (this.#isRejecting) throw failure('a sync of this store has failed')
     if (this.fails('append')) {
       this.#isTorn = true
       throw failure('an append to this store has failed')
@@ -103,11 +103,11 @@ export class MemoryStore implements KeyValueStore {
     if (!options.sync) return
     this.#check()
     if (this.fails('sync')) {
-      this.#isRefusing = true
+      this.#isRejecting = true
       throw failure('a sync of this store has failed')
     }
     this.syncCount++
-    if (isInLog) this.#harden(serial)
+    if (isInLog) this.#makeDurable(serial)
   }
 
   async *iterate(range: KeyRange): AsyncGenerator<readonly [string, Buffer]> {
@@ -123,24 +123,24 @@ export class MemoryStore implements KeyValueStore {
     await (this.pace?.(true) ?? null)
     this.#check()
     if (this.fails('reopen')) throw failure('this store cannot be reopened')
-    if (this.#isRefusing) this.#journal.length = Math.round(this.keptAfterFailedSync() * this.#journal.length)
+    if (this.#isRejecting) this.#journal.length = Math.round(this.keptAfterFailedSync() * this.#journal.length)
     this.#isTorn = false
-    this.#isRefusing = false
-    this.#harden(Number.POSITIVE_INFINITY)
+    this.#isRejecting = false
+    this.#makeDurable(Number.POSITIVE_INFINITY)
     this.#visible.clear()
     for (const [key, value] of this.#durable) this.#visible.set(key, value)
   }
 
   async close(): Promise<void> {
     this.#closed = true
-    this.#harden(Number.POSITIVE_INFINITY)
+    this.#makeDurable(Number.POSITIVE_INFINITY)
   }
 
   /** Makes the batches below that serial durable. */
-  #harden(serial: number): void {
-    const hardened = this.#journal.splice(0, Math.max(0, serial - this.#journalStart))
-    this.#journalStart += hardened.length
-    for (const operations of hardened) applyTo(this.#durable, operations)
+  #makeDurable(serial: number): void {
+    const synced = this.#journal.splice(0, Math.max(0, serial - this.#journalStart))
+    this.#journalStart += synced.length
+    for (const operations of synced) applyTo(this.#durable, operations)
   }
 
   #check(): void {

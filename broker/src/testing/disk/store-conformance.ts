@@ -25,12 +25,12 @@ const put = (key: string, value: string) => ({ kind: 'put' as const, key, value:
 
 /** Registers the suite. */
 export function storeConformance(name: string, open: () => Promise<StoreUnderTest>): void {
-  keepingConformance(name, open)
+  basicConformance(name, open)
   failureConformance(name, open)
 }
 
 /** Registers the tests that apply to every store, including one whose writes wait instead of failing. */
-export function keepingConformance(name: string, open: () => Promise<StoreUnderTest>): void {
+export function basicConformance(name: string, open: () => Promise<StoreUnderTest>): void {
   test(`${name}: values can be read back; missing ones are null`, async () => {
     const { store, dispose } = await open()
     await store.batch([put('a/1', 'one'), put('a/2', '')], { sync: true })

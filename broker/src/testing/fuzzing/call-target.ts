@@ -70,7 +70,7 @@ async function start(): Promise<WireClient> {
 function sampleOf(method: AnyMethod, index: number): Buffer {
   const builder = new RecordBatchBuilder()
   builder.append({ value: 'v' })
-  const place = { topic: TOPIC, name: TOPIC, partition: 0, groupId: 'g', memberId: 'm', topics: [TOPIC] }
+  const names = { topic: TOPIC, name: TOPIC, partition: 0, groupId: 'g', memberId: 'm', topics: [TOPIC] }
   const query = {
     topic: TOPIC,
     partition: 0,
@@ -81,7 +81,7 @@ function sampleOf(method: AnyMethod, index: number): Buffer {
     targetBytes: 5,
   }
   const fields = {
-    ...place,
+    ...names,
     queries: [query],
     partitions: [],
     records: [{ value: builder.buildSync() }],
@@ -103,9 +103,9 @@ async function call(input: Buffer): Promise<void> {
   const partitionCount = Number(request['partitionCount'] ?? 0)
   if (partitionCount > PARTITION_COUNT_MAX) request['partitionCount'] = PARTITION_COUNT_MAX
   for (const wait of ['maxWaitMs', 'timeoutMs']) if (wait in request) request[wait] = 1
-  const answer = JSON.stringify(await client.call(method, request))
-  if (answer.includes('UNKNOWN_SERVER_ERROR'))
-    throw new Error(`${method.path} responded with ${answer.slice(0, 1_000)}`)
+  const response = JSON.stringify(await client.call(method, request))
+  if (response.includes('UNKNOWN_SERVER_ERROR'))
+    throw new Error(`${method.path} responded with ${response.slice(0, 1_000)}`)
 }
 
 export const callTarget: FuzzTarget = {

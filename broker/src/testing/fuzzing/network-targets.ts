@@ -95,12 +95,17 @@ const controllerRequests: FuzzTarget = {
   isRefusal: isInvalidRequest,
 }
 
-const controllerAnswers: FuzzTarget = {
+const controllerResponses: FuzzTarget = {
   name: 'network/controller-answer',
   samples: () => [
-    CONTROLLER.answer.encode({ clusterId: 'c', metadataOffset: 5, result: { topicId: 'ab'.repeat(16) }, topic: null }),
+    CONTROLLER.response.encode({
+      clusterId: 'c',
+      metadataOffset: 5,
+      result: { topicId: 'ab'.repeat(16) },
+      topic: null,
+    }),
   ],
-  parse: CONTROLLER.answer.decode,
+  parse: CONTROLLER.response.decode,
   isRefusal: isInvalidRequest,
 }
 
@@ -129,4 +134,4 @@ const requests: FuzzTarget = {
   isRefusal: (error) => error instanceof Error && !(error instanceof InvariantError),
 }
 
-export const networkTargets: readonly FuzzTarget[] = [peerFrames, controllerRequests, controllerAnswers, requests]
+export const networkTargets: readonly FuzzTarget[] = [peerFrames, controllerRequests, controllerResponses, requests]

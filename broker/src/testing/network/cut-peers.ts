@@ -9,12 +9,12 @@ import type { Message } from 'raft-ts'
 import {
   addressesOf,
   type PeerAddress,
-  type PeerAnswer,
   type PeerIdentity,
   type PeerListener,
   type PeerNetwork,
+  type PeerResponse,
   type PeerRoute,
-} from '../../peer/peer-port.ts'
+} from '../../peer/peer-network.ts'
 import type { PeerStats } from '../../peer/peer-stats.ts'
 import { brokerOfNode } from '../../replication/raft-ids.ts'
 
@@ -104,7 +104,7 @@ export class CutPeers implements PeerNetwork {
     return this.#inner.request(brokerId, kind, body, timeoutMs)
   }
 
-  requestAt(address: PeerAddress, kind: string, body: Buffer, timeoutMs: number): Promise<PeerAnswer> {
+  requestAt(address: PeerAddress, kind: string, body: Buffer, timeoutMs: number): Promise<PeerResponse> {
     for (const [brokerId, route] of this.#routes) {
       const isThere = addressesOf(route).some(({ host, port }) => host === address.host && port === address.port)
       if (isThere && this.#isCut(brokerId)) return Promise.reject(unreachable())

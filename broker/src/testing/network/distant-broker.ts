@@ -12,10 +12,10 @@ export interface DistantBroker extends AsyncDisposable {
 
 /** Starts the broker and the link. Dispose of it (`await using`) to stop both. */
 export async function startDistantBroker(
-  lineOptions: SlowLineOptions,
+  linkOptions: SlowLineOptions,
   options: TestBrokerOptions = {},
 ): Promise<DistantBroker> {
-  const line = new SlowLine(lineOptions)
+  const line = new SlowLine(linkOptions)
   let brokerPort = 0
   const port = await line.leadTo(() => brokerPort)
   const bootstrap = `127.0.0.1:${port}`

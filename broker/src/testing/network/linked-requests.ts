@@ -1,6 +1,6 @@
 /** Requests between brokers in one process, for tests: bodies are encoded and decoded as between real ones. */
 import { StratalogError } from '@stratalog/proto'
-import type { PeerIdentity } from '../../peer/peer-port.ts'
+import type { PeerIdentity } from '../../peer/peer-network.ts'
 import { PeerRequests } from '../../peer/peer-requests.ts'
 
 /** Forwards a request, or throws the error that the sender should see. */

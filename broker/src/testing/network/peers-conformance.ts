@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
-import type { PeerAddress, PeerIdentity, PeerNetwork } from '../../peer/peer-port.ts'
+import type { PeerAddress, PeerIdentity, PeerNetwork } from '../../peer/peer-network.ts'
 import { adoptMemory, releaseMemory } from '../../runtime/frame-memory.ts'
 import { dataBatch } from '../batches.ts'
 import { appendMessage, groupOf, heartbeat } from '../raft-messages.ts'
@@ -14,11 +14,11 @@ export interface PeersSubject {
   /** Creates a broker's endpoint without starting it. */
   create(identity: () => PeerIdentity): Promise<PeerNetwork>
   /** Advances time until the condition holds. Fails after 10 s. */
-  until(what: string, holds: () => boolean): Promise<void>
+  until(what: string, condition: () => boolean): Promise<void>
   /** Advances time until the promise settles. */
-  passing<T>(promise: Promise<T>): Promise<T>
+  runUntilSettled<T>(promise: Promise<T>): Promise<T>
   /** An address with no listener. */
-  readonly nowhere: PeerAddress
+  readonly unusedAddress: PeerAddress
   cleanUp(): Promise<void>
 }
 
@@ -146,7 +146,7 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
 
   'heartbeats of a thousand groups are one frame, and so are their responses': async (cluster) => {
     const [one, two] = await cluster.pair()
-    two.listener.also = (message) => {
+    two.listener.afterMessage = (message) => {
       const { group, term } = message
       two.peers.send({ type: 'heartbeat-response', group, from: 2, to: 1, term, readRound: 0 })
     }
@@ -176,21 +176,21 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
     one.peers.send(heartbeat(GROUP, ROUTE))
     await cluster.subject.until('it is refused', () => two.peers.stats.messagesRefused === 1)
     assert.deepEqual(two.listener.messages, [])
-    assert.deepEqual(two.listener.askedBy.at(-1), one.identity)
-    const answer = await cluster.subject.passing(one.peers.request(2, 'echo', body('hello'), 5_000))
-    assert.equal(answer.toString(), 'hello')
+    assert.deepEqual(two.listener.checkedPeers.at(-1), one.identity)
+    const response = await cluster.subject.runUntilSettled(one.peers.request(2, 'echo', body('hello'), 5_000))
+    assert.equal(response.toString(), 'hello')
   },
 
   'a hundred concurrent requests, small and large, each get their own response': async (cluster) => {
     const [one, two] = await cluster.pair()
-    two.listener.handlers.set('double', async (asked, from) =>
-      Buffer.concat([asked, asked, body(String(from.brokerId))]),
+    two.listener.handlers.set('double', async (pending, from) =>
+      Buffer.concat([pending, pending, body(String(from.brokerId))]),
     )
     const bodies = Array.from({ length: 100 }, (_, index) => Buffer.alloc(index === 50 ? 1_000_000 : index, index))
-    const asked = bodies.map((each) => one.peers.request(2, 'double', each, 5_000))
-    const answers = await cluster.subject.passing(Promise.all(asked))
+    const pending = bodies.map((each) => one.peers.request(2, 'double', each, 5_000))
+    const responses = await cluster.subject.runUntilSettled(Promise.all(pending))
     for (const [index, each] of bodies.entries()) {
-      assert.deepEqual(answers[index], Buffer.concat([each, each, body('1')]))
+      assert.deepEqual(responses[index], Buffer.concat([each, each, body('1')]))
     }
   },
 
@@ -203,22 +203,34 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
     })
     two.listener.handlers.set('fails', () => Promise.reject(thrown))
     two.listener.handlers.set('breaks', () => Promise.reject(new TypeError('no such thing')))
-    const { passing } = cluster.subject
-    const error = await rejectsWith(passing(one.peers.request(2, 'fails', body(''), 5_000)), thrown.code, /broker 3/)
+    const { runUntilSettled } = cluster.subject
+    const error = await rejectsWith(
+      runUntilSettled(one.peers.request(2, 'fails', body(''), 5_000)),
+      thrown.code,
+      /broker 3/,
+    )
     assert.deepEqual([error.leader, error.metadata, error.hint], [thrown.leader, thrown.metadata, thrown.hint])
     assert.equal(error.retriable, thrown.retriable)
-    await rejectsWith(passing(one.peers.request(2, 'breaks', body(''), 5_000)), 'UNKNOWN_SERVER_ERROR', /no such thing/)
-    await rejectsWith(passing(one.peers.request(2, 'unheard', body(''), 5_000)), 'INVALID_REQUEST', /unheard/)
+    await rejectsWith(
+      runUntilSettled(one.peers.request(2, 'breaks', body(''), 5_000)),
+      'UNKNOWN_SERVER_ERROR',
+      /no such thing/,
+    )
+    await rejectsWith(runUntilSettled(one.peers.request(2, 'unheard', body(''), 5_000)), 'INVALID_REQUEST', /unheard/)
   },
 
   'a request that times out is rejected once; one to an unknown broker immediately': async (cluster) => {
     const [one, two] = await cluster.pair()
-    let answer = (_: Buffer): void => undefined
-    two.listener.handlers.set('slow', () => new Promise((resolve) => (answer = resolve)))
-    const { passing, until } = cluster.subject
-    await rejectsWith(passing(one.peers.request(2, 'slow', body(''), 100)), 'REQUEST_TIMED_OUT', /slow within 100 ms/)
-    answer(body('too late'))
-    assert.equal((await passing(one.peers.request(2, 'echo', body('on time'), 5_000))).toString(), 'on time')
+    let response = (_: Buffer): void => undefined
+    two.listener.handlers.set('slow', () => new Promise((resolve) => (response = resolve)))
+    const { runUntilSettled, until } = cluster.subject
+    await rejectsWith(
+      runUntilSettled(one.peers.request(2, 'slow', body(''), 100)),
+      'REQUEST_TIMED_OUT',
+      /slow within 100 ms/,
+    )
+    response(body('too late'))
+    assert.equal((await runUntilSettled(one.peers.request(2, 'echo', body('on time'), 5_000))).toString(), 'on time')
     await rejectsWith(one.peers.request(9, 'echo', body(''), 5_000), 'BROKER_NOT_AVAILABLE', /broker 9/)
     await until('nothing else happens', () => true)
   },
@@ -226,28 +238,28 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
   'requests that wait are rejected when their peer is gone': async (cluster) => {
     const [one, two] = await cluster.pair()
     two.listener.handlers.set('never', () => new Promise(() => undefined))
-    const asked = one.peers.request(2, 'never', body(''), 60_000)
-    const rejected = rejectsWith(asked, 'BROKER_NOT_AVAILABLE', /broker 2/)
-    await cluster.subject.passing(two.peers.close())
-    await cluster.subject.passing(rejected)
+    const pending = one.peers.request(2, 'never', body(''), 60_000)
+    const rejected = rejectsWith(pending, 'BROKER_NOT_AVAILABLE', /broker 2/)
+    await cluster.subject.runUntilSettled(two.peers.close())
+    await cluster.subject.runUntilSettled(rejected)
     await cluster.subject.until('it is down', () => !one.peers.isUp(2))
     assert.deepEqual(one.listener.events, ['up 2', 'down 2'])
   },
 
   'a request to an address reaches any broker there, even an unknown one, and identifies it': async (cluster) => {
     const [one, two] = [await cluster.add(1, { clusterId: null }), await cluster.add(2)]
-    const { passing, nowhere } = cluster.subject
-    const asked = one.peers.requestAt(two.peers.address, 'echo', body('join?'), 5_000)
-    const { body: answer, peer } = await passing(asked)
-    assert.equal(answer.toString(), 'join?')
+    const { runUntilSettled, unusedAddress } = cluster.subject
+    const pending = one.peers.requestAt(two.peers.address, 'echo', body('join?'), 5_000)
+    const { body: response, peer } = await runUntilSettled(pending)
+    assert.equal(response.toString(), 'join?')
     assert.deepEqual(peer, two.identity)
-    const nobody = one.peers.requestAt(nowhere, 'echo', body(''), 5_000)
-    await rejectsWith(passing(nobody), 'BROKER_NOT_AVAILABLE', new RegExp(String(nowhere.port)))
+    const nobody = one.peers.requestAt(unusedAddress, 'echo', body(''), 5_000)
+    await rejectsWith(runUntilSettled(nobody), 'BROKER_NOT_AVAILABLE', new RegExp(String(unusedAddress.port)))
     two.listener.handlers.set('never', () => new Promise(() => undefined))
     const unanswered = one.peers.requestAt(two.peers.address, 'never', body(''), 100)
-    await rejectsWith(passing(unanswered), 'REQUEST_TIMED_OUT', /never within 100 ms/)
+    await rejectsWith(runUntilSettled(unanswered), 'REQUEST_TIMED_OUT', /never within 100 ms/)
     const unknown = one.peers.requestAt(two.peers.address, 'unheard', body(''), 5_000)
-    await rejectsWith(passing(unknown), 'INVALID_REQUEST', /unheard/)
+    await rejectsWith(runUntilSettled(unknown), 'INVALID_REQUEST', /unheard/)
     assert.deepEqual([one.listener.events, two.listener.events], [[], []])
   },
 
@@ -268,42 +280,44 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
 
   'another cluster is refused on either side, with the reason': async (cluster) => {
     const [one, two] = [await cluster.add(1, { clusterId: 'a' }), await cluster.add(2, { clusterId: 'b' })]
-    const asked = one.peers.requestAt(two.peers.address, 'echo', body(''), 5_000)
-    await rejectsWith(cluster.subject.passing(asked), 'INCONSISTENT_CLUSTER_ID', /cluster/)
+    const pending = one.peers.requestAt(two.peers.address, 'echo', body(''), 5_000)
+    await rejectsWith(cluster.subject.runUntilSettled(pending), 'INCONSISTENT_CLUSTER_ID', /cluster/)
     one.peers.setPeers(new Map([[2, two.peers.address]]))
-    await cluster.subject.passing(one.peers.requestAt(two.peers.address, 'echo', body(''), 300).catch(() => null))
+    await cluster.subject.runUntilSettled(
+      one.peers.requestAt(two.peers.address, 'echo', body(''), 300).catch(() => null),
+    )
     assert.deepEqual([one.peers.isUp(2), one.listener.events, two.listener.events], [false, [], []])
   },
 
   'another founding of the same cluster is refused, with the reason': async (cluster) => {
     const [one, two] = [await cluster.add(1, { foundingId: 'a' }), await cluster.add(2, { foundingId: 'b' })]
-    const asked = one.peers.requestAt(two.peers.address, 'echo', body(''), 5_000)
-    await rejectsWith(cluster.subject.passing(asked), 'INCONSISTENT_CLUSTER_ID', /founded twice/)
+    const pending = one.peers.requestAt(two.peers.address, 'echo', body(''), 5_000)
+    await rejectsWith(cluster.subject.runUntilSettled(pending), 'INCONSISTENT_CLUSTER_ID', /founded twice/)
     // As from a broker with an empty data directory, or of a release before 0.3.0.
     await cluster.connect(await cluster.add(3), two)
   },
 
   'a broker does not talk to itself, nor to another with its id': async (cluster) => {
     const [one, twin] = [await cluster.add(1), await cluster.add(1, { directoryId: 'other' })]
-    const { passing } = cluster.subject
+    const { runUntilSettled } = cluster.subject
     const itself = one.peers.requestAt(one.peers.address, 'echo', body(''), 5_000)
-    await rejectsWith(passing(itself), 'BROKER_NOT_AVAILABLE', /connected to itself/)
+    await rejectsWith(runUntilSettled(itself), 'BROKER_NOT_AVAILABLE', /connected to itself/)
     const other = one.peers.requestAt(twin.peers.address, 'echo', body(''), 5_000)
-    await rejectsWith(passing(other), 'BROKER_NOT_AVAILABLE', /two brokers have the id 1/)
+    await rejectsWith(runUntilSettled(other), 'BROKER_NOT_AVAILABLE', /two brokers have the id 1/)
   },
 
   "the expected responder at an address is checked, and the listener's refusal is reported": async (cluster) => {
     const [one, two] = [await cluster.add(1), await cluster.add(2)]
     one.peers.setPeers(new Map([[3, two.peers.address]]))
     two.listener.refuse = ({ brokerId }) => `broker ${brokerId} was removed from the cluster`
-    const asked = one.peers.requestAt(two.peers.address, 'echo', body(''), 5_000)
-    await rejectsWith(cluster.subject.passing(asked), 'BROKER_NOT_AVAILABLE', /was removed from the cluster/)
+    const pending = one.peers.requestAt(two.peers.address, 'echo', body(''), 5_000)
+    await rejectsWith(cluster.subject.runUntilSettled(pending), 'BROKER_NOT_AVAILABLE', /was removed from the cluster/)
     assert.equal(one.peers.isUp(3), false)
   },
 
   'a peer that restarts is reported down and up again; messages flow again': async (cluster) => {
     const [one, two] = await cluster.pair()
-    await cluster.subject.passing(two.peers.close())
+    await cluster.subject.runUntilSettled(two.peers.close())
     await cluster.subject.until('it is down', () => !one.peers.isUp(2))
     const again = await cluster.add(2, { runs: ['first', 'second'] })
     one.peers.setPeers(new Map([[2, again.peers.address]]))
@@ -331,7 +345,7 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
     one.peers.sendHello()
     await cluster.subject.until('it is known', () => {
       one.peers.send(heartbeat(GROUP, ROUTE))
-      return two.listener.askedBy.at(-1)?.clusterId === 'c'
+      return two.listener.checkedPeers.at(-1)?.clusterId === 'c'
     })
     assert.deepEqual(one.listener.events, ['up 2'])
   },
@@ -343,13 +357,13 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
     peers.setPeers(new Map([[2, two.peers.address]]))
     peers.begin(listener)
     await cluster.subject.until('it is up', () => peers.isUp(2))
-    const asked = rejectsWith(peers.requestAt(two.peers.address, 'never', body(''), 60_000), 'SHUTTING_DOWN', /stops/)
+    const pending = rejectsWith(peers.requestAt(two.peers.address, 'never', body(''), 60_000), 'SHUTTING_DOWN', /stops/)
     two.listener.handlers.set('never', () => new Promise(() => undefined))
-    await cluster.subject.passing(peers.close())
-    await cluster.subject.passing(asked)
+    await cluster.subject.runUntilSettled(peers.close())
+    await cluster.subject.runUntilSettled(pending)
     peers.send(heartbeat(GROUP, ROUTE))
     peers.broadcast('leader', body(''))
-    await cluster.subject.passing(peers.close())
+    await cluster.subject.runUntilSettled(peers.close())
     await rejectsWith(peers.request(2, 'echo', body(''), 1_000), 'BROKER_NOT_AVAILABLE', /broker 2/)
     assert.deepEqual(listener.events, ['up 2'])
     assert.deepEqual(listener.unsent, [])

@@ -4,7 +4,7 @@
  */
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { decodeFrame, encodeFrame, type PeerFrame } from '../../peer/frame-codec.ts'
-import type { PeerAddress, PeerIdentity } from '../../peer/peer-port.ts'
+import type { PeerAddress, PeerIdentity } from '../../peer/peer-network.ts'
 import { PROTOCOL_VERSIONS, type ProtocolVersions } from '../../peer/protocol-version.ts'
 import { FrameReader } from '../../peer/tcp/frame-reader.ts'
 import { waitFor } from '../clients/wire-client.ts'
@@ -61,13 +61,13 @@ export class RawPeer {
     return new RawPeer(socket)
   }
 
-  say(frame: PeerFrame): void {
+  send(frame: PeerFrame): void {
     const { head, payload } = encodeFrame(frame)
     this.socket.write(Buffer.concat([head, ...payload]))
   }
 
   /** Resolves with the first frame of one of the kinds. */
-  async heard<K extends PeerFrame['kind']>(...kinds: K[]): Promise<Extract<PeerFrame, { readonly kind: K }>> {
+  async waitForFrame<K extends PeerFrame['kind']>(...kinds: K[]): Promise<Extract<PeerFrame, { readonly kind: K }>> {
     const isOne = (frame: PeerFrame): frame is Extract<PeerFrame, { readonly kind: K }> =>
       (kinds as string[]).includes(frame.kind)
     const find = () => this.frames.find(isOne)

@@ -1,7 +1,7 @@
 /** Records what arrives from a peer network, for tests. */
 import { StratalogError } from '@stratalog/proto'
 import type { Message } from 'raft-ts'
-import type { PeerIdentity, PeerListener, Rejection } from '../../peer/peer-port.ts'
+import type { PeerIdentity, PeerListener, Rejection } from '../../peer/peer-network.ts'
 
 export type RequestHandler = (body: Buffer, from: PeerIdentity) => Promise<Buffer>
 
@@ -19,16 +19,16 @@ export class RecordingPeerListener implements PeerListener {
   knows: (peer: PeerIdentity) => boolean = () => true
   refuse: (peer: PeerIdentity) => string | null = () => null
   /** Called for each message after it is recorded. */
-  also: ((message: Message<Buffer>) => void) | null = null
-  #asked: PeerIdentity[] = []
+  afterMessage: ((message: Message<Buffer>) => void) | null = null
+  #checkedPeers: PeerIdentity[] = []
 
   /** The peers that requested permission to replicate. */
-  get askedBy(): readonly PeerIdentity[] {
-    return this.#asked
+  get checkedPeers(): readonly PeerIdentity[] {
+    return this.#checkedPeers
   }
 
   mayReplicate(peer: PeerIdentity): boolean {
-    this.#asked.push(peer)
+    this.#checkedPeers.push(peer)
     return this.mayReplicateNow && this.knows(peer)
   }
 
@@ -39,7 +39,7 @@ export class RecordingPeerListener implements PeerListener {
 
   onMessage(message: Message<Buffer>): void {
     this.messages.push(message)
-    this.also?.(message)
+    this.afterMessage?.(message)
   }
 
   onSendFailed(message: Message<Buffer>): void {

@@ -7,9 +7,9 @@
 import type { Message } from 'raft-ts'
 import type { PeerFrame } from '../../peer/frame-codec.ts'
 import { isBulk } from '../../peer/message-codec.ts'
-import { addressesOf, type PeerAddress, type PeerIdentity, type PeerRoute } from '../../peer/peer-port.ts'
+import { addressesOf, type PeerAddress, type PeerIdentity, type PeerRoute } from '../../peer/peer-network.ts'
 import { PendingRequests } from '../../peer/pending-requests.ts'
-import { LostAnswer } from '../../peer/request-errors.ts'
+import { ResponseLostError } from '../../peer/request-errors.ts'
 import { releaseSent } from '../../replication/entry-memory.ts'
 import type { SimMedium, SimPeerEnd } from './sim-peer-types.ts'
 import { overTheWire } from './sim-wire.ts'
@@ -28,7 +28,7 @@ interface Delivery {
 /** The messages of the current turn, and the frames in flight, oldest first. */
 class Channel {
   readonly messages: Message<Buffer>[] = []
-  readonly onTheWay: Delivery[] = []
+  readonly inFlight: Delivery[] = []
   lastArrivalMs = 0
   /** The time at which the last queued byte leaves, on a rate-limited link. */
   sentMs = 0
@@ -86,14 +86,15 @@ export class SimLink {
 
   request(kind: string, body: Buffer, timeoutMs: number): Promise<Buffer> {
     return this.#requests.begin(`broker ${this.brokerId}`, kind, timeoutMs, (id) => {
-      if (this.#other !== null) this.#own.ask(this.#other, kind, body, (answer) => this.#requests.settle(id, answer))
+      if (this.#other !== null)
+        this.#own.deliverRequest(this.#other, kind, body, (response) => this.#requests.settle(id, response))
     })
   }
 
   sendHello(): void {
     if (this.#other === null) return
     this.#presented = this.#own.identity()
-    this.#other.onSeen(this.#own.brokerId)
+    this.#other.onPeerConnected(this.#own.brokerId)
   }
 
   /** @returns the messages that could not be sent because the connection ended in this turn. */
@@ -143,8 +144,8 @@ export class SimLink {
     this.#other = null
     this.#announcements = []
     if (this.#network.faults.bytesPerSecond < Number.POSITIVE_INFINITY) this.#dropUnsent()
-    const refusal = { reason, code: 'BROKER_NOT_AVAILABLE' } as const
-    this.#requests.failAll(() => new LostAnswer(`broker ${this.brokerId}`, refusal, this.#address))
+    const rejection = { reason, code: 'BROKER_NOT_AVAILABLE' } as const
+    this.#requests.failAll(() => new ResponseLostError(`broker ${this.brokerId}`, rejection, this.#address))
     if (!this.#isClosed) this.#connectLater()
     if (wasUp) this.#own.listener?.onPeerDown(this.brokerId)
   }
@@ -166,15 +167,15 @@ export class SimLink {
 
   /** On a slow link, queued frames are lost with the connection. */
   #dropUnsent(): void {
-    for (const channel of [this.#control, this.#bulk]) channel.onTheWay.length = 0
+    for (const channel of [this.#control, this.#bulk]) channel.inFlight.length = 0
     this.#control = new Channel()
     this.#bulk = new Channel()
   }
 
   #connect(): void {
     const other = this.#network.at(this.#address)
-    const refusal = this.#own.greet(other, this.brokerId)
-    if (other === null || refusal !== null || this.#own.isCutOff(other)) {
+    const rejection = this.#own.handshake(other, this.brokerId)
+    if (other === null || rejection !== null || this.#own.isCutOff(other)) {
       this.#address = this.#nextAddress()
       this.#connectLater()
       return
@@ -183,7 +184,7 @@ export class SimLink {
     this.#presented = this.#own.identity()
     this.#silentMs = 0
     this.#failures = 0
-    other.onSeen(this.#own.brokerId)
+    other.onPeerConnected(this.#own.brokerId)
     this.#own.listener?.onPeerUp(other.identity())
   }
 
@@ -221,9 +222,9 @@ export class SimLink {
     const nowMs = clock.nowMs()
     channel.sentMs = Math.max(nowMs, channel.sentMs) + (1000 * sizeOf(frame)) / faults.bytesPerSecond
     channel.lastArrivalMs = Math.max(channel.sentMs + this.#network.delayMs(), channel.lastArrivalMs)
-    channel.onTheWay.push({ frame: this.#encoded(frame), other: this.#other })
+    channel.inFlight.push({ frame: this.#encoded(frame), other: this.#other })
     clock.schedule(channel.lastArrivalMs - nowMs, () => {
-      const first = channel.onTheWay.shift()
+      const first = channel.inFlight.shift()
       if (first !== undefined) this.#arrive(first)
     })
   }

@@ -5,7 +5,7 @@
  * events happen in the order in which they were sent.
  */
 import { invariant } from '@stratalog/proto'
-import type { PeerAddress, PeerIdentity } from '../../peer/peer-port.ts'
+import type { PeerAddress, PeerIdentity } from '../../peer/peer-network.ts'
 import type { Clock } from '../../runtime/clock.ts'
 import type { SimMedium, SimNetworkFaults, SimPeerEnd } from './sim-peer-types.ts'
 import { SimPeers } from './sim-peers.ts'
@@ -79,11 +79,11 @@ export class SimPeerNetwork implements SimMedium {
   }
 
   /** Restores one direction of a link. */
-  mend(from: number, to: number): void {
+  heal(from: number, to: number): void {
     this.#cuts.delete(`${from}>${to}`)
   }
 
-  mendAll(): void {
+  healAll(): void {
     this.#cuts.clear()
   }
 

@@ -1,7 +1,7 @@
 /** Interfaces between the parts of the simulated peer network. */
 import type { StratalogError } from '@stratalog/proto'
 import type { Rejection } from '../../peer/handshake.ts'
-import type { PeerAddress, PeerIdentity, PeerListener } from '../../peer/peer-port.ts'
+import type { PeerAddress, PeerIdentity, PeerListener } from '../../peer/peer-network.ts'
 import type { PeerStats } from '../../peer/peer-stats.ts'
 import type { Clock } from '../../runtime/clock.ts'
 
@@ -34,10 +34,15 @@ export interface SimPeerEnd {
   /** The host of `gone` reports that its process has ended. */
   onReset(gone: SimPeerEnd): void
   /** Another broker has connected with this one. */
-  onSeen(brokerId: number): void
-  greet(other: SimPeerEnd | null, brokerId: number | null): Rejection | null
+  onPeerConnected(brokerId: number): void
+  handshake(other: SimPeerEnd | null, brokerId: number | null): Rejection | null
   isCutOff(other: SimPeerEnd): boolean
-  ask(other: SimPeerEnd, request: string, body: Buffer, settle: (answer: Buffer | StratalogError) => void): void
+  deliverRequest(
+    other: SimPeerEnd,
+    request: string,
+    body: Buffer,
+    settle: (response: Buffer | StratalogError) => void,
+  ): void
 }
 
 export interface SimMedium {

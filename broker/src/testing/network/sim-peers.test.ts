@@ -45,12 +45,12 @@ peersConformance('sim', async (): Promise<PeersSubject> => {
   return {
     create: async (identity) => network.create(identity),
     until: (what, holds) => until(clock, what, holds),
-    passing: (promise) => passing(clock, promise),
-    nowhere: { host: 'sim', port: 999 },
+    runUntilSettled: (promise) => passing(clock, promise),
+    unusedAddress: { host: 'sim', port: 999 },
     cleanUp: async () => {
       // Messages that are still in flight are discarded.
       await pass(clock, 100)
-      assert.equal(clock.alarmCount, 0, 'timers are left')
+      assert.equal(clock.timerCount, 0, 'timers are left')
     },
   }
 })
@@ -110,7 +110,7 @@ test('a cut loses messages in flight, is detected by silence on both sides, and 
     listeners[0].unsent.map(({ term }) => term),
     [3],
   )
-  network.mendAll()
+  network.healAll()
   await until(clock, 'both are up again', () => ends[0].isUp(2) && ends[1].isUp(1))
   ends[0].send(numbered(4))
   await pass(clock, 10)
@@ -124,7 +124,7 @@ test('a short cut is not noticed; what is announced in it arrives late, in order
   for (const text of ['1', '2']) ends[0].broadcast('n', Buffer.from(text))
   await pass(clock, 700)
   assert.equal(listeners[1].announcements.length, 0)
-  network.mendAll()
+  network.healAll()
   ends[0].broadcast('n', Buffer.from('3'))
   await pass(clock, 200)
   assert.deepEqual(

@@ -9,12 +9,12 @@ import type { Message } from 'raft-ts'
 import { asLocalRejection, type Rejection, rejectionOf, rejectionOfDialled } from '../../peer/handshake.ts'
 import type {
   PeerAddress,
-  PeerAnswer,
   PeerIdentity,
   PeerListener,
   PeerNetwork,
+  PeerResponse,
   PeerRoute,
-} from '../../peer/peer-port.ts'
+} from '../../peer/peer-network.ts'
 import { PeerStats } from '../../peer/peer-stats.ts'
 import { PendingRequests } from '../../peer/pending-requests.ts'
 import { PROTOCOL_VERSIONS } from '../../peer/protocol-version.ts'
@@ -92,25 +92,25 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
     return link.request(kind, body, timeoutMs)
   }
 
-  requestAt(address: PeerAddress, kind: string, body: Buffer, timeoutMs: number): Promise<PeerAnswer> {
+  requestAt(address: PeerAddress, kind: string, body: Buffer, timeoutMs: number): Promise<PeerResponse> {
     if (this.#isClosed) return Promise.reject(new StratalogError('SHUTTING_DOWN'))
-    const whom = `the broker at ${address.host}:${address.port}`
-    let answeredBy: PeerIdentity | null = null
-    const answer = this.#requests.begin(whom, kind, timeoutMs, (id) => {
+    const target = `the broker at ${address.host}:${address.port}`
+    let responder: PeerIdentity | null = null
+    const response = this.#requests.begin(target, kind, timeoutMs, (id) => {
       const settle = (result: Buffer | StratalogError): void => this.#requests.settle(id, result)
       this.#network.clock.schedule(this.#network.delayMs(), () => {
         const other = this.#network.at(address)
-        const refusal = this.greet(other, null)
-        if (refusal !== null) settle(unreachable(whom, refusal, address))
+        const refusal = this.handshake(other, null)
+        if (refusal !== null) settle(unreachable(target, refusal, address))
         else if (other !== null && refusal === null) {
-          answeredBy = other.identity()
-          this.ask(other, kind, body, settle)
+          responder = other.identity()
+          this.deliverRequest(other, kind, body, settle)
         }
       })
     })
-    return answer.then((received) => {
-      invariant(answeredBy !== null, 'the responder is known')
-      return { body: received, peer: answeredBy }
+    return response.then((received) => {
+      invariant(responder !== null, 'the responder is known')
+      return { body: received, peer: responder }
     })
   }
 
@@ -157,7 +157,7 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
   }
 
   /** Another broker has connected with this one. */
-  onSeen(brokerId: number): void {
+  onPeerConnected(brokerId: number): void {
     this.#links.get(brokerId)?.retryNow()
   }
 
@@ -167,7 +167,7 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
    *
    * @param brokerId the expected broker; null for any
    */
-  greet(other: SimPeerEnd | null, brokerId: number | null): Rejection | null {
+  handshake(other: SimPeerEnd | null, brokerId: number | null): Rejection | null {
     const theirs = other?.listener ?? null
     const ours = this.listener
     if (other === null || theirs === null || ours === null) return { reason: 'ECONNREFUSED', code: UNAVAILABLE }
@@ -193,7 +193,12 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
   }
 
   /** Delivers a request and its response, unless the network loses one. */
-  ask(other: SimPeerEnd, request: string, body: Buffer, settle: (answer: Buffer | StratalogError) => void): void {
+  deliverRequest(
+    other: SimPeerEnd,
+    request: string,
+    body: Buffer,
+    settle: (response: Buffer | StratalogError) => void,
+  ): void {
     const from = this.identity()
     const sent = overTheWire({ kind: 'request', id: 1, request, body })
     this.#network.clock.schedule(this.#network.delayMs(), () => {
@@ -204,19 +209,19 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
       void listener
         .onRequest(sent.request, sent.body, from)
         .catch((error: unknown) => errorToSend(error, request))
-        .then((answer) => this.#bringBack(other, answer, settle))
+        .then((response) => this.#deliverResponse(other, response, settle))
     })
   }
 
-  #bringBack(
+  #deliverResponse(
     other: SimPeerEnd,
-    answer: Buffer | StratalogError,
-    settle: (answer: Buffer | StratalogError) => void,
+    response: Buffer | StratalogError,
+    settle: (response: Buffer | StratalogError) => void,
   ): void {
     const frame = overTheWire(
-      answer instanceof StratalogError
-        ? { kind: 'error', id: 1, error: answer }
-        : { kind: 'answer', id: 1, body: answer },
+      response instanceof StratalogError
+        ? { kind: 'error', id: 1, error: response }
+        : { kind: 'answer', id: 1, body: response },
     )
     this.#network.clock.schedule(this.#network.delayMs(), () => {
       if (other.listener === null || this.#isClosed || this.#isLost(other)) return

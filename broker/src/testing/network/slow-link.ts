@@ -31,12 +31,12 @@ const UNREAD_BYTES_MAX = 1024 * 1024
 export class SlowLine implements AsyncDisposable {
   readonly #servers: Server[] = []
   readonly #sockets = new Set<Socket>()
-  readonly #up: Lane
-  readonly #down: Lane
+  readonly #up: Direction
+  readonly #down: Direction
 
   constructor(options: SlowLineOptions) {
-    this.#up = new Lane(options)
-    this.#down = new Lane(options)
+    this.#up = new Direction(options)
+    this.#down = new Direction(options)
   }
 
   /** Bytes that have entered the link, towards the targets (`up`) and back (`down`). */
@@ -51,7 +51,7 @@ export class SlowLine implements AsyncDisposable {
    * @returns the port that was opened.
    */
   async leadTo(target: () => number): Promise<number> {
-    const server = createServer({ noDelay: true }, (socket) => this.#carry(socket, target()))
+    const server = createServer({ noDelay: true }, (socket) => this.#forward(socket, target()))
     server.listen(0, '127.0.0.1')
     await once(server, 'listening')
     this.#servers.push(server)
@@ -74,7 +74,7 @@ export class SlowLine implements AsyncDisposable {
     return this.close()
   }
 
-  #carry(near: Socket, port: number): void {
+  #forward(near: Socket, port: number): void {
     const far = connect({ host: '127.0.0.1', port, noDelay: true })
     for (const socket of [near, far]) {
       this.#sockets.add(socket)
@@ -102,11 +102,11 @@ interface Packet {
 }
 
 /** One direction of the link. */
-class Lane {
+class Direction {
   readonly #options: SlowLineOptions
   readonly #queue: Packet[] = []
   /** Packets before this index have left the queue and are in flight. */
-  #leftCount = 0
+  #departedCount = 0
   #freeAtMs = 0
   #timer: NodeJS.Timeout | null = null
   #isCut = false
@@ -120,10 +120,10 @@ class Lane {
 
   join(from: Socket, to: Socket): void {
     const flow: Flow = { from, to, waitingBytes: 0 }
-    from.on('data', (bytes: Buffer) => this.#take(flow, bytes))
-    from.once('end', () => this.#put(flow, null))
-    from.once('close', () => this.#put(flow, null))
-    to.on('drain', () => this.#readOn(flow))
+    from.on('data', (bytes: Buffer) => this.#onData(flow, bytes))
+    from.once('end', () => this.#enqueue(flow, null))
+    from.once('close', () => this.#enqueue(flow, null))
+    to.on('drain', () => this.#updateFlowControl(flow))
   }
 
   cut(): void {
@@ -131,14 +131,14 @@ class Lane {
     if (this.#timer !== null) clearTimeout(this.#timer)
   }
 
-  #take(flow: Flow, bytes: Buffer): void {
+  #onData(flow: Flow, bytes: Buffer): void {
     for (let start = 0; start < bytes.length; start += PACKET_BYTES) {
-      this.#put(flow, bytes.subarray(start, start + PACKET_BYTES))
+      this.#enqueue(flow, bytes.subarray(start, start + PACKET_BYTES))
     }
     if (flow.waitingBytes >= this.#waitingBytesMax) flow.from.pause()
   }
 
-  #put(flow: Flow, bytes: Buffer | null): void {
+  #enqueue(flow: Flow, bytes: Buffer | null): void {
     if (this.#isCut) return
     const { bytesPerSecond } = this.#options
     const count = bytes?.length ?? 0
@@ -154,7 +154,7 @@ class Lane {
     if (this.#timer !== null || this.#isCut) return
     const next = this.#queue[0]
     if (next === undefined) return
-    const leaves = this.#queue[this.#leftCount]?.leavesMs ?? Number.POSITIVE_INFINITY
+    const leaves = this.#queue[this.#departedCount]?.leavesMs ?? Number.POSITIVE_INFINITY
     const dueMs = Math.min(leaves, next.leavesMs + this.#options.delayMs)
     this.#timer = setTimeout(
       () => {
@@ -167,24 +167,24 @@ class Lane {
 
   #move(): void {
     const nowMs = performance.now()
-    while (this.#leftCount < this.#queue.length && this.#queue[this.#leftCount]!.leavesMs <= nowMs) {
-      const { flow, bytes } = this.#queue[this.#leftCount++]!
+    while (this.#departedCount < this.#queue.length && this.#queue[this.#departedCount]!.leavesMs <= nowMs) {
+      const { flow, bytes } = this.#queue[this.#departedCount++]!
       flow.waitingBytes -= bytes?.length ?? 0
       invariant(flow.waitingBytes >= 0, 'a packet leaves the queue once')
-      this.#readOn(flow)
+      this.#updateFlowControl(flow)
     }
     let arrivedCount = 0
-    while (arrivedCount < this.#leftCount && this.#queue[arrivedCount]!.leavesMs + this.#options.delayMs <= nowMs) {
+    while (arrivedCount < this.#departedCount && this.#queue[arrivedCount]!.leavesMs + this.#options.delayMs <= nowMs) {
       const { flow, bytes } = this.#queue[arrivedCount++]!
       if (bytes === null) flow.to.destroySoon()
       else if (flow.to.writable) flow.to.write(bytes)
     }
     this.#queue.splice(0, arrivedCount)
-    this.#leftCount -= arrivedCount
+    this.#departedCount -= arrivedCount
     this.#arm()
   }
 
-  #readOn(flow: Flow): void {
+  #updateFlowControl(flow: Flow): void {
     if (flow.waitingBytes < this.#waitingBytesMax && flow.to.writableLength < UNREAD_BYTES_MAX) flow.from.resume()
     else flow.from.pause()
   }

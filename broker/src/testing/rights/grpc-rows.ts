@@ -18,29 +18,29 @@ import {
 } from '@stratalog/proto'
 import { dataBatch } from '../batches.ts'
 import {
+  type Denial,
   GROUP,
   type GrpcTarget,
   NEW_TOPIC,
-  type Need,
-  type Refusal,
+  type PermissionRow,
+  type Requirement,
   type RightName,
-  type RightsRow,
   TOPIC,
-} from './right-rows.ts'
+} from './permission-rows.ts'
 
-type GrpcRow = RightsRow<GrpcTarget>
+type GrpcRow = PermissionRow<GrpcTarget>
 
 function row<In, Out>(
   [method, remark = '']: readonly [RpcMethod<In, unknown, never, Out>, string?],
   request: NoInfer<In>,
-  needs: readonly Need[],
-  isComplete: (answer: NoInfer<Out>) => boolean = () => true,
+  needs: readonly Requirement[],
+  isComplete: (response: NoInfer<Out>) => boolean = () => true,
 ): GrpcRow {
   const send = (target: GrpcTarget): Promise<unknown> => target.grpc(method, request)
   return { request: method.path, remark, needs, send, isComplete }
 }
 
-function need(refusal: Refusal, ...anyOf: RightName[]): Need {
+function need(refusal: Denial, ...anyOf: RightName[]): Requirement {
   return { anyOf, refusal }
 }
 
@@ -204,36 +204,36 @@ const GROUPS: readonly GrpcRow[] = [
 ]
 
 const QUEUE = { queue: TOPIC, group: 'workers' }
-const WORKS = [need(29, 'read topic'), need(30, 'read group')]
+const WORKER_NEEDS = [need(29, 'read topic'), need(30, 'read group')]
 
 const QUEUES: readonly GrpcRow[] = [
   row([QueuesService.createQueue], { queue: NEW_TOPIC }, [need(29, 'create cluster', 'create topic')]),
   row([QueuesService.createQueue, 'existing queue'], { queue: TOPIC }, [need(29, 'describe topic')]),
-  row([QueueAdminService.alterQueue], { ...QUEUE, paused: false }, WORKS),
+  row([QueueAdminService.alterQueue], { ...QUEUE, paused: false }, WORKER_NEEDS),
   row([QueueAdminService.listQueues], {}, [need('left out', 'describe topic')], ({ queues }) => queues.length > 0),
-  row([QueuesService.work], { start: QUEUE, stop: true }, WORKS),
-  row([QueuesService.takeJobs], { start: QUEUE }, WORKS),
-  row([QueuesService.settleJobs], QUEUE, WORKS),
+  row([QueuesService.work], { start: QUEUE, stop: true }, WORKER_NEEDS),
+  row([QueuesService.takeJobs], { start: QUEUE }, WORKER_NEEDS),
+  row([QueuesService.settleJobs], QUEUE, WORKER_NEEDS),
   row([QueuesService.delayJobs], { queue: TOPIC }, [need(29, 'write topic')]),
   row([QueueAdminService.listDelayedJobs], { queue: TOPIC }, [need(29, 'read topic')]),
-  row([QueueAdminService.redriveJobs], { queue: TOPIC }, [need(29, 'write topic'), ...WORKS]),
+  row([QueueAdminService.redriveJobs], { queue: TOPIC }, [need(29, 'write topic'), ...WORKER_NEEDS]),
   row([QueuesService.requestJob], { queue: TOPIC, timeoutMs: 1 }, [need(29, 'write topic')]),
-  row([QueuesService.answerJob], { queue: TOPIC }, WORKS),
+  row([QueuesService.answerJob], { queue: TOPIC }, WORKER_NEEDS),
   row([QueuesService.cancelJob], { queue: TOPIC, id: 'x' }, [need(29, 'write topic')]),
   row([QueuesService.describeQueue], QUEUE, [need(29, 'describe topic'), need(30, 'describe group')]),
-  row([QueuesService.peekJobs], QUEUE, WORKS),
-  row([QueueAdminService.listJobs], QUEUE, WORKS),
-  row([QueueAdminService.getJob], { ...QUEUE, id: 'x' }, WORKS),
-  row([QueueAdminService.removeJob], { ...QUEUE, id: 'x' }, WORKS),
-  row([QueuesService.purgeQueue], QUEUE, [need(29, 'delete topic'), ...WORKS]),
+  row([QueuesService.peekJobs], QUEUE, WORKER_NEEDS),
+  row([QueueAdminService.listJobs], QUEUE, WORKER_NEEDS),
+  row([QueueAdminService.getJob], { ...QUEUE, id: 'x' }, WORKER_NEEDS),
+  row([QueueAdminService.removeJob], { ...QUEUE, id: 'x' }, WORKER_NEEDS),
+  row([QueuesService.purgeQueue], QUEUE, [need(29, 'delete topic'), ...WORKER_NEEDS]),
 ]
 
 const TRANSACTION = { producerId: 1, producerEpoch: 0 }
-const ENDING = { transaction: TRANSACTION, partitions: [PARTITION], groupIds: [GROUP] }
+const END_REQUEST = { transaction: TRANSACTION, partitions: [PARTITION], groupIds: [GROUP] }
 
 const TRANSACTIONS: readonly GrpcRow[] = [
   row([TransactionsService.init], {}, [need(31, 'write topic', 'idempotent-write cluster')]),
-  row([TransactionsService.end], { endings: [ENDING] }, [need(29, 'write topic'), need(30, 'read group')]),
+  row([TransactionsService.end], { endings: [END_REQUEST] }, [need(29, 'write topic'), need(30, 'read group')]),
   row([TransactionsService.list], {}, DESCRIBES_CLUSTER),
   row([TransactionsService.abort], { transaction: TRANSACTION }, ALTERS_CLUSTER),
 ]

@@ -7,7 +7,15 @@
  */
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { GROUP, NEW_TOPIC, type Need, type Refusal, type RightName, type RightsRow, TOPIC } from './right-rows.ts'
+import {
+  type Denial,
+  GROUP,
+  NEW_TOPIC,
+  type PermissionRow,
+  type Requirement,
+  type RightName,
+  TOPIC,
+} from './permission-rows.ts'
 
 export interface HttpTarget {
   /** @returns the JSON response, or `{ code }` with the numeric error code. */
@@ -33,11 +41,11 @@ interface Request {
   readonly group?: string
   readonly query?: string
   readonly body?: unknown
-  readonly needs?: readonly Need[]
-  readonly isComplete?: (answer: Json) => boolean
+  readonly needs?: readonly Requirement[]
+  readonly isComplete?: (response: Json) => boolean
 }
 
-export interface HttpRow extends RightsRow<HttpTarget> {
+export interface HttpRow extends PermissionRow<HttpTarget> {
   readonly operationId: string
   /** Whether the operation needs no authentication. */
   readonly isOpen: boolean
@@ -53,8 +61,8 @@ const PATH: Readonly<Record<string, string>> = {
   brokerId: '1',
   user: 'bob',
 }
-const REFUSALS = { topic: 29, group: 30, cluster: 31 } as const
-const RIGHT = /^([\w-]+) on the (topic|group|cluster)(?:$|[;,] \w)/
+const DENIAL_CODES = { topic: 29, group: 30, cluster: 31 } as const
+const PERMISSION_PATTERN = /^([\w-]+) on the (topic|group|cluster)(?:$|[;,] \w)/
 const ACL = {
   principal: 'User:bob',
   host: '*',
@@ -65,14 +73,14 @@ const ACL = {
   resourceName: 'x',
 }
 
-function need(refusal: Refusal, ...anyOf: RightName[]): Need {
+function need(refusal: Denial, ...anyOf: RightName[]): Requirement {
   return { anyOf, refusal }
 }
 
 const isListed =
   (name: string) =>
-  (answer: Json): boolean =>
-    (answer[name] as readonly unknown[]).length > 0
+  (response: Json): boolean =>
+    (response[name] as readonly unknown[]).length > 0
 
 /** A group that does not exist. */
 const OTHER_GROUP = 'others'
@@ -80,7 +88,7 @@ const SEES_TOPIC = [need('left out', 'describe topic')]
 const SEES_GROUP = [need('left out', 'describe group', 'describe cluster')]
 
 const WORKERS = 'group=workers'
-const WORKS = [need(29, 'read topic'), need(30, 'read group')]
+const WORKER_NEEDS = [need(29, 'read topic'), need(30, 'read group')]
 
 /** By operation id. Operations that are not listed need only their path. */
 const REQUESTS: Readonly<Record<string, Request | readonly Request[]>> = {
@@ -122,17 +130,17 @@ const REQUESTS: Readonly<Record<string, Request | readonly Request[]>> = {
   changeTopicSettings: { body: { set: { 'retention.ms': '1000' } } },
   addPartitions: { body: { total: 9 } },
   listQueues: { needs: SEES_TOPIC, isComplete: isListed('queues') },
-  alterQueue: { query: WORKERS, body: { paused: false }, needs: WORKS },
+  alterQueue: { query: WORKERS, body: { paused: false }, needs: WORKER_NEEDS },
   describeQueue: { query: WORKERS, needs: [need(29, 'describe topic'), need(30, 'describe group')] },
-  takeJobs: { query: WORKERS, needs: WORKS },
-  peekJobs: { query: WORKERS, needs: WORKS },
-  ...Object.fromEntries(['listJobs', 'getJob', 'removeJob'].map((id) => [id, { query: WORKERS, needs: WORKS }])),
-  purgeQueue: { query: WORKERS, needs: [need(29, 'delete topic'), ...WORKS] },
+  takeJobs: { query: WORKERS, needs: WORKER_NEEDS },
+  peekJobs: { query: WORKERS, needs: WORKER_NEEDS },
+  ...Object.fromEntries(['listJobs', 'getJob', 'removeJob'].map((id) => [id, { query: WORKERS, needs: WORKER_NEEDS }])),
+  purgeQueue: { query: WORKERS, needs: [need(29, 'delete topic'), ...WORKER_NEEDS] },
   ...Object.fromEntries(
-    ['endJob', 'retryJob', 'failJob', 'extendJob'].map((id) => [id, { query: WORKERS, needs: WORKS }]),
+    ['endJob', 'retryJob', 'failJob', 'extendJob'].map((id) => [id, { query: WORKERS, needs: WORKER_NEEDS }]),
   ),
-  reportProgress: { query: WORKERS, body: {}, needs: WORKS },
-  redriveJobs: { body: {}, needs: [need(29, 'write topic'), ...WORKS] },
+  reportProgress: { query: WORKERS, body: {}, needs: WORKER_NEEDS },
+  redriveJobs: { body: {}, needs: [need(29, 'write topic'), ...WORKER_NEEDS] },
   movePartition: { body: { replicas: [1] } },
   deleteRecords: { query: 'before=0' },
 }
@@ -175,14 +183,14 @@ function rowOf(method: string, address: string, operation: DescribedOperation, r
     remark: request.remark ?? '',
     needs: request.needs ?? needsOf(operation),
     send: (target) => target.http(method, query === '' ? path : `${path}?${query}`, request.body),
-    isComplete: (request.isComplete ?? (() => true)) as (answer: never) => boolean,
+    isComplete: (request.isComplete ?? (() => true)) as (response: never) => boolean,
   }
 }
 
-function needsOf({ operationId, 'x-rights': text }: DescribedOperation): Need[] {
-  const [, operation, type] = RIGHT.exec(text) ?? []
+function needsOf({ operationId, 'x-rights': text }: DescribedOperation): Requirement[] {
+  const [, operation, type] = PERMISSION_PATTERN.exec(text) ?? []
   if (operation === undefined) {
     throw new Error(`x-rights of ${operationId} is ${JSON.stringify(text)}: list its permissions in http-rows.ts`)
   }
-  return [need(REFUSALS[type as keyof typeof REFUSALS], `${operation} ${type}` as RightName)]
+  return [need(DENIAL_CODES[type as keyof typeof DENIAL_CODES], `${operation} ${type}` as RightName)]
 }

@@ -66,30 +66,30 @@ import {
 import { ATTRIBUTES_POSITION, crc32c } from '@stratalog/proto/records'
 import { dataBatch } from '../batches.ts'
 import {
+  type Denial,
   GROUP,
   type KafkaTarget,
   NEW_TOPIC,
-  type Need,
-  type Refusal,
+  type PermissionRow,
+  type Requirement,
   type RightName,
-  type RightsRow,
   TOPIC,
-} from './right-rows.ts'
+} from './permission-rows.ts'
 
-type KafkaRow = RightsRow<KafkaTarget>
+type KafkaRow = PermissionRow<KafkaTarget>
 
 function row<Request, Response>(
   [api, version, remark = '']: readonly [Api<Request, Response>, number, string?],
   request: Draft<Request> | ((target: KafkaTarget) => Draft<Request>),
-  needs: readonly Need[],
-  isComplete: (answer: Response) => boolean = () => true,
+  needs: readonly Requirement[],
+  isComplete: (response: Response) => boolean = () => true,
 ): KafkaRow {
-  const made = typeof request === 'function' ? (request as (target: KafkaTarget) => Draft<Request>) : () => request
-  const send = (target: KafkaTarget): Promise<Response> => target.kafka(api, version, made(target))
+  const build = typeof request === 'function' ? (request as (target: KafkaTarget) => Draft<Request>) : () => request
+  const send = (target: KafkaTarget): Promise<Response> => target.kafka(api, version, build(target))
   return { request: api.name, remark, needs, send, isComplete }
 }
 
-function need(refusal: Refusal, ...anyOf: RightName[]): Need {
+function need(refusal: Denial, ...anyOf: RightName[]): Requirement {
   return { anyOf, refusal }
 }
 
@@ -377,12 +377,12 @@ const SHARES: readonly KafkaRow[] = [
 ]
 
 /** Handled by the connection before the client is authenticated, so no permission applies. */
-const LOGINS = [SaslHandshake, SaslAuthenticate].map(({ name }): KafkaRow => {
+const SASL_ROWS = [SaslHandshake, SaslAuthenticate].map(({ name }): KafkaRow => {
   return { request: name, remark: '', needs: [], send: async () => null, isComplete: () => true }
 })
 
 export const KAFKA_ROWS: readonly KafkaRow[] = [
-  ...LOGINS,
+  ...SASL_ROWS,
   ...RECORDS,
   ...TOPICS,
   ...REPLICAS,

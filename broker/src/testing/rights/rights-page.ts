@@ -3,7 +3,7 @@ import { ERRORS, type ErrorName } from '@stratalog/proto'
 import { GRPC_ROWS } from './grpc-rows.ts'
 import { httpRows } from './http-rows.ts'
 import { KAFKA_ROWS } from './kafka-rows.ts'
-import type { Need, Refusal, RightsRow } from './right-rows.ts'
+import type { Denial, PermissionRow, Requirement } from './permission-rows.ts'
 
 const TEXT = `# ACL reference
 
@@ -71,7 +71,7 @@ This page is generated from the tables in \`broker/src/testing/rights\`, which e
 `
 
 /** The authorization error code of each resource type. */
-const TYPE_ERRORS: Readonly<Record<string, Refusal>> = { topic: 29, group: 30, cluster: 31, 'transactional-id': 53 }
+const TYPE_ERRORS: Readonly<Record<string, Denial>> = { topic: 29, group: 30, cluster: 31, 'transactional-id': 53 }
 
 export function rightsPage(): string {
   return [
@@ -87,7 +87,7 @@ export function rightsPage(): string {
 
 /** Requests that need the same permissions share a row. */
 function tableOf(
-  rows: readonly Pick<RightsRow, 'request' | 'remark' | 'needs'>[],
+  rows: readonly Pick<PermissionRow, 'request' | 'remark' | 'needs'>[],
   nameOf: (request: string) => string,
 ): string {
   const requestsByPermissions = new Map<string, string[]>()
@@ -104,7 +104,7 @@ function tableOf(
 }
 
 /** Names the result of a denial only if the resource type does not imply it. */
-function needText({ anyOf, refusal }: Need): string {
+function needText({ anyOf, refusal }: Requirement): string {
   const text = anyOf.map(inWords).join(' or ') || 'always denied'
   const isImplied = anyOf.length > 0 && anyOf.every((right) => TYPE_ERRORS[right.split(' ')[1]!] === refusal)
   return isImplied ? text : `${text} (${refusalText(refusal)})`
@@ -118,7 +118,7 @@ function inWords(right: string): string {
   return `${operation} on ${type}`
 }
 
-function refusalText(refusal: Refusal): string {
+function refusalText(refusal: Denial): string {
   if (refusal === 'left out') return 'filtered'
   const name = (Object.keys(ERRORS) as ErrorName[]).find((each) => ERRORS[each].code === refusal)
   return `\`${name}\``

@@ -26,11 +26,11 @@ export interface ClientHost {
   acknowledgedCount: number
   readCount: number
   /** Adds an event to the history. */
-  tell(partition: ClientPartition, event: ClientEvent): void
+  record(partition: ClientPartition, event: ClientEvent): void
   /** Counts an error by its code. */
   count(error: string): void
   /** Whether the topic was deleted. */
-  isGone(partition: ClientPartition): boolean
+  isDeleted(partition: ClientPartition): boolean
   anyBroker(): number
   leaderOf(partition: ClientPartition): number | null
   backoffMs(): number

@@ -10,8 +10,8 @@ import type { SimCluster } from './sim-cluster.ts'
 
 /** Calls of one connection stay in order. */
 export interface Connection {
-  arrivesMs: number
-  answersMs: number
+  requestArrivalMs: number
+  responseArrivalMs: number
 }
 
 /** A call to a broker. */
@@ -20,9 +20,9 @@ export interface ClientCall<T> {
   readonly connection: Connection
   readonly timeoutMs: number
   /** Runs on the broker. Must call `respond` at most once. */
-  readonly ask: (core: BrokerCore, respond: (answer: T) => void) => void
+  readonly handle: (core: BrokerCore, respond: (response: T) => void) => void
   /** Called on the client exactly once; null = unknown outcome. */
-  readonly answered: (answer: T | null) => void
+  readonly onResponse: (response: T | null) => void
 }
 
 const REFUSED_MS = 2
@@ -41,18 +41,18 @@ export class ClientLink {
   }
 
   /** Calls a broker. */
-  call<T>({ brokerId, connection, timeoutMs, ask, answered }: ClientCall<T>): void {
+  call<T>({ brokerId, connection, timeoutMs, handle, onResponse }: ClientCall<T>): void {
     const { world } = this.#cluster
     let open = true
-    const end = (answer: T | null): void => {
+    const end = (response: T | null): void => {
       if (!open) return
       open = false
-      answered(answer)
+      onResponse(response)
     }
     world.after(timeoutMs, () => end(null))
     if (this.#random.chance(this.loss)) return
-    connection.arrivesMs = Math.max(world.now + this.#delayMs(), connection.arrivesMs)
-    world.after(connection.arrivesMs - world.now, () => {
+    connection.requestArrivalMs = Math.max(world.now + this.#delayMs(), connection.requestArrivalMs)
+    world.after(connection.requestArrivalMs - world.now, () => {
       const broker = this.#cluster.brokers.get(brokerId)!
       const { process, core } = broker
       if (process === null || core === null) {
@@ -60,13 +60,13 @@ export class ClientLink {
         return
       }
       const forget = process.onDeath(() => world.after(REFUSED_MS, () => end(null)))
-      const respond = (answer: T): void => {
+      const respond = (response: T): void => {
         forget()
         if (this.#random.chance(this.loss)) return
-        connection.answersMs = Math.max(world.now + this.#delayMs(), connection.answersMs)
-        world.after(connection.answersMs - world.now, () => end(answer))
+        connection.responseArrivalMs = Math.max(world.now + this.#delayMs(), connection.responseArrivalMs)
+        world.after(connection.responseArrivalMs - world.now, () => end(response))
       }
-      process.enter(() => ask(core, respond))
+      process.enter(() => handle(core, respond))
     })
   }
 
@@ -76,5 +76,5 @@ export class ClientLink {
 }
 
 export function connect(): Connection {
-  return { arrivesMs: 0, answersMs: 0 }
+  return { requestArrivalMs: 0, responseArrivalMs: 0 }
 }

@@ -117,7 +117,7 @@ export class Clients implements ClientHost {
     for (const lane of this.lanes[0] ?? []) lane.produce(1, this.#cluster.options.valueBytesMax)
   }
 
-  tell(partition: ClientPartition, event: ClientEvent): void {
+  record(partition: ClientPartition, event: ClientEvent): void {
     if (partition.recorded) this.#history?.(event)
   }
 
@@ -126,7 +126,7 @@ export class Clients implements ClientHost {
   }
 
   /** Whether the topic has been deleted. */
-  isGone({ topicId }: ClientPartition): boolean {
+  isDeleted({ topicId }: ClientPartition): boolean {
     return this.#cluster.deletedTopicIds.has(topicId.toString('hex'))
   }
 
@@ -154,13 +154,13 @@ export class Clients implements ClientHost {
       brokerId: this.anyBroker(),
       connection: connect(),
       timeoutMs: 5000,
-      ask: (core, respond) => {
+      handle: (core, respond) => {
         core.controller.allocateProducerId().then(
           ({ producerId }) => respond(producerId),
           () => respond(-1),
         )
       },
-      answered: (producerId) => {
+      onResponse: (producerId) => {
         if (producerId === null || producerId < 0) this.world.after(200, () => this.#startProducer(run))
         else run(producerId)
       },

@@ -4,8 +4,8 @@
  * Replicas add batches in order. Readers and acknowledgements may be ahead of them, as a leader may serve what other
  * replicas have on disk before itself; they are compared when the replicas get there.
  */
-import type { SeenBatch } from './log-image.ts'
-import { hold } from './violation.ts'
+import type { BatchInfo } from './log-image.ts'
+import { assertInvariant } from './violation.ts'
 
 /** A report that a batch is committed. */
 interface Claim {
@@ -17,7 +17,7 @@ interface Claim {
 export class GroupLedger {
   readonly name: string
   /** Ascending and contiguous. */
-  readonly batches: SeenBatch[] = []
+  readonly batches: BatchInfo[] = []
   /** Claims beyond the batches, by base offset. */
   readonly #claims = new Map<number, Claim>()
   readonly #indexByBase = new Map<number, number>()
@@ -37,24 +37,24 @@ export class GroupLedger {
   }
 
   /** Records a batch that a replica holds below its high watermark. */
-  note(batch: SeenBatch, by: string): void {
+  record(batch: BatchInfo, by: string): void {
     const known = this.#indexByBase.get(batch.base)
     if (known !== undefined) {
       this.#compare(batch, this.batches[known]!, by)
       return
     }
-    hold(
+    assertInvariant(
       batch.base === this.end,
       'committed-immutable',
       () => `${this.name}: ${by} has a batch at ${batch.base} where none begins; committed up to ${this.end}`,
     )
     this.#indexByBase.set(batch.base, this.batches.length)
     this.batches.push(batch)
-    this.#follow(batch, by)
+    this.#checkSequence(batch, by)
     const claim = this.#claims.get(batch.base)
     if (claim === undefined) return
     this.#claims.delete(batch.base)
-    hold(
+    assertInvariant(
       claim.crc === batch.crc && claim.epoch === batch.epoch,
       'committed-immutable',
       () => `${this.name}: ${describe(batch)} of ${by} differs from ${claim.by}: crc ${claim.crc} epoch ${claim.epoch}`,
@@ -66,20 +66,20 @@ export class GroupLedger {
     const index = this.#indexByBase.get(base)
     if (index !== undefined) {
       const batch = this.batches[index]!
-      hold(
+      assertInvariant(
         batch.crc === crc && batch.epoch === epoch,
         'committed-immutable',
         () => `${this.name}: ${by} has crc ${crc} epoch ${epoch} at ${base}; committed is ${describe(batch)}`,
       )
       return
     }
-    hold(
+    assertInvariant(
       base >= this.end,
       'committed-immutable',
       () => `${this.name}: ${by} has a batch at ${base} where none begins; committed up to ${this.end}`,
     )
     const claim = this.#claims.get(base)
-    hold(
+    assertInvariant(
       claim === undefined || (claim.crc === crc && claim.epoch === epoch),
       'committed-immutable',
       () =>
@@ -92,9 +92,9 @@ export class GroupLedger {
    * Records a leader's readable end. Later leaders must not expose less, because those records are committed and
    * decided.
    */
-  showReadable(term: number, end: number, by: string): void {
+  recordReadableEnd(term: number, end: number, by: string): void {
     const known = this.#readable
-    hold(
+    assertInvariant(
       term < known.term || end >= known.end,
       'readable-end-monotonic',
       () => `${this.name}: ${by} shows records up to ${end} in term ${term}; up to ${known.end} were shown before`,
@@ -105,7 +105,7 @@ export class GroupLedger {
   /** Checks that every claim was confirmed by a replica. Call it after all replicas were read. */
   finish(): void {
     const [claim] = this.#claims
-    hold(
+    assertInvariant(
       claim === undefined,
       'acknowledged-kept',
       () =>
@@ -113,8 +113,8 @@ export class GroupLedger {
     )
   }
 
-  #compare(batch: SeenBatch, known: SeenBatch, by: string): void {
-    hold(
+  #compare(batch: BatchInfo, known: BatchInfo, by: string): void {
+    assertInvariant(
       batch.crc === known.crc && batch.epoch === known.epoch && batch.end === known.end,
       'committed-immutable',
       () => `${this.name}: ${by} has ${describe(batch)}; committed is ${describe(known)}`,
@@ -122,17 +122,17 @@ export class GroupLedger {
   }
 
   /** Checks that each sequence of a producer is in the log once, and in order. */
-  #follow(batch: SeenBatch, by: string): void {
+  #checkSequence(batch: BatchInfo, by: string): void {
     const { producerId, producerEpoch, baseSequence, recordCount } = batch
     if (producerId === null || baseSequence === null || batch.isControl) return
     const key = `${producerId}/${producerEpoch}`
     const next = this.#sequences.get(key) ?? 0
-    hold(
+    assertInvariant(
       baseSequence >= next,
       'dedupe-exact',
       () => `${this.name}: ${by} has ${describe(batch)}, but sequences of ${key} below ${next} are in the log already`,
     )
-    hold(
+    assertInvariant(
       baseSequence === next,
       'sequence-consecutive',
       () => `${this.name}: ${by} has ${describe(batch)}, but the next sequence of ${key} is ${next}`,
@@ -141,7 +141,7 @@ export class GroupLedger {
   }
 }
 
-function describe({ base, end, epoch, crc, producerId, baseSequence, isControl }: SeenBatch): string {
+function describe({ base, end, epoch, crc, producerId, baseSequence, isControl }: BatchInfo): string {
   const what = isControl ? 'control' : `producer ${producerId} sequence ${baseSequence}`
   return `[${base},${end}) epoch ${epoch} crc ${crc} ${what}`
 }

@@ -10,7 +10,7 @@ import { groupOf, type Observer } from './observer.ts'
 import type { Operator } from './operator.ts'
 import type { SimBroker } from './sim-broker.ts'
 import type { SimCluster } from './sim-cluster.ts'
-import { hold, type InvariantName } from './violation.ts'
+import { assertInvariant, type InvariantName } from './violation.ts'
 
 /** Time limit for recovery, virtual ms. Each idle partition adds RECOVERY_MS_EACH, because few are moved at a time. */
 const RECOVERY_MS = 120_000
@@ -45,19 +45,19 @@ export class Healing {
   async run(): Promise<number> {
     const { world } = this.#cluster
     const fromMs = world.now
-    this.#mend()
-    this.#operator.settleDown()
+    this.#endFaults()
+    this.#operator.endDrainsAndPauses()
     // If a corrupt replica is found later, the loss of another would leave no majority.
-    await this.#await(() => this.#operator.problem() ?? this.#damageProblem() ?? this.#undecided())
-    if (world.violation === null) await this.#loseOne()
-    await this.#await(() => this.#operator.problem() ?? this.#clientProblem() ?? this.#damageProblem())
+    await this.#await(() => this.#operator.problem() ?? this.#corruptionProblem() ?? this.#undecided())
+    if (world.violation === null) await this.#loseOneBroker()
+    await this.#await(() => this.#operator.problem() ?? this.#clientProblem() ?? this.#corruptionProblem())
     const tookMs = world.now - fromMs
     if (world.violation === null) this.#finish()
     return tookMs
   }
 
   /** Checks that after losing the broker that leads most partitions, each soon has a leader and accepts a batch. */
-  async #loseOne(): Promise<void> {
+  async #loseOneBroker(): Promise<void> {
     const { world, brokers } = this.#cluster
     const [lost] = [...brokers.values()].sort((a, b) => b.leadCount() - a.leadCount())
     if (world.random(114).chance(0.5)) lost!.kill()
@@ -69,12 +69,18 @@ export class Healing {
     lost!.start()
   }
 
-  #mend(): void {
+  #endFaults(): void {
     const { network, brokers, options } = this.#cluster
     this.#cluster.healed = true
-    network.mend()
+    network.heal()
     const { delayMaxMs, bytesPerSecond } = options.link
-    network.weather({ loss: 0, duplication: 0, reorders: false, delayMaxMs: Math.min(5, delayMaxMs), bytesPerSecond })
+    network.setConditions({
+      loss: 0,
+      duplication: 0,
+      reorders: false,
+      delayMaxMs: Math.min(5, delayMaxMs),
+      bytesPerSecond,
+    })
     this.#clients.link.loss = 0
     for (const broker of brokers.values()) {
       broker.heal()
@@ -108,7 +114,7 @@ export class Healing {
     const { openTransactionCount, partitions } = this.#clients
     if (openTransactionCount > 0) return `${openTransactionCount} transactions are not ended`
     for (const partition of partitions) {
-      if (!partition.recorded || this.#clients.isGone(partition)) continue
+      if (!partition.recorded || this.#clients.isDeleted(partition)) continue
       const bounds = this.#operator.boundsOf(partition)
       if (bounds === null || bounds.readableEnd === bounds.highWatermark) continue
       return `${partition.topic}-${partition.partition} is decided up to ${bounds.readableEnd} of ${bounds.highWatermark}`
@@ -116,7 +122,7 @@ export class Healing {
     for (const broker of this.#cluster.brokers.values()) {
       for (const partition of broker.partitions()) {
         const { readableEnd, highWatermark } = partition.bounds()
-        if (readableEnd === highWatermark || this.#operator.isGone(groupOf(partition))) continue
+        if (readableEnd === highWatermark || this.#operator.isDeleted(groupOf(partition))) continue
         return `${partition.topic}-${partition.partition} on broker ${broker.id} is decided up to ${readableEnd} of ${highWatermark}`
       }
     }
@@ -127,7 +133,7 @@ export class Healing {
     const unacknowledged = this.#unacknowledged()
     if (unacknowledged !== null) return unacknowledged
     for (const { partition, position } of this.#clients.consumers) {
-      if (this.#clients.isGone(partition)) continue
+      if (this.#clients.isDeleted(partition)) continue
       const end = this.#operator.boundsOf(partition)?.visibleEnd ?? 0
       if (position < end) {
         return `the consumer of ${partition.topic}-${partition.partition} is at offset ${position} of ${end}`
@@ -139,29 +145,29 @@ export class Healing {
   #finish(): void {
     const { world } = this.#cluster
     try {
-      this.#observer.finish((group) => this.#operator.isGone(group))
+      this.#observer.finish((group) => this.#operator.isDeleted(group))
       const open = this.#openGroups()
       for (const [group, ledger] of this.#observer.ledgers) {
-        if (this.#operator.isGone(group)) continue
+        if (this.#operator.isDeleted(group)) continue
         for (const [broker, groups] of open) {
           if (!groups.has(group)) continue
           const end = this.#observer.contentOf(broker, group)?.end ?? 0
-          hold(
+          assertInvariant(
             end >= ledger.end,
             'acknowledged-kept',
             () => `broker ${broker.id} has ${group} up to ${end} after healing; committed is ${ledger.end}`,
           )
         }
         const differing = this.#differingIn(group, open)
-        hold(differing === null, 'replicas-identical', () => `${group}: ${differing}`)
+        assertInvariant(differing === null, 'replicas-identical', () => `${group}: ${differing}`)
       }
       for (const partition of this.#clients.partitions) {
-        if (!partition.recorded || this.#clients.isGone(partition)) continue
+        if (!partition.recorded || this.#clients.isDeleted(partition)) continue
         const { number, topicId } = partition
         const ledger = this.#observer.ledgers.get(`raft/${topicId.toString('hex')}-${partition.partition}`)
         const end = this.#operator.boundsOf(partition)?.visibleEnd ?? 0
         const final = { partition: number, visibleEnd: end, highWatermark: ledger?.end ?? 0 }
-        this.#clients.tell(partition, { kind: 'final', at: world.now, ...final })
+        this.#clients.record(partition, { kind: 'final', at: world.now, ...final })
       }
     } catch (error) {
       if (!(error instanceof Error && 'invariant' in error)) throw error
@@ -170,11 +176,11 @@ export class Healing {
   }
 
   /** Deliberately corrupted replicas that neither reads nor the scrubber have detected yet. */
-  #damageProblem(): string | null {
+  #corruptionProblem(): string | null {
     const open = this.#openGroups()
     for (const [broker, groups] of open) {
-      for (const group of broker.damagedGroups) {
-        const differing = this.#operator.isGone(group) || !groups.has(group) ? null : this.#differingIn(group, open)
+      for (const group of broker.corruptGroups) {
+        const differing = this.#operator.isDeleted(group) || !groups.has(group) ? null : this.#differingIn(group, open)
         if (differing !== null) return `the corruption of ${group} on broker ${broker.id} is not repaired: ${differing}`
       }
     }
@@ -212,13 +218,13 @@ function differingIn(group: string, open: OpenGroups): string | null {
     const bytes = Buffer.concat(files.map((name) => fileSystem.contentOf(`${directory}/${name}`)))
     first ??= { id: broker.id, bytes }
     // A replica may have received the log from a later offset on.
-    const same = first.bytes.length === bytes.length ? first.bytes.equals(bytes) : endsAlike(first.bytes, bytes)
+    const same = first.bytes.length === bytes.length ? first.bytes.equals(bytes) : haveSameSuffix(first.bytes, bytes)
     if (!same) return `brokers ${first.id} and ${broker.id} hold different bytes`
   }
   return null
 }
 
-function endsAlike(a: Buffer, b: Buffer): boolean {
+function haveSameSuffix(a: Buffer, b: Buffer): boolean {
   const length = Math.min(a.length, b.length)
   return length > 0 && a.subarray(a.length - length).equals(b.subarray(b.length - length))
 }

@@ -21,7 +21,7 @@ import type { FakeInode } from '../disk/fake-disk.ts'
 import type { FakeFileSystem } from '../disk/fake-file-system.ts'
 
 /** The batch fields that the checks need. */
-export interface SeenBatch {
+export interface BatchInfo {
   readonly base: number
   /** Exclusive. */
   readonly end: number
@@ -39,7 +39,7 @@ const CRC_POSITION = 17
 const HEADER_BYTES = 61
 
 /** Reads a batch's header. */
-export function seeBatch(bytes: Buffer, position: number): SeenBatch {
+export function readBatchInfo(bytes: Buffer, position: number): BatchInfo {
   return {
     base: baseOffsetOf(bytes, position),
     end: lastOffsetOf(bytes, position) + 1,
@@ -62,7 +62,7 @@ interface SegmentFile {
 
 export class LogImage {
   /** Ascending; contiguous as long as the log is sound. */
-  readonly batches: SeenBatch[] = []
+  readonly batches: BatchInfo[] = []
   readonly directory: string
   readonly #fileSystem: FakeFileSystem
   readonly #layer: 'content' | 'durable'
@@ -106,7 +106,7 @@ export class LogImage {
   }
 
   /** The batch that begins at that offset. */
-  batchAt(base: number): SeenBatch | null {
+  batchAt(base: number): BatchInfo | null {
     const at = this.indexAt(base)
     const batch = this.batches[at]
     return batch !== undefined && batch.base === base ? batch : null
@@ -154,7 +154,7 @@ export class LogImage {
     while (file.position + HEADER_BYTES <= bytes.length) {
       const size = sizeOf(bytes, file.position)
       if (size < HEADER_BYTES || file.position + size > bytes.length) return
-      const batch = seeBatch(bytes, file.position)
+      const batch = readBatchInfo(bytes, file.position)
       if (batch.base < this.end) return
       this.batches.push(batch)
       file.position += size

@@ -12,7 +12,7 @@ import type { SimBroker } from './sim-broker.ts'
 import type { SimCluster } from './sim-cluster.ts'
 import type { DiskCopy } from './sim-disk.ts'
 
-type BrokerStrike =
+type BrokerFault =
   | 'kill'
   | 'restart'
   | 'power-loss'
@@ -32,7 +32,7 @@ export class Nemesis {
   /** Faults that took effect, by kind. */
   readonly counts: Map<BrokerFaultKind, number> = new Map()
   /** The broker whose disk may destroy synced bytes. */
-  readonly #cursed: SimBroker
+  readonly #corruptibleBroker: SimBroker
   /** A backup of that disk, and the registration under which it was made. */
   #copy: { readonly copy: DiskCopy; readonly runs: readonly string[] } | null = null
   #running = true
@@ -43,7 +43,7 @@ export class Nemesis {
     this.#cluster = cluster
     this.#operator = operator
     this.#random = cluster.world.random(107)
-    this.#cursed = cluster.brokers.get(this.#random.between(1, cluster.options.brokerCount))!
+    this.#corruptibleBroker = cluster.brokers.get(this.#random.between(1, cluster.options.brokerCount))!
   }
 
   start(): void {
@@ -51,7 +51,7 @@ export class Nemesis {
     world.after(this.#random.between(1, 2 * options.faultEveryMs), () => {
       if (!this.#running) return
       const kind = this.#random.pick(options.faults)
-      if (this.#strike(kind)) {
+      if (this.#inject(kind)) {
         this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1)
         world.note(null, () => `---- ${kind}`)
       }
@@ -66,7 +66,7 @@ export class Nemesis {
   }
 
   /** Returns whether the fault had an effect. */
-  #strike(kind: BrokerFaultKind): boolean {
+  #inject(kind: BrokerFaultKind): boolean {
     switch (kind) {
       case 'power-loss-all':
         return this.#powerLossOfAll()
@@ -74,15 +74,18 @@ export class Nemesis {
       case 'old-copy':
       case 'bit-flip':
       case 'cut-file':
-        return this.#strikeDisk(kind)
+        return this.#injectDiskFault(kind)
       case 'loss':
-        return this.#weather({ loss: this.#random.pick([0.05, 0.2, 0.5]) })
+        return this.#degradeLinks({ loss: this.#random.pick([0.05, 0.2, 0.5]) })
       case 'delay':
-        return this.#weather({ delayMaxMs: this.#random.pick([100, 500, 1500]), reorders: this.#random.chance(0.5) })
+        return this.#degradeLinks({
+          delayMaxMs: this.#random.pick([100, 500, 1500]),
+          reorders: this.#random.chance(0.5),
+        })
       case 'duplication':
-        return this.#weather({ duplication: this.#random.pick([0.2, 0.7]), reorders: true })
+        return this.#degradeLinks({ duplication: this.#random.pick([0.2, 0.7]), reorders: true })
       case 'slow-line':
-        return this.#weather({ bytesPerSecond: this.#random.pick([20_000, 100_000, 500_000]) })
+        return this.#degradeLinks({ bytesPerSecond: this.#random.pick([20_000, 100_000, 500_000]) })
       case 'topics':
         return this.#operator.changeTopics()
       case 'move':
@@ -102,7 +105,7 @@ export class Nemesis {
       case 'one-way':
         return this.#partitionAs(kind, this.#random.between(500, 6000))
       default:
-        return this.#strikeBroker(kind)
+        return this.#injectBrokerFault(kind)
     }
   }
 
@@ -114,7 +117,7 @@ export class Nemesis {
     return leading.length > 0 && this.#random.chance(0.4) ? this.#random.pick(leading) : this.#random.pick(brokers)
   }
 
-  #strikeBroker(kind: BrokerStrike): boolean {
+  #injectBrokerFault(kind: BrokerFault): boolean {
     const broker = this.#victim()
     if (broker === null) return false
     const { world } = this.#cluster
@@ -159,7 +162,7 @@ export class Nemesis {
         // Either the free space is unknown, or the broker sees it shrink and keeps a reserve.
         if (random.chance(0.5)) broker.disk.fill(random.pick([0, 1, 500, 20_000]))
         else broker.disk.fillUpTo(random.pick([0.01, 0.1, 0.2, 0.35]))
-        world.after(random.between(500, 5000), () => broker.disk.makeRoom())
+        world.after(random.between(500, 5000), () => broker.disk.freeSpace())
         return true
       case 'failing-store':
         broker.disk.failStore(random.between(0, 3000))
@@ -187,16 +190,16 @@ export class Nemesis {
 
   #skew(broker: SimBroker): void {
     const { world } = this.#cluster
-    broker.clock.run(this.#random.pick([0.5, 0.8, 1.25, 2]))
-    if (this.#random.chance(0.5)) broker.clock.set(this.#random.pick([-3_600_000, -5000, 5000, 3_600_000]))
-    world.after(this.#random.between(500, 8000), () => broker.clock.run(1))
+    broker.clock.setRate(this.#random.pick([0.5, 0.8, 1.25, 2]))
+    if (this.#random.chance(0.5)) broker.clock.shift(this.#random.pick([-3_600_000, -5000, 5000, 3_600_000]))
+    world.after(this.#random.between(500, 8000), () => broker.clock.setRate(1))
   }
 
   /** Destroys synced data on the chosen broker's disk, and restarts the broker with what remains. */
-  #strikeDisk(kind: 'wipe' | 'old-copy' | 'bit-flip' | 'cut-file'): boolean {
-    const broker = this.#cursed
+  #injectDiskFault(kind: 'wipe' | 'old-copy' | 'bit-flip' | 'cut-file'): boolean {
+    const broker = this.#corruptibleBroker
     const random = this.#random
-    if (!broker.isWhole() || this.#isNeeded(broker)) return false
+    if (!broker.isHealthy() || this.#isNeeded(broker)) return false
     if (kind === 'old-copy' && this.#copy === null) {
       this.#copy = { copy: broker.disk.copy(), runs: this.#registeredRuns(broker) }
       return false
@@ -204,13 +207,13 @@ export class Nemesis {
     switch (kind) {
       case 'wipe':
         broker.kill()
-        broker.damageAll()
+        broker.markAllCorrupt()
         broker.disk.wipe()
         break
       case 'old-copy':
         if (!this.#isKnownToBeOld(this.#copy!)) return false
         broker.kill()
-        broker.damageAll()
+        broker.markAllCorrupt()
         broker.disk.restore(this.#copy!.copy)
         this.#copy = null
         break
@@ -219,7 +222,7 @@ export class Nemesis {
         const file = this.#anyLogFile(broker)
         if (file === null) return false
         const { fileSystem } = broker.disk
-        broker.damage(file.group)
+        broker.markCorrupt(file.group)
         const { length } = file
         if (kind === 'bit-flip') {
           fileSystem.flipBit(file.path, random.below(length), random.below(8))
@@ -253,7 +256,7 @@ export class Nemesis {
    * majority in a state that the cluster once had, which would be undetectable.
    */
   #isKnownToBeOld({ runs }: { readonly runs: readonly string[] }): boolean {
-    const known = this.#registeredRuns(this.#cursed)
+    const known = this.#registeredRuns(this.#corruptibleBroker)
     return known.length === this.#cluster.options.brokerCount && known.every((run) => !runs.includes(run))
   }
 
@@ -286,11 +289,11 @@ export class Nemesis {
     return Math.min(length, bytes.length)
   }
 
-  #weather(change: Partial<PeerLink>): boolean {
+  #degradeLinks(change: Partial<PeerLink>): boolean {
     const { network, world, options } = this.#cluster
-    network.weather({ ...options.link, ...change })
+    network.setConditions({ ...options.link, ...change })
     world.after(this.#random.between(500, 6000), () => {
-      if (this.#running) network.weather(options.link)
+      if (this.#running) network.setConditions(options.link)
     })
     return true
   }
@@ -311,7 +314,7 @@ export class Nemesis {
     const { network, world, brokers } = this.#cluster
     const random = this.#random
     const ids = [...brokers.keys()]
-    network.mend()
+    network.heal()
     const cut = (from: number, to: number): void => network.cut(from, to)
     const victim = this.#victim()?.id ?? ids[0]!
     if (kind === 'isolate') isolate(ids, victim, cut)
@@ -321,7 +324,7 @@ export class Nemesis {
     else oneWay(ids, victim, random, cut)
     const partition = ++this.#partition
     world.after(durationMs, () => {
-      if (this.#partition === partition) network.mend()
+      if (this.#partition === partition) network.heal()
     })
     return true
   }

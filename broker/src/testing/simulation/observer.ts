@@ -15,9 +15,9 @@ import type { ProduceSuccess } from '../../partition/produce-outcome.ts'
 import { brokerOfNode, replicaOfNode } from '../../replication/raft-ids.ts'
 import { COMPACTED_TOPIC, CompactedLedger } from './compacted-ledger.ts'
 import { GroupLedger } from './group-ledger.ts'
-import { LogImage, seeBatch } from './log-image.ts'
+import { LogImage, readBatchInfo } from './log-image.ts'
 import type { SimDisk } from './sim-disk.ts'
-import { hold } from './violation.ts'
+import { assertInvariant } from './violation.ts'
 import type { World } from './world.ts'
 
 /** The observer's view of a simulated broker. */
@@ -32,9 +32,9 @@ export interface ObservedBroker {
   /** Directory of its replica in a Raft group. */
   directoryOf(group: string): string | null
   opened(partition: Partition): void
-  isDamaged(group: string): boolean
-  wasDamaged(group: string, generation: number): boolean
-  startsAt(group: string): number
+  isCorrupt(group: string): boolean
+  wasCorrupted(group: string, generation: number): boolean
+  logStartOf(group: string): number
   durableVote(group: string): { readonly term: number; readonly vote: number | null } | null
   knowsChange(group: string, end: number): boolean
 }
@@ -49,7 +49,7 @@ interface Watched {
   /** The members at the last check: later commits may have changed them. */
   members: ConfState
   /** The members before the last change, which committed everything below `end`; null before the first change. */
-  former: { readonly members: ConfState; readonly end: number } | null
+  previous: { readonly members: ConfState; readonly end: number } | null
   /** Index of the next batch of the content image to compare. */
   compared: number
   /** When the compacted content was last checked, virtual ms. */
@@ -57,7 +57,7 @@ interface Watched {
   readonly stop: () => void
 }
 
-interface CopyImages {
+interface ReplicaImages {
   readonly content: LogImage
   readonly durable: LogImage
 }
@@ -83,7 +83,7 @@ export class Observer {
   /** The serving leader, by group and term. */
   readonly #leaders = new Map<string, string>()
   /** The log images, by broker and directory. */
-  readonly #copies = new Map<string, CopyImages>()
+  readonly #replicaImages = new Map<string, ReplicaImages>()
   /** The metadata that each broker showed last. */
   readonly #images = new Map<ObservedBroker, unknown>()
   /** End offsets of the membership changes that each leader has sent, by group and term. */
@@ -113,13 +113,13 @@ export class Observer {
   acknowledged(brokerId: number, partition: Partition, outcome: ProduceSuccess, bytes: Buffer): void {
     const group = groupOf(partition)
     const ledger = this.#ledger(group)
-    const { crc } = seeBatch(bytes, 0)
+    const { crc } = readBatchInfo(bytes, 0)
     const { baseOffset, leaderEpoch } = outcome
     ledger.acknowledgedCount++
     if (this.#compacted.has(group)) return
     ledger.claim(baseOffset, crc, leaderEpoch, `an acknowledgement of broker ${brokerId}`)
     this.#world.hash.add(baseOffset)
-    this.#holdDurable(partition, baseOffset, crc, 'acknowledged-durable')
+    this.#assertDurable(partition, baseOffset, crc, 'acknowledged-durable')
   }
 
   /** A broker hands these batches to a consumer. */
@@ -128,9 +128,9 @@ export class Observer {
     if (this.#compacted.has(group)) return
     const ledger = this.#ledger(group)
     for (let at = 0; at + RECORD_BATCH_OVERHEAD_BYTES <= bytes.length; at += sizeOf(bytes, at)) {
-      const batch = seeBatch(bytes, at)
+      const batch = readBatchInfo(bytes, at)
       ledger.claim(batch.base, batch.crc, batch.epoch, `a read from broker ${brokerId}`)
-      if (batch.base >= ledger.end) this.#holdDurable(partition, batch.base, batch.crc, 'read-committed')
+      if (batch.base >= ledger.end) this.#assertDurable(partition, batch.base, batch.crc, 'read-committed')
     }
     this.#world.hash.add(bytes.length)
   }
@@ -140,20 +140,20 @@ export class Observer {
     const group = String(message.group)
     if (!this.#groups.get(broker)!.has(group)) this.#followReplicas(broker)
     if (message.type === 'append') this.#storeChanges(message)
-    if (broker.isDamaged(group)) return
+    if (broker.isCorrupt(group)) return
     if (message.type === 'append-accepted') {
-      this.#holdChangesKnown(broker, message)
+      this.#assertChangesKnown(broker, message)
       const images = this.#imagesOf(broker, group)
       if (images === null) return
       images.durable.refresh()
-      hold(
-        images.durable.end >= message.end || message.end === 0 || broker.startsAt(group) >= message.end,
+      assertInvariant(
+        images.durable.end >= message.end || message.end === 0 || broker.logStartOf(group) >= message.end,
         'promise-durable',
         () => `broker ${broker.id} accepts ${group} up to ${message.end}, and has ${images.durable.end} on disk`,
       )
     } else if (message.type === 'vote-response' && message.granted && brokerOfNode(message.to) !== broker.id) {
       const stored = broker.durableVote(group)
-      hold(
+      assertInvariant(
         // Once a later term is on disk, no further vote can be cast in this one.
         stored !== null && (stored.term > message.term || (stored.term === message.term && stored.vote === message.to)),
         'vote-durable',
@@ -172,10 +172,10 @@ export class Observer {
   }
 
   /** A node with a membership change in its log must know the change after any restart. */
-  #holdChangesKnown(broker: ObservedBroker, message: Message<Buffer> & { readonly type: 'append-accepted' }): void {
+  #assertChangesKnown(broker: ObservedBroker, message: Message<Buffer> & { readonly type: 'append-accepted' }): void {
     const group = String(message.group)
     for (const end of this.#changes.get(`${group}@${message.term}`) ?? []) {
-      hold(
+      assertInvariant(
         end > message.end || broker.knowsChange(group, end),
         'members-durable',
         () => `broker ${broker.id} accepts ${group} up to ${message.end}, and has not stored the change at ${end}`,
@@ -184,10 +184,10 @@ export class Observer {
   }
 
   /** Checks that all brokers have the same metadata at this offset. */
-  #metadataAt(broker: ObservedBroker, offset: number, shown: string): void {
+  #checkMetadata(broker: ObservedBroker, offset: number, shown: string): void {
     const known = this.#metadata.get(offset)
     if (known === undefined) this.#metadata.set(offset, shown)
-    hold(
+    assertInvariant(
       known === undefined || known === shown,
       'metadata-agrees',
       () => `broker ${broker.id} shows at offset ${offset} ${shown}\nanother ${known}`,
@@ -202,9 +202,9 @@ export class Observer {
   }
 
   /** Checks at the end of the run that every claim was confirmed, except for deleted topics. */
-  finish(isGone: (group: string) => boolean): void {
+  finish(isDeleted: (group: string) => boolean): void {
     for (const watched of this.#watched.values()) this.#compare(watched)
-    for (const [group, ledger] of this.ledgers) if (!isGone(group)) ledger.finish()
+    for (const [group, ledger] of this.ledgers) if (!isDeleted(group)) ledger.finish()
   }
 
   /** Starts watching newly opened replicas, and stops watching closed ones. */
@@ -237,7 +237,7 @@ export class Observer {
       ledger: this.#ledger(group),
       highWatermark: 0,
       members: partition.members(),
-      former: null,
+      previous: null,
       compared: 0,
       compactedAt: 0,
       stop: partition.onAdvance(() => this.#dirty.add(watched)),
@@ -258,7 +258,7 @@ export class Observer {
     for (const broker of this.#changed) this.#followReplicas(broker)
     this.#changed.clear()
     if (this.#dirty.size === 0) return
-    for (const watched of this.#dirty) this.#look(watched)
+    for (const watched of this.#dirty) this.#check(watched)
     this.#dirty.clear()
   }
 
@@ -268,18 +268,18 @@ export class Observer {
     this.#images.set(broker, image)
     const { metadataOffset, ...content } = image
     this.#world.note(broker.id, () => `shows metadata of ${metadataOffset}: ${describeBrokers(image)}`)
-    this.#metadataAt(broker, metadataOffset, JSON.stringify(content, sortedMaps))
+    this.#checkMetadata(broker, metadataOffset, JSON.stringify(content, sortedMaps))
   }
 
-  #look(watched: Watched): void {
+  #check(watched: Watched): void {
     const { broker, partition, group } = watched
     const { highWatermark, readableEnd, visibleEnd, logEndOffset, leaderEpoch } = partition.bounds()
-    hold(
+    assertInvariant(
       highWatermark >= watched.highWatermark,
       'high-watermark-monotonic',
       () => `${group} on broker ${broker.id}: ${highWatermark} after ${watched.highWatermark}`,
     )
-    hold(
+    assertInvariant(
       visibleEnd <= highWatermark && highWatermark <= logEndOffset,
       'offsets-in-order',
       () => `${group} on broker ${broker.id}: visible ${visibleEnd}, committed ${highWatermark}, end ${logEndOffset}`,
@@ -289,39 +289,47 @@ export class Observer {
     this.#world.hash.add(highWatermark)
     const state = partition.state()
     if (state.kind === 'serving') {
-      watched.ledger.showReadable(leaderEpoch, readableEnd, `broker ${broker.id}`)
-      this.#serves(watched, leaderEpoch, advanced)
+      watched.ledger.recordReadableEnd(leaderEpoch, readableEnd, `broker ${broker.id}`)
+      this.#checkLeader(watched, leaderEpoch, advanced)
     } else if (ENDED.has(state.error.code)) return
     const members = partition.members()
-    if (!hasSameVoters(members, watched.members)) watched.former = { members: watched.members, end: highWatermark }
+    if (!hasSameVoters(members, watched.members)) watched.previous = { members: watched.members, end: highWatermark }
     watched.members = members
-    if (broker.isDamaged(group)) return
-    this.#withinFlushed(watched)
+    if (broker.isCorrupt(group)) return
+    this.#checkWithinFlushed(watched)
     this.#compare(watched)
   }
 
-  #serves({ broker, partition, group, highWatermark }: Watched, term: number, advanced: boolean): void {
+  #checkLeader({ broker, partition, group, highWatermark }: Watched, term: number, advanced: boolean): void {
     const key = `${group}@${term}`
-    const who = `broker ${broker.id}, start ${broker.startCount}`
+    const leader = `broker ${broker.id}, start ${broker.startCount}`
     const known = this.#leaders.get(key)
-    hold(known === undefined || known === who, 'one-serving-leader-per-term', () => `${key}: ${who}, and ${known}`)
+    assertInvariant(
+      known === undefined || known === leader,
+      'one-serving-leader-per-term',
+      () => `${key}: ${leader}, and ${known}`,
+    )
     if (known === undefined) {
-      this.#leaders.set(key, who)
+      this.#leaders.set(key, leader)
       this.electionCount++
       this.#world.note(broker.id, () => `serves ${partition.topic}-${partition.partition} in term ${term}`)
     }
     if (!advanced) return
     const held = this.#holders(partition, (image) => image.end >= highWatermark)
-    hold(held.enough, 'committed-durable', () => `${group} is committed up to ${highWatermark}; on disk: ${held.text}`)
+    assertInvariant(
+      held.enough,
+      'committed-durable',
+      () => `${group} is committed up to ${highWatermark}; on disk: ${held.text}`,
+    )
   }
 
-  #withinFlushed({ broker, partition, group }: Watched): void {
+  #checkWithinFlushed({ broker, partition, group }: Watched): void {
     const end = partition.committedEnd
     const images = this.#imagesOf(broker, group)
     if (images === null || end === 0) return
     images.durable.refresh()
-    hold(
-      end <= images.durable.end || end <= broker.startsAt(group),
+    assertInvariant(
+      end <= images.durable.end || end <= broker.logStartOf(group),
       'served-within-flushed',
       () =>
         `${group} on broker ${broker.id} shows what is committed up to ${end}, and has ${images.durable.end} on disk`,
@@ -331,7 +339,7 @@ export class Observer {
   /** Everything below the replica's high watermark must equal what is committed. */
   #compare(watched: Watched): void {
     const { broker, group, ledger, highWatermark } = watched
-    if (broker.isDamaged(group)) return
+    if (broker.isCorrupt(group)) return
     if (this.#compacted.has(group)) {
       this.#compareCompacted(watched)
       return
@@ -343,7 +351,7 @@ export class Observer {
     for (; watched.compared < image.batches.length; watched.compared++) {
       const batch = image.batches[watched.compared]!
       if (batch.end > highWatermark) return
-      ledger.note(batch, by)
+      ledger.record(batch, by)
     }
   }
 
@@ -355,7 +363,7 @@ export class Observer {
     if (this.#world.now - watched.compactedAt < COMPACTED_EVERY_MS) return
     watched.compactedAt = this.#world.now
     const defect = this.compactionDefect(broker, group, partition.decidedEnd)
-    hold(defect === null, 'last-values-kept', () => `${group} on broker ${broker.id}: ${defect}`)
+    assertInvariant(defect === null, 'last-values-kept', () => `${group} on broker ${broker.id}: ${defect}`)
   }
 
   /**
@@ -377,18 +385,20 @@ export class Observer {
     return this.#compacted.has(group)
   }
 
-  #holdDurable(
+  #assertDurable(
     partition: Partition,
     base: number,
     crc: number,
     invariant: 'acknowledged-durable' | 'read-committed',
   ): void {
     // During a joint change, the new voters need not have what the former ones have committed.
-    const former = this.#watched.get(partition)?.former ?? null
+    const previous = this.#watched.get(partition)?.previous ?? null
     const committers =
-      former !== null && base < former.end && partition.members().votersOutgoing.length > 0 ? former.members : null
+      previous !== null && base < previous.end && partition.members().votersOutgoing.length > 0
+        ? previous.members
+        : null
     const held = this.#holders(partition, (image) => image.batchAt(base)?.crc === crc, committers)
-    hold(held.enough, invariant, () => `${groupOf(partition)} at ${base}: on disk: ${held.text}`)
+    assertInvariant(held.enough, invariant, () => `${groupOf(partition)} at ${base}: on disk: ${held.text}`)
   }
 
   /**
@@ -409,7 +419,7 @@ export class Observer {
       const broker = this.#brokers.get(brokerId)
       if (broker === undefined) return false
       // The replica had the data before it was corrupted or replaced, or it would not have been counted.
-      if (broker.wasDamaged(group, generation)) return true
+      if (broker.wasCorrupted(group, generation)) return true
       const images = this.#imagesOf(broker, group)
       if (images === null) return false
       images.durable.refresh()
@@ -422,18 +432,18 @@ export class Observer {
     return { enough, text: enough ? '' : `${nodes.filter(holding)} of ${now.voters} | ${now.votersOutgoing}` }
   }
 
-  #imagesOf(broker: ObservedBroker, group: string): CopyImages | null {
+  #imagesOf(broker: ObservedBroker, group: string): ReplicaImages | null {
     const directory = broker.directoryOf(group)
     if (directory === null) return null
     const key = `${broker.id} ${directory}`
-    const known = this.#copies.get(key)
+    const known = this.#replicaImages.get(key)
     const { fileSystem } = broker.disk
     if (known?.content.isOf(fileSystem)) return known
     const images = {
       content: new LogImage(fileSystem, directory, 'content'),
       durable: new LogImage(fileSystem, directory, 'durable'),
     }
-    this.#copies.set(key, images)
+    this.#replicaImages.set(key, images)
     return images
   }
 

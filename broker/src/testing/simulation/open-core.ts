@@ -2,13 +2,13 @@
 import { BrokerCore } from '../../broker-core.ts'
 import { FEATURE_LEVEL_MAX } from '../../config/feature-levels.ts'
 import { InlineCompactionEngine } from '../../log/compaction/compaction-work.ts'
-import type { PeerIdentity } from '../../peer/peer-port.ts'
+import type { PeerIdentity } from '../../peer/peer-network.ts'
 import type { BrokerCoreLimits, BrokerCoreOptions } from '../../startup/broker-core-options.ts'
 import { newIncarnation } from '../../storage/incarnations.ts'
 import { TEST_GROUPS, testClients } from '../group-settings.ts'
 import type { BrokerSimOptions } from './options.ts'
 import type { HostClock } from './sim-clock.ts'
-import { METADATA_DIRECTORY, TOPICS_DIRECTORY } from './sim-folders.ts'
+import { METADATA_DIRECTORY, TOPICS_DIRECTORY } from './sim-directories.ts'
 import { type NetworkHost, peerAddressOf, type SimNetwork } from './sim-network.ts'
 import type { SimProcess } from './sim-process.ts'
 import type { World } from './world.ts'
@@ -33,7 +33,7 @@ const LIMITS: BrokerCoreLimits = {
   compactionMapBytes: 1024 * 1024,
 }
 /** The environment that all hosts share. */
-export interface Surroundings {
+export interface SimEnvironment {
   readonly world: World
   readonly options: BrokerSimOptions
   readonly network: SimNetwork
@@ -41,7 +41,7 @@ export interface Surroundings {
 
 /** A host as its broker sees it. */
 export interface CoreHost extends NetworkHost {
-  readonly cluster: Surroundings
+  readonly cluster: SimEnvironment
   readonly clock: HostClock
   log(level: string, fields: object, message: string): void
 }

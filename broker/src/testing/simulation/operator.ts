@@ -27,7 +27,7 @@ const COMPACTED: readonly (readonly [string, string])[] = [
 /** Topics that share the idle partitions. */
 const IDLE_TOPIC_COUNT = 4
 /** A temporary topic has this divisor's share of the idle partition count. */
-const TEMPORARY_PART = 8
+const TEMPORARY_DIVISOR = 8
 
 /** The fraction by which a broker may deviate from its share of replicas. See balance-goals.ts. */
 const BALANCE_TOLERANCE = 0.05
@@ -37,7 +37,7 @@ interface NewTopic {
   readonly name: string
   readonly partitionCount: number
   /** Whether the topic exists for the whole run. */
-  readonly isLasting: boolean
+  readonly isPermanent: boolean
   readonly isIdle: boolean
   readonly isCompacted: boolean
 }
@@ -47,9 +47,9 @@ export class Operator {
   readonly #clients: Clients
   readonly #random: Random
   /** Names of temporary topics. */
-  readonly #passing = new Set<string>()
-  #passingCount = 0
-  #founded = 0
+  readonly #temporary = new Set<string>()
+  #temporaryCount = 0
+  #createdCount = 0
   #drained: number | null = null
   /** The number of balancing requests before the final round; null until everything else has recovered. */
   #lastRoundAfter: number | null = null
@@ -63,25 +63,25 @@ export class Operator {
   }
 
   /** Whether all permanent topics of the run exist. */
-  get isFounded(): boolean {
-    return this.#founded === this.#lastingTopics().length
+  get hasTopics(): boolean {
+    return this.#createdCount === this.#permanentTopics().length
   }
 
   /** Creates the topics of the run, as soon as there is a cluster. */
   createTopics(): void {
-    for (const topic of this.#lastingTopics()) this.#create(topic)
+    for (const topic of this.#permanentTopics()) this.#create(topic)
   }
 
   /** Creates a temporary topic, or deletes one. */
   changeTopics(): boolean {
-    const [oldest] = this.#passing
+    const [oldest] = this.#temporary
     if (oldest !== undefined && this.#random.chance(0.6)) return this.#delete(oldest)
-    if (this.#passing.size >= 3) return false
-    const name = `passing-${this.#passingCount++}`
-    this.#passing.add(name)
+    if (this.#temporary.size >= 3) return false
+    const name = `passing-${this.#temporaryCount++}`
+    this.#temporary.add(name)
     const { idlePartitionCount } = this.#cluster.options
-    const partitionCount = Math.ceil(idlePartitionCount / TEMPORARY_PART) || 1
-    this.#create({ name, partitionCount, isLasting: false, isIdle: idlePartitionCount > 0, isCompacted: false })
+    const partitionCount = Math.ceil(idlePartitionCount / TEMPORARY_DIVISOR) || 1
+    this.#create({ name, partitionCount, isPermanent: false, isIdle: idlePartitionCount > 0, isCompacted: false })
     return true
   }
 
@@ -122,13 +122,13 @@ export class Operator {
   }
 
   /** Ends drains and pauses, which would otherwise last indefinitely. */
-  settleDown(): void {
+  endDrainsAndPauses(): void {
     const end = (): void => {
-      const drained = [...this.#image()].flatMap((core) =>
+      const drained = [...this.#cores()].flatMap((core) =>
         [...core.controller.image.brokers.values()].filter((broker) => broker.isDrained),
       )
       for (const { brokerId } of drained) this.#command((core) => core.controller.drainBroker(brokerId, false))
-      const isPaused = [...this.#image()].some((core) => core.image.balance.isPaused)
+      const isPaused = [...this.#cores()].some((core) => core.image.balance.isPaused)
       if (isPaused) this.#command((core) => core.controller.pauseBalancing(false))
       this.#cluster.world.after(RETRY_MS, end)
     }
@@ -161,7 +161,7 @@ export class Operator {
 
   /** A partition without a leader, according to a running broker; null if all have one. */
   leaderless(): string | null {
-    const [core] = this.#image()
+    const [core] = this.#cores()
     for (const topic of core?.controller.image.topicsById.values() ?? []) {
       const partition = topic.partitions.findIndex(
         (_, each) => this.#leaderOf(topic.name, topic.topicId, each) === null,
@@ -177,7 +177,7 @@ export class Operator {
   }
 
   /** Whether a group's topic was deleted. */
-  isGone(group: string): boolean {
+  isDeleted(group: string): boolean {
     return this.#cluster.deletedTopicIds.has(group.slice('raft/'.length).split('-')[0]!)
   }
 
@@ -206,8 +206,8 @@ export class Operator {
   }
 
   #metadataProblem(cores: readonly BrokerCore[]): string | null {
-    const copies = cores.flatMap((core) => metadataPartitionOf(core) ?? [])
-    const leader = copies.find((copy) => copy.state().kind === 'serving')
+    const metadataReplicas = cores.flatMap((core) => metadataPartitionOf(core) ?? [])
+    const leader = metadataReplicas.find((replica) => replica.state().kind === 'serving')
     if (leader === undefined) return 'the metadata log has no leader'
     const lagging = leader.replicaStates().find(({ isLive, isCaughtUp }) => !isLive || !isCaughtUp)
     if (lagging !== undefined) return `the metadata replica ${lagging.nodeId} has not caught up`
@@ -229,9 +229,9 @@ export class Operator {
     }
     const end = leader.partition.bounds().highWatermark
     for (const { brokerId } of replicas) {
-      const copy = this.#copyOn(this.#cluster.brokers.get(brokerId)!, topic.name, topic.topicId, partition)
-      if (copy === null) return `broker ${brokerId} has no replica`
-      const { highWatermark, logEndOffset } = copy.bounds()
+      const replica = this.#replicaOn(this.#cluster.brokers.get(brokerId)!, topic.name, topic.topicId, partition)
+      if (replica === null) return `broker ${brokerId} has no replica`
+      const { highWatermark, logEndOffset } = replica.bounds()
       if (highWatermark !== end || logEndOffset !== end)
         return `broker ${brokerId} is at ${highWatermark} (log end ${logEndOffset}) of ${end}`
     }
@@ -244,33 +244,38 @@ export class Operator {
     partition: number,
   ): { readonly broker: SimBroker; readonly partition: Partition } | null {
     for (const broker of this.#cluster.brokers.values()) {
-      const copy = this.#copyOn(broker, topic, topicId, partition)
-      if (copy?.state().kind === 'serving') return { broker, partition: copy }
+      const replica = this.#replicaOn(broker, topic, topicId, partition)
+      if (replica?.state().kind === 'serving') return { broker, partition: replica }
     }
     return null
   }
 
-  #copyOn(broker: SimBroker, topic: string, topicId: string, partition: number): Partition | null {
+  #replicaOn(broker: SimBroker, topic: string, topicId: string, partition: number): Partition | null {
     const found = broker.core?.registry.get(topic, partition, Buffer.from(topicId, 'hex')) ?? null
     return found instanceof Error ? null : found
   }
 
-  #lastingTopics(): readonly NewTopic[] {
+  #permanentTopics(): readonly NewTopic[] {
     const { topicCount, partitionsPerTopic, idlePartitionCount, compactedPartitionCount } = this.#cluster.options
-    const lasting = { isLasting: true, isIdle: false, isCompacted: false }
+    const permanent = { isPermanent: true, isIdle: false, isCompacted: false }
     const loaded = Array.from({ length: topicCount }, (_, index) => {
-      return { name: `topic-${index}`, partitionCount: partitionsPerTopic, ...lasting }
+      return { name: `topic-${index}`, partitionCount: partitionsPerTopic, ...permanent }
     })
     const idle = Array.from({ length: Math.min(IDLE_TOPIC_COUNT, idlePartitionCount) }, (_, index) => {
       const partitionCount = Math.floor((idlePartitionCount + index) / IDLE_TOPIC_COUNT) || 1
-      return { name: `idle-${index}`, partitionCount, ...lasting, isIdle: true }
+      return { name: `idle-${index}`, partitionCount, ...permanent, isIdle: true }
     })
-    const compacted = { name: COMPACTED_TOPIC, partitionCount: compactedPartitionCount, ...lasting, isCompacted: true }
+    const compacted = {
+      name: COMPACTED_TOPIC,
+      partitionCount: compactedPartitionCount,
+      ...permanent,
+      isCompacted: true,
+    }
     return [...loaded, ...idle, ...(compactedPartitionCount === 0 ? [] : [compacted])]
   }
 
   /** Retries until the topic exists. */
-  #create({ name, partitionCount, isLasting, isIdle, isCompacted }: NewTopic): void {
+  #create({ name, partitionCount, isPermanent, isIdle, isCompacted }: NewTopic): void {
     const { replicationFactor, segmentMs } = this.#cluster.options
     const configs = new Map([
       ['segment.ms', String(segmentMs)],
@@ -279,40 +284,40 @@ export class Operator {
     ])
     const command = { name, partitionCount, replicationFactor, configs }
     const { world } = this.#cluster
-    const look = (): void => {
-      const known = [...this.#image()].map((core) => core.controller.image.topicsByName.get(name))
+    const poll = (): void => {
+      const known = [...this.#cores()].map((core) => core.controller.image.topicsByName.get(name))
       const topic = known.find((each) => each !== undefined)
       if (topic === undefined) {
-        if (!isLasting && this.#cluster.healed) return
+        if (!isPermanent && this.#cluster.healed) return
         this.#command((core) => core.controller.createTopic(command))
-        world.after(RETRY_MS, look)
+        world.after(RETRY_MS, poll)
         return
       }
-      if (isLasting) this.#founded++
+      if (isPermanent) this.#createdCount++
       const topicId = Buffer.from(topic.topicId, 'hex')
       this.#clients.addTopic({
         name,
         topicId,
         partitionCount,
-        recorded: isLasting && !isCompacted,
+        recorded: isPermanent && !isCompacted,
         isIdle,
         isCompacted,
       })
     }
-    world.after(RETRY_MS, look)
+    world.after(RETRY_MS, poll)
   }
 
   #delete(name: string): boolean {
-    const topic = [...this.#image()]
+    const topic = [...this.#cores()]
       .map((core) => core.controller.image.topicsByName.get(name))
       .find((each) => each !== undefined)
     if (topic === undefined) return false
     const { topicId } = topic
-    this.#passing.delete(name)
+    this.#temporary.delete(name)
     // From here on its records may be gone, whether or not the deletion succeeds.
     this.#cluster.deletedTopicIds.add(topicId)
     const again = (): void => {
-      const isThere = [...this.#image()].some((core) => core.controller.image.topicsById.has(topicId))
+      const isThere = [...this.#cores()].some((core) => core.controller.image.topicsById.has(topicId))
       if (!isThere) return
       this.#command((core) => core.controller.deleteTopic(name))
       this.#cluster.world.after(4 * RETRY_MS, again)
@@ -321,7 +326,7 @@ export class Operator {
     return true
   }
 
-  *#image(): Generator<BrokerCore> {
+  *#cores(): Generator<BrokerCore> {
     for (const { core } of this.#cluster.brokers.values()) if (core !== null) yield core
   }
 

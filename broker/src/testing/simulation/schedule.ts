@@ -71,8 +71,8 @@ export class Schedule {
   /** Whether the partition has a leader and its replicas match the assignment. */
   isSettled({ partition, replicas, target }: PartitionImage): boolean {
     if (target !== null) return false
-    const copies = this.brokers.map(({ core }) => core?.registry.get(this.topic, partition))
-    const leader = copies.find((found) => found !== undefined && !(found instanceof Error) && found.isServing)
+    const open = this.brokers.map(({ core }) => core?.registry.get(this.topic, partition))
+    const leader = open.find((found) => found !== undefined && !(found instanceof Error) && found.isServing)
     return leader !== undefined && !(leader instanceof Error) && leader.reconcile(replicas) === 'done'
   }
 }

@@ -11,13 +11,13 @@ import type { GroupStateRow } from '../../replication/raft-group-state-store.ts'
 import type { SyncQueueOptions } from '../../storage/sync-queue.ts'
 import type { Observer } from './observer.ts'
 import { groupOf } from './observer.ts'
-import { type CoreHost, openCore, type Surroundings } from './open-core.ts'
+import { type CoreHost, openCore, type SimEnvironment } from './open-core.ts'
 import { HostClock } from './sim-clock.ts'
+import { METADATA_DIRECTORY, TOPICS_DIRECTORY } from './sim-directories.ts'
 import { SimDisk } from './sim-disk.ts'
-import { METADATA_DIRECTORY, TOPICS_DIRECTORY } from './sim-folders.ts'
 import { SimProcess } from './sim-process.ts'
 import { InvariantViolation } from './violation.ts'
-import { isBroken } from './world.ts'
+import { isProgrammingError } from './world.ts'
 
 export type { BrokerCore } from '../../broker-core.ts'
 
@@ -28,7 +28,7 @@ const SHARED_SYNCS = { separateCountMax: 1, sharedCountMin: 2 }
 
 export class SimBroker implements CoreHost {
   readonly id: number
-  readonly cluster: Surroundings
+  readonly cluster: SimEnvironment
   readonly disk: SimDisk
   readonly clock: HostClock
   readonly observer: Observer
@@ -37,9 +37,9 @@ export class SimBroker implements CoreHost {
   /** Null while it is down, or starting. */
   core: BrokerCore | null = null
   /** The core, available as soon as its startup begins. */
-  #beginning: BrokerCore | null = null
+  #startingCore: BrokerCore | null = null
   /** Whether the host has lost power, so that peers are not notified that the process is gone. */
-  isDark = false
+  isPoweredOff = false
   /** Number of times that the broker was started. */
   startCount = 0
   /** Shared syncs that reported an error, over all its processes. */
@@ -47,15 +47,15 @@ export class SimBroker implements CoreHost {
   /** Whether it has registered since the last start. */
   isRegistered = false
   /** Raft groups whose replica here was deliberately corrupted. */
-  readonly #damaged = new Set<string>()
+  readonly #corrupt = new Set<string>()
   /** Replica directories, by group. */
   readonly #directories = new Map<string, string>()
   readonly #generations = new Map<string, number>()
   /** The latest generation of each group whose replica was deliberately corrupted. */
-  readonly #damagedGenerations = new Map<string, number>()
+  readonly #corruptGenerations = new Map<string, number>()
   #stopping = false
 
-  constructor(cluster: Surroundings, observer: Observer, id: number) {
+  constructor(cluster: SimEnvironment, observer: Observer, id: number) {
     const { world, options } = cluster
     this.id = id
     this.cluster = cluster
@@ -68,18 +68,18 @@ export class SimBroker implements CoreHost {
   start(): void {
     if (this.process !== null) return
     const { world } = this.cluster
-    const process = new SimProcess(world, this.id, (error) => this.#ended(process, error))
+    const process = new SimProcess(world, this.id, (error) => this.#onExit(process, error))
     this.process = process
     this.startCount++
-    this.isDark = false
+    this.isPoweredOff = false
     this.isRegistered = false
     this.#stopping = false
     // Every other broker shares syncs.
-    this.disk.serve(process, this.id % 2 === 0 ? null : this.#sharedSyncOptions(process))
+    this.disk.attach(process, this.id % 2 === 0 ? null : this.#sharedSyncOptions(process))
     world.note(this.id, () => 'starts')
     process.enter(() => {
       openCore(this, process, (core) => {
-        this.#beginning = core
+        this.#startingCore = core
         core.registry.onChange(() => this.observer.replicasChanged(this))
       }).then(
         (core) => {
@@ -88,8 +88,8 @@ export class SimBroker implements CoreHost {
           world.note(this.id, () => 'has started')
         },
         (error: unknown) => {
-          if (isBroken(error) || error instanceof InvariantViolation) throw error
-          this.#ended(process, error as Error)
+          if (isProgrammingError(error) || error instanceof InvariantViolation) throw error
+          this.#onExit(process, error as Error)
         },
       )
     })
@@ -105,14 +105,14 @@ export class SimBroker implements CoreHost {
     if (this.process === null) return
     this.cluster.world.note(this.id, () => 'is killed')
     this.#die()
-    this.disk.keepAll()
+    this.disk.onProcessExit()
   }
 
   /** Cuts the host's power. */
   losePower(): void {
     if (this.process === null) return
     this.cluster.world.note(this.id, () => 'loses power')
-    this.isDark = true
+    this.isPoweredOff = true
     this.#die()
     this.disk.losePower()
   }
@@ -128,8 +128,8 @@ export class SimBroker implements CoreHost {
     this.cluster.world.note(this.id, () => 'stops')
     process.enter(() => {
       core.close().then(
-        () => this.#ended(process, null),
-        (error: unknown) => this.#ended(process, error as Error),
+        () => this.#onExit(process, null),
+        (error: unknown) => this.#onExit(process, error as Error),
       )
     })
   }
@@ -137,18 +137,18 @@ export class SimBroker implements CoreHost {
   /** Ends all faults of the host. */
   heal(): void {
     this.disk.heal()
-    this.clock.run(1)
+    this.clock.setRate(1)
     this.process?.resume()
   }
 
   /** Open replicas, including that of the metadata log. */
   partitions(): Iterable<Partition> {
-    return this.#beginning?.partitions() ?? []
+    return this.#startingCore?.partitions() ?? []
   }
 
   /** The broker's metadata image; null while it is down or has none. */
   image(): BrokerCore['image'] | null {
-    return this.#beginning?.image ?? null
+    return this.#startingCore?.image ?? null
   }
 
   /** Partitions that it serves as their leader. */
@@ -172,42 +172,42 @@ export class SimBroker implements CoreHost {
     const { generation } = partition.describe()
     const parent = partition.topic === METADATA_TOPIC ? METADATA_DIRECTORY : TOPICS_DIRECTORY
     this.#directories.set(group, join(parent, `${partition.topic}-${partition.partition}`))
-    if (generation > (this.#generations.get(group) ?? -1)) this.#damaged.delete(group)
+    if (generation > (this.#generations.get(group) ?? -1)) this.#corrupt.delete(group)
     this.#generations.set(group, generation)
   }
 
   /** Bytes of the replica were destroyed on purpose, and it was not replaced since. */
-  isDamaged(group: string): boolean {
-    return this.#damaged.has(group)
+  isCorrupt(group: string): boolean {
+    return this.#corrupt.has(group)
   }
 
   /** Raft groups whose replica here is corrupt. */
-  get damagedGroups(): ReadonlySet<string> {
-    return this.#damaged
+  get corruptGroups(): ReadonlySet<string> {
+    return this.#corrupt
   }
 
   /** Call it before destroying bytes of the replica. */
-  damage(group: string): void {
-    this.#damaged.add(group)
-    this.#damagedGenerations.set(group, this.#generations.get(group) ?? 0)
+  markCorrupt(group: string): void {
+    this.#corrupt.add(group)
+    this.#corruptGenerations.set(group, this.#generations.get(group) ?? 0)
   }
 
-  damageAll(): void {
-    for (const group of this.#directories.keys()) this.damage(group)
+  markAllCorrupt(): void {
+    for (const group of this.#directories.keys()) this.markCorrupt(group)
   }
 
   /** Bytes of this generation were destroyed on purpose, whether or not it was replaced since. */
-  wasDamaged(group: string, generation: number): boolean {
-    return generation <= (this.#damagedGenerations.get(group) ?? -1)
+  wasCorrupted(group: string, generation: number): boolean {
+    return generation <= (this.#corruptGenerations.get(group) ?? -1)
   }
 
   /** Whether it is running, is registered, and has no corrupt replica. */
-  isWhole(): boolean {
-    return this.core !== null && this.isRegistered && this.#damaged.size === 0
+  isHealthy(): boolean {
+    return this.core !== null && this.isRegistered && this.#corrupt.size === 0
   }
 
   /** Log start of the replica. */
-  startsAt(group: string): number {
+  logStartOf(group: string): number {
     for (const partition of this.partitions()) {
       if (groupOf(partition) === group) return partition.bounds().logStartOffset
     }
@@ -245,12 +245,12 @@ export class SimBroker implements CoreHost {
   }
 
   /** Handles an exit that was not forced: a failed start, a disk failure, or a graceful shutdown. */
-  #ended(process: SimProcess, error: Error | null): void {
+  #onExit(process: SimProcess, error: Error | null): void {
     if (this.process !== process) return
     const { world } = this.cluster
     world.note(this.id, () => (error === null ? 'has stopped' : `exits: ${error.message}`))
     this.#die()
-    this.disk.keepAll()
+    this.disk.onProcessExit()
     world.after(RESTART_MS, () => this.start())
   }
 
@@ -258,7 +258,7 @@ export class SimBroker implements CoreHost {
     this.process?.die()
     this.process = null
     this.core = null
-    this.#beginning = null
+    this.#startingCore = null
     this.observer.replicasChanged(this)
   }
 }

@@ -29,14 +29,14 @@ export class HostClock {
   }
 
   /** Sets the clock's speed relative to virtual time. */
-  run(rate: number): void {
+  setRate(rate: number): void {
     this.#offsetMs += (this.#world.now - this.#sinceMs) * this.#rate
     this.#sinceMs = this.#world.now
     this.#rate = rate
   }
 
   /** Moves the date forward or back. Timers are unaffected, because they use the monotonic clock. */
-  set(byMs: number): void {
+  shift(byMs: number): void {
     this.#setMs += byMs
   }
 

@@ -4,9 +4,9 @@ import { decodeBatchSync, sizeOf } from '@stratalog/proto/records'
 import type { ClientHost, ClientPartition } from './client-host.ts'
 import { connect } from './client-link.ts'
 import { decodeValueName } from './history.ts'
-import { seeBatch } from './log-image.ts'
+import { readBatchInfo } from './log-image.ts'
 
-interface Answer {
+interface ReadResponse {
   readonly bytes: Buffer | null
   readonly nextOffset: number
 }
@@ -31,15 +31,15 @@ export class SimConsumer {
     this.#id = id
     this.#leader = clients.anyBroker()
     const { world } = clients
-    clients.tell(partition, { kind: 'place', at: world.now, consumer: id, partition: partition.number, offset: 0 })
-    this.#plan()
+    clients.record(partition, { kind: 'place', at: world.now, consumer: id, partition: partition.number, offset: 0 })
+    this.#scheduleRead()
   }
 
   close(): void {
     this.#closed = true
   }
 
-  #plan(): void {
+  #scheduleRead(): void {
     this.#clients.world.after(this.#clients.readPauseMs(this.partition), () => {
       if (!this.#closed) this.#read()
     })
@@ -49,20 +49,20 @@ export class SimConsumer {
     const { topic, topicId, partition } = this.partition
     const { observer, link } = this.#clients
     const from = this.position
-    link.call<Answer | StratalogError>({
+    link.call<ReadResponse | StratalogError>({
       brokerId: this.#leader,
       connection: connect(),
       timeoutMs: TIMEOUT_MS,
-      ask: (core, respond) => {
+      handle: (core, respond) => {
         const { current } = this.#clients.world
-        const place = core.registry.get(topic, partition, topicId)
-        if (place instanceof StratalogError) {
-          respond(place)
+        const replica = core.registry.get(topic, partition, topicId)
+        if (replica instanceof StratalogError) {
+          respond(replica)
           return
         }
-        place.read(from, READ_BYTES_MAX).then(
+        replica.read(from, READ_BYTES_MAX).then(
           ({ bytes, nextOffset }) => {
-            if (bytes !== null) observer.read(current!.brokerId, place, bytes)
+            if (bytes !== null) observer.read(current!.brokerId, replica, bytes)
             respond({ bytes, nextOffset })
           },
           (error: unknown) => {
@@ -71,38 +71,38 @@ export class SimConsumer {
           },
         )
       },
-      answered: (answer) => {
+      onResponse: (response) => {
         if (this.#closed) return
         const before = this.position
-        if (answer === null || answer instanceof StratalogError) this.#refused(answer)
-        else this.#take(answer)
+        if (response === null || response instanceof StratalogError) this.#onError(response)
+        else this.#onRecords(response)
         // Continues without a pause while behind.
         const enough = this.partition.isIdle ? 1 : BEHIND_OFFSETS
         if (this.position - before >= enough && !this.#closed) this.#read()
-        else this.#plan()
+        else this.#scheduleRead()
       },
     })
   }
 
-  #refused(error: StratalogError | null): void {
+  #onError(error: StratalogError | null): void {
     this.#clients.count(error?.code ?? 'NO_ANSWER')
-    if (this.#clients.isGone(this.partition)) this.close()
+    if (this.#clients.isDeleted(this.partition)) this.close()
     else this.#leader = error?.leader?.leaderId ?? this.#clients.leaderOf(this.partition) ?? this.#clients.anyBroker()
   }
 
-  #take({ bytes, nextOffset }: Answer): void {
+  #onRecords({ bytes, nextOffset }: ReadResponse): void {
     if (bytes !== null) {
       for (let at = 0; at < bytes.length; at += sizeOf(bytes, at)) {
-        const batch = seeBatch(bytes, at)
+        const batch = readBatchInfo(bytes, at)
         // The batch that holds the position may begin before it.
         if (batch.end <= this.position) continue
-        this.#tell(batch.epoch, bytes, at)
+        this.#recordBatch(batch.epoch, bytes, at)
       }
     }
     this.position = Math.max(this.position, nextOffset)
   }
 
-  #tell(epoch: number, bytes: Buffer, position: number): void {
+  #recordBatch(epoch: number, bytes: Buffer, position: number): void {
     const { number: partition } = this.partition
     const event = { at: this.#clients.world.now, consumer: this.#id, partition }
     const runs: Run[] = []
@@ -113,9 +113,14 @@ export class SimConsumer {
       const name = decodeValueName(record.value)
       if (name !== null && name.partition === partition) runs.push([offset, name.producer, name.sequence, 1])
       else
-        this.#clients.tell(this.partition, { kind: 'strange', ...event, offset, reason: 'not a value of any producer' })
+        this.#clients.record(this.partition, {
+          kind: 'strange',
+          ...event,
+          offset,
+          reason: 'not a value of any producer',
+        })
     }
-    this.#clients.tell(this.partition, { kind: 'poll', ...event, epoch, runs })
+    this.#clients.record(this.partition, { kind: 'poll', ...event, epoch, runs })
     this.#clients.readCount += runs.length
   }
 }

@@ -62,7 +62,7 @@ export class SimDisk {
   }
 
   /** Attaches a process, optionally with shared syncs. */
-  serve(process: SimProcess, sharedSyncs: Omit<SyncQueueOptions, 'syncAll'> | null): void {
+  attach(process: SimProcess, sharedSyncs: Omit<SyncQueueOptions, 'syncAll'> | null): void {
     if (sharedSyncs !== null) this.fileSystem.shareSyncs(sharedSyncs)
     this.failing = null
     const pause = (delayMs: number): Promise<void> | null => (delayMs === 0 ? null : process.pause(delayMs))
@@ -79,7 +79,7 @@ export class SimDisk {
     this.#storeFullRate = this.#storeRandom.pick([0.5, 1])
   }
 
-  makeRoom(): void {
+  freeSpace(): void {
     this.fileSystem.diskFullAfterBytes(Number.POSITIVE_INFINITY)
     this.fileSystem.resizeDisk(Number.POSITIVE_INFINITY)
     this.#storeFullRate = 0
@@ -111,7 +111,7 @@ export class SimDisk {
     this.failing = null
     this.slowUntilMs = 0
     this.#storeFault = null
-    this.makeRoom()
+    this.freeSpace()
   }
 
   /** Shrinks the disk until only `freeShare` of it is free. */
@@ -123,7 +123,7 @@ export class SimDisk {
   }
 
   /** Handles a process exit. The host keeps running, so no data is lost. */
-  keepAll(): void {
+  onProcessExit(): void {
     this.store = this.store.kill()
   }
 

@@ -7,12 +7,12 @@
 import type { Message } from 'raft-ts'
 import type {
   PeerAddress,
-  PeerAnswer,
   PeerIdentity,
   PeerListener,
   PeerNetwork,
+  PeerResponse,
   PeerRoute,
-} from '../../peer/peer-port.ts'
+} from '../../peer/peer-network.ts'
 import { SimPeerNetwork } from '../network/sim-peer-network.ts'
 import type { SimNetworkFaults } from '../network/sim-peer-types.ts'
 import type { SimPeers } from '../network/sim-peers.ts'
@@ -31,7 +31,7 @@ export function peerAddressOf(brokerId: number): PeerAddress {
 export interface NetworkHost extends ObservedBroker {
   readonly observer: Observer
   /** Whether the host has lost power, so that peers are not notified that its process is gone. */
-  readonly isDark: boolean
+  readonly isPoweredOff: boolean
 }
 
 /** The network of a simulated cluster. */
@@ -41,7 +41,7 @@ export class SimNetwork {
   readonly #peers: SimPeerNetwork
   readonly #cuts = new Set<string>()
   /** The endpoints of the last process, by powered-off host. */
-  readonly #dark = new Map<number, SimPeers>()
+  readonly #poweredOff = new Map<number, SimPeers>()
 
   constructor(world: World, link: PeerLink, brokerIds: readonly number[]) {
     const random = world.random(104)
@@ -75,21 +75,21 @@ export class SimNetwork {
       },
       random: () => random.next(),
     })
-    this.weather(link)
+    this.setConditions(link)
   }
 
   /** Creates the network endpoint of a starting process. */
   open(broker: NetworkHost, process: SimProcess, identity: () => PeerIdentity): PeerNetwork {
-    const before = this.#dark.get(broker.id)
-    this.#dark.delete(broker.id)
-    this.#cutWhatIsCut()
+    const before = this.#poweredOff.get(broker.id)
+    this.#poweredOff.delete(broker.id)
+    this.#applyCuts()
     // The host has rebooted, and resets the connections that its peers still hold.
     if (before !== undefined) this.#peers.leave(before)
     const peers = this.#peers.create(identity, broker.id)
     process.onDeath(() => {
-      if (broker.isDark) {
-        this.#dark.set(broker.id, peers)
-        this.#cutWhatIsCut()
+      if (broker.isPoweredOff) {
+        this.#poweredOff.set(broker.id, peers)
+        this.#applyCuts()
       }
       peers.crash()
     })
@@ -97,7 +97,7 @@ export class SimNetwork {
   }
 
   /** Sets the network conditions for subsequent messages. */
-  weather({ loss, duplication, delayMaxMs, reorders, bytesPerSecond }: PeerLink): void {
+  setConditions({ loss, duplication, delayMaxMs, reorders, bytesPerSecond }: PeerLink): void {
     const faults: SimNetworkFaults = {
       delayMinMs: 1,
       delayMaxMs,
@@ -118,19 +118,19 @@ export class SimNetwork {
   }
 
   /** Restores all links, except those of powered-off hosts. */
-  mend(): void {
+  heal(): void {
     this.#cuts.clear()
-    this.#cutWhatIsCut()
+    this.#applyCuts()
   }
 
-  #cutWhatIsCut(): void {
-    this.#peers.mendAll()
+  #applyCuts(): void {
+    this.#peers.healAll()
     for (const cut of this.#cuts) {
       const [from, to] = cut.split('>').map(Number)
       this.#peers.cut(from!, to!)
     }
-    for (const dark of this.#dark.keys()) {
-      for (const id of this.#brokerIds) if (id !== dark) this.#peers.cutBoth(id, dark)
+    for (const poweredOff of this.#poweredOff.keys()) {
+      for (const id of this.#brokerIds) if (id !== poweredOff) this.#peers.cutBoth(id, poweredOff)
     }
   }
 }
@@ -162,9 +162,9 @@ class ProcessPeers implements PeerNetwork {
     const { world } = process
     this.#peers.begin({
       mayReplicate: (peer) => {
-        const may = listener.mayReplicate(peer)
-        if (!may) world.note(this.#broker.id, () => `rejects messages from ${JSON.stringify(peer)}`)
-        return may
+        const isAllowed = listener.mayReplicate(peer)
+        if (!isAllowed) world.note(this.#broker.id, () => `rejects messages from ${JSON.stringify(peer)}`)
+        return isAllowed
       },
       refusal: (peer) => listener.refusal(peer),
       onMessage: (message) =>
@@ -210,7 +210,7 @@ class ProcessPeers implements PeerNetwork {
     return this.#received(this.#peers.request(brokerId, kind, body, timeoutMs))
   }
 
-  requestAt(address: PeerAddress, kind: string, body: Buffer, timeoutMs: number): Promise<PeerAnswer> {
+  requestAt(address: PeerAddress, kind: string, body: Buffer, timeoutMs: number): Promise<PeerResponse> {
     this.#process.world.note(
       this.#broker.id,
       () => `request to ${address.port}: ${kind} ${body.toString().slice(0, 200)}`,
@@ -231,9 +231,9 @@ class ProcessPeers implements PeerNetwork {
   }
 
   /** Delivers the response as an event of the requesting process. */
-  #received<T>(answer: Promise<T>): Promise<T> {
+  #received<T>(response: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      answer.then(
+      response.then(
         (value) => this.#process.enter(() => resolve(value)),
         (error: unknown) => this.#process.enter(() => reject(error)),
       )

@@ -65,7 +65,7 @@ export class ProducerLane {
     this.#sequence += recordCount
     const bytes = this.#build(baseSequence, recordCount, valueBytes)
     this.#pending.push({ baseSequence, recordCount, bytes, attempt: -1 })
-    this.#clients.tell(this.partition, { kind: 'invoke', ...this.#values(baseSequence, recordCount) })
+    this.#clients.record(this.partition, { kind: 'invoke', ...this.#values(baseSequence, recordCount) })
     this.#pump()
   }
 
@@ -73,7 +73,7 @@ export class ProducerLane {
   close(reason: string): void {
     this.#closed = true
     for (const { baseSequence, recordCount } of this.#pending) {
-      this.#clients.tell(this.partition, { kind: 'info', ...this.#values(baseSequence, recordCount), error: reason })
+      this.#clients.record(this.partition, { kind: 'info', ...this.#values(baseSequence, recordCount), error: reason })
     }
     this.#pending = []
   }
@@ -113,32 +113,32 @@ export class ProducerLane {
       brokerId: this.#leader,
       connection: this.#connection,
       timeoutMs: TIMEOUT_MS,
-      ask: (core, respond) => {
+      handle: (core, respond) => {
         const { current } = this.#clients.world
-        const place = core.registry.get(topic, partition, topicId)
-        if (place instanceof StratalogError) {
-          respond({ kind: 'error', error: place })
+        const replica = core.registry.get(topic, partition, topicId)
+        if (replica instanceof StratalogError) {
+          respond({ kind: 'error', error: replica })
           return
         }
         const options = { acks: 'all', timeoutMs: TIMEOUT_MS, awaitsElection: true } as const
         const batch = inOwnMemory([pending.bytes])
         adoptMemory(batch, batch.length)
-        place.produce(batch, options, (outcome) => {
-          if (outcome.kind === 'ok') observer.acknowledged(current!.brokerId, place, outcome, pending.bytes)
+        replica.produce(batch, options, (outcome) => {
+          if (outcome.kind === 'ok') observer.acknowledged(current!.brokerId, replica, outcome, pending.bytes)
           respond(outcome)
         })
       },
-      answered: (outcome) => {
-        if (attempt === this.#attempt) this.#answered(pending, outcome)
+      onResponse: (outcome) => {
+        if (attempt === this.#attempt) this.#onResponse(pending, outcome)
       },
     })
   }
 
-  #answered(pending: Pending, outcome: ProduceOutcome | null): void {
+  #onResponse(pending: Pending, outcome: ProduceOutcome | null): void {
     if (this.#closed) return
-    const done = outcome?.kind === 'ok' ? outcome.baseOffset : isWrittenLongAgo(outcome) ? -1 : null
+    const done = outcome?.kind === 'ok' ? outcome.baseOffset : isOldDuplicate(outcome) ? -1 : null
     if (done === null) {
-      this.#again(outcome?.kind === 'error' ? outcome.error : null)
+      this.#retry(outcome?.kind === 'error' ? outcome.error : null)
       return
     }
     this.#pending = this.#pending.filter((each) => each !== pending)
@@ -146,15 +146,15 @@ export class ProducerLane {
     const { baseSequence, recordCount } = pending
     const durability = outcome?.kind === 'ok' ? outcome.durability : 'fsynced'
     const values = this.#values(baseSequence, recordCount)
-    this.#clients.tell(this.partition, { kind: 'ok', ...values, offset: done, acks: 'all', durability })
+    this.#clients.record(this.partition, { kind: 'ok', ...values, offset: done, acks: 'all', durability })
     this.#clients.acknowledgedCount += recordCount
     this.#pump()
   }
 
   /** Resends all unacknowledged batches after a backoff, possibly to another broker. */
-  #again(error: StratalogError | null): void {
+  #retry(error: StratalogError | null): void {
     this.#clients.count(error?.code ?? 'NO_ANSWER')
-    if (this.#clients.isGone(this.partition)) {
+    if (this.#clients.isDeleted(this.partition)) {
       this.close(error?.code ?? 'NO_ANSWER')
       return
     }
@@ -170,6 +170,6 @@ export class ProducerLane {
   }
 }
 
-function isWrittenLongAgo(outcome: ProduceOutcome | null): boolean {
+function isOldDuplicate(outcome: ProduceOutcome | null): boolean {
   return outcome?.kind === 'error' && outcome.error.code === 'DUPLICATE_SEQUENCE_NUMBER'
 }

@@ -7,7 +7,7 @@
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
 import type { Random } from 'raft-ts/testing'
-import type { EndAnswer } from '../../coordinator/transactions/transaction-requests.ts'
+import type { EndResponse } from '../../coordinator/transactions/transaction-requests.ts'
 import type { Outcome, TransactionId } from '../../coordinator/transactions/transaction-types.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { ProduceOutcome } from '../../partition/produce-outcome.ts'
@@ -110,22 +110,22 @@ export class SimTransactions {
     const outcome =
       Array.isArray(isWritten) && !isWritten.includes(false) && random.chance(COMMIT_CHANCE) ? 'commit' : 'abort'
     const [{ partition: some }] = parts as [Part]
-    const tell = (
+    const record = (
       event: { readonly kind: 'commit' } | { readonly kind: 'ended'; readonly outcome: 'ok' | 'failed' | 'unknown' },
     ): void => {
       const at = { at: this.#clients.world.now, producer, transaction }
-      this.#clients.tell(
+      this.#clients.record(
         some,
         event.kind === 'commit' ? { ...event, ...at, reads: [], group: null } : { ...event, ...at },
       )
     }
-    if (outcome === 'commit') tell({ kind: 'commit' })
+    if (outcome === 'commit') record({ kind: 'commit' })
     const isVanishing = random.chance(VANISH_CHANCE)
-    if (isVanishing && outcome === 'commit') void this.#askToEnd(id, outcome, parts)
-    const answer = isVanishing ? null : await this.#end(id, outcome, parts)
-    const isCommitted = outcome === 'commit' && answer?.error === null
-    tell({ kind: 'ended', outcome: isCommitted ? 'ok' : isVanishing && outcome === 'commit' ? 'unknown' : 'failed' })
-    this.#next = answer?.next ?? null
+    if (isVanishing && outcome === 'commit') void this.#requestEnd(id, outcome, parts)
+    const response = isVanishing ? null : await this.#end(id, outcome, parts)
+    const isCommitted = outcome === 'commit' && response?.error === null
+    record({ kind: 'ended', outcome: isCommitted ? 'ok' : isVanishing && outcome === 'commit' ? 'unknown' : 'failed' })
+    this.#next = response?.next ?? null
     this.#openCount--
     if (random.chance(LATE_CHANCE)) void this.#repeatBatch(random.pick(parts))
     for (const { partition } of parts) {
@@ -139,7 +139,9 @@ export class SimTransactions {
   async #init(): Promise<TransactionId> {
     const timeoutMs = this.#load.random.pick(OPEN_MS_MAX)
     for (;;) {
-      const found = await this.#ask((core, context) => core.clients.transactions.api.init(context, 1, timeoutMs))
+      const found = await this.#callAnyBroker((core, context) =>
+        core.clients.transactions.api.init(context, 1, timeoutMs),
+      )
       if (found !== null && !isStratalogError(found)) return found.transactions[0]!
       this.#clients.count(found?.code ?? 'NO_ANSWER')
       await this.#pause(this.#clients.backoffMs())
@@ -147,38 +149,38 @@ export class SimTransactions {
   }
 
   /** Retries until it gets a response. */
-  async #end(id: TransactionId, outcome: Outcome, parts: readonly Part[]): Promise<EndAnswer> {
+  async #end(id: TransactionId, outcome: Outcome, parts: readonly Part[]): Promise<EndResponse> {
     for (;;) {
-      const answer = await this.#askToEnd(id, outcome, parts)
-      if (answer !== null && (answer.error === null || !answer.error.retriable)) return answer
-      this.#clients.count(answer?.error?.code ?? 'NO_ANSWER')
+      const response = await this.#requestEnd(id, outcome, parts)
+      if (response !== null && (response.error === null || !response.error.retriable)) return response
+      this.#clients.count(response?.error?.code ?? 'NO_ANSWER')
       await this.#pause(this.#clients.backoffMs())
     }
   }
 
-  async #askToEnd(transaction: TransactionId, outcome: Outcome, parts: readonly Part[]): Promise<EndAnswer | null> {
+  async #requestEnd(transaction: TransactionId, outcome: Outcome, parts: readonly Part[]): Promise<EndResponse | null> {
     const partitions = parts.map(({ partition: { topic, partition, topicId } }) => ({ topic, partition, topicId }))
     const ending = { transaction, outcome, partitions, groupIds: [] }
-    const found = await this.#ask((core, context) => core.clients.transactions.api.end(context, [ending]))
+    const found = await this.#callAnyBroker((core, context) => core.clients.transactions.api.end(context, [ending]))
     return isStratalogError(found) ? { error: found, next: null } : (found?.ended[0] ?? null)
   }
 
   /** Calls any broker. Resolves with null if there is no response. */
-  #ask<Answer>(
-    call: (core: BrokerCore, context: ReturnType<typeof memoryContext>) => Promise<Answer>,
-  ): Promise<Answer | StratalogError | null> {
-    return new Promise((answered) => {
-      this.#clients.link.call<Answer | StratalogError>({
+  #callAnyBroker<Result>(
+    call: (core: BrokerCore, context: ReturnType<typeof memoryContext>) => Promise<Result>,
+  ): Promise<Result | StratalogError | null> {
+    return new Promise((onResponse) => {
+      this.#clients.link.call<Result | StratalogError>({
         brokerId: this.#clients.anyBroker(),
         connection: connect(),
         timeoutMs: TIMEOUT_MS,
-        ask: (core, respond) => {
+        handle: (core, respond) => {
           call(core, memoryContext(memoryConnection(CONNECTION_BYTES))).then(respond, (error: unknown) => {
             if (!isStratalogError(error)) throw error
             respond(error)
           })
         },
-        answered,
+        onResponse,
       })
     })
   }
@@ -200,7 +202,7 @@ export class SimTransactions {
     })
     this.#sequences.set(number, sequence)
     const values = { producer, partition: number, first, count: sequence - first }
-    this.#clients.tell(partition, { kind: 'invoke', at: now, ...values, transaction })
+    this.#clients.record(partition, { kind: 'invoke', at: now, ...values, transaction })
     return { partition, batches }
   }
 
@@ -219,7 +221,7 @@ export class SimTransactions {
         }
         // The cluster has aborted it.
         if (outcome !== null && !outcome.error.retriable) return false
-        await this.#failed(partition, outcome?.error ?? null)
+        await this.#onError(partition, outcome?.error ?? null)
       }
     }
     return true
@@ -241,26 +243,26 @@ export class SimTransactions {
 
   #produce(partition: ClientPartition, bytes: Buffer): Promise<ProduceOutcome | null> {
     const { observer, world } = this.#clients
-    return this.#call<ProduceOutcome>(partition, (place, respond) => {
-      if (place instanceof StratalogError) {
-        respond({ kind: 'error', error: place })
+    return this.#call<ProduceOutcome>(partition, (replica, respond) => {
+      if (replica instanceof StratalogError) {
+        respond({ kind: 'error', error: replica })
         return
       }
       const { brokerId } = world.current!
-      place.produce(Buffer.from(bytes), { acks: 'all', timeoutMs: TIMEOUT_MS, awaitsElection: true }, (outcome) => {
-        if (outcome.kind === 'ok') observer.acknowledged(brokerId, place, outcome, bytes)
+      replica.produce(Buffer.from(bytes), { acks: 'all', timeoutMs: TIMEOUT_MS, awaitsElection: true }, (outcome) => {
+        if (outcome.kind === 'ok') observer.acknowledged(brokerId, replica, outcome, bytes)
         respond(outcome)
       })
     })
   }
 
   #sendMarker(partition: ClientPartition, end: TransactionEnd): Promise<'ended' | StratalogError | null> {
-    return this.#call<'ended' | StratalogError>(partition, (place, respond) => {
-      if (place instanceof StratalogError) {
-        respond(place)
+    return this.#call<'ended' | StratalogError>(partition, (replica, respond) => {
+      if (replica instanceof StratalogError) {
+        respond(replica)
         return
       }
-      place.transactions.end(end).then(
+      replica.transactions.end(end).then(
         () => respond('ended'),
         (error: unknown) => {
           if (!(error instanceof StratalogError)) throw error
@@ -273,21 +275,21 @@ export class SimTransactions {
   /** Resolves with null if there is no response. */
   #call<T>(
     { number, topic, topicId, partition }: ClientPartition,
-    ask: (place: Partition | StratalogError, respond: (answer: T) => void) => void,
+    handle: (replica: Partition | StratalogError, respond: (response: T) => void) => void,
   ): Promise<T | null> {
-    return new Promise((answered) => {
+    return new Promise((onResponse) => {
       this.#clients.link.call<T>({
         brokerId: this.#leaders.get(number) ?? this.#clients.anyBroker(),
         connection: connect(),
         timeoutMs: TIMEOUT_MS,
-        ask: (core, respond) => ask(core.registry.get(topic, partition, topicId), respond),
-        answered,
+        handle: (core, respond) => handle(core.registry.get(topic, partition, topicId), respond),
+        onResponse,
       })
     })
   }
 
   /** Looks up the leader again and backs off before the next call. */
-  async #failed(partition: ClientPartition, error: StratalogError | null): Promise<void> {
+  async #onError(partition: ClientPartition, error: StratalogError | null): Promise<void> {
     this.#clients.count(error?.code ?? 'NO_ANSWER')
     const leader = error?.leader?.leaderId ?? this.#clients.leaderOf(partition)
     if (leader === null) this.#leaders.delete(partition.number)

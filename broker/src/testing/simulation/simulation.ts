@@ -45,7 +45,7 @@ export interface BrokerSimRun {
   readonly history?: ClientHistory | null
 }
 
-const FOUNDING_MS = 60_000
+const BOOTSTRAP_TIMEOUT_MS = 60_000
 
 /** Runs one seed, or one set of options. Violations are not thrown: see {@link BrokerSimReport.violation}. */
 export async function simulateBroker(
@@ -63,8 +63,8 @@ export async function simulateBroker(
   for (const broker of cluster.brokers.values()) world.after(broker.id, () => broker.start())
   operator.createTopics()
   await world.run(() => {
-    if (world.now > FOUNDING_MS) world.violate('progress-after-healing', 'the cluster does not bootstrap')
-    return operator.isFounded
+    if (world.now > BOOTSTRAP_TIMEOUT_MS) world.violate('progress-after-healing', 'the cluster does not bootstrap')
+    return operator.hasTopics
   })
   if (world.violation === null) {
     clients.start()

@@ -38,6 +38,6 @@ export class InvariantViolation extends Error {
 }
 
 /** Throws an {@link InvariantViolation} unless `condition` holds. `detail` is called only in that case. */
-export function hold(condition: boolean, invariant: InvariantName, detail: () => string): asserts condition {
+export function assertInvariant(condition: boolean, invariant: InvariantName, detail: () => string): asserts condition {
   if (!condition) throw new InvariantViolation(invariant, detail())
 }

@@ -19,7 +19,7 @@ export interface CurrentProcess {
 }
 
 /** Receives one line for each thing that happens. */
-export type SimTrace = (timeMs: number, who: number | null, text: string) => void
+export type SimTrace = (timeMs: number, source: number | null, text: string) => void
 
 /** The virtual time, event queue and random sources of one run. */
 export class World {
@@ -50,8 +50,8 @@ export class World {
   }
 
   /** Adds a line to the trace, if tracing is enabled. */
-  note(who: number | null, text: () => string): void {
-    this.trace?.(this.timeline.now, who, text())
+  note(source: number | null, text: () => string): void {
+    this.trace?.(this.timeline.now, source, text())
   }
 
   /** Schedules an event that belongs to no process. */
@@ -103,7 +103,7 @@ export class World {
 
   #uncaught(error: unknown): void {
     if (error instanceof InvariantViolation) this.#end(error)
-    else if (isBroken(error) || this.current === null) {
+    else if (isProgrammingError(error) || this.current === null) {
       const detail = error instanceof Error ? `${error.message}\n${error.stack}` : String(error)
       this.violate('core-invariant', detail, error)
     } else this.current.fail(error as Error)
@@ -117,7 +117,7 @@ export class World {
 }
 
 /** Whether the error is a programming error, which no disk, network or client can cause. */
-export function isBroken(error: unknown): boolean {
+export function isProgrammingError(error: unknown): boolean {
   return (
     error instanceof InvariantError ||
     error instanceof RaftInvariantError ||

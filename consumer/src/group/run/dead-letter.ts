@@ -23,7 +23,7 @@ export const DEAD_LETTER_HEADERS = {
 
 const MESSAGE_LENGTH_MAX = 4_096
 const RETENTION_MS = 30 * 24 * 3_600_000
-const FOR_EVER = -1
+const UNLIMITED = -1
 /** The largest batch that a topic can be configured to accept. */
 const MESSAGE_BYTES_MAX = Math.min(BATCH_BYTES_MAX, 60 * 1024 * 1024)
 
@@ -112,9 +112,9 @@ export class DeadLetterTopics {
         }
         wanted = await this.#planned(name, source, signal)
         await this.#client.admin.createTopic(wanted, { signal })
-        const { name: topic, ...particulars } = wanted
+        const { name: topic, ...settings } = wanted
         const text = 'the dead-letter topic did not exist and was created'
-        this.#client.options.logger.info({ group: this.#group, topic, ...particulars }, text)
+        this.#client.options.logger.info({ group: this.#group, topic, ...settings }, text)
       })
     } catch (error) {
       if (isStratalogError(error, 'TOPIC_ALREADY_EXISTS')) return
@@ -144,13 +144,13 @@ export class DeadLetterTopics {
     const replicationFactor = Math.max(0, ...topics.map((topic) => topic.replicationFactor))
     const retentions = topics.map(({ configs }) => {
       const ms = Number(configs['retention.ms'] ?? 0)
-      return configs['cleanup.policy'] === '' || !Number.isSafeInteger(ms) ? FOR_EVER : ms
+      return configs['cleanup.policy'] === '' || !Number.isSafeInteger(ms) ? UNLIMITED : ms
     })
-    const retentionMs = retentions.includes(FOR_EVER) ? FOR_EVER : Math.max(RETENTION_MS, ...retentions)
+    const retentionMs = retentions.includes(UNLIMITED) ? UNLIMITED : Math.max(RETENTION_MS, ...retentions)
     const configs = {
       'cleanup.policy': 'delete',
       'retention.ms': String(retentionMs),
-      'retention.bytes': String(FOR_EVER),
+      'retention.bytes': String(UNLIMITED),
       'max.message.bytes': String(MESSAGE_BYTES_MAX),
     }
     // A count of 0 selects the broker's default.

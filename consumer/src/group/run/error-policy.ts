@@ -6,7 +6,7 @@ import type { ConsumerRecord } from '../../consumer-record.ts'
 /** Stores a failed record elsewhere. The record counts as processed when this resolves. */
 export type DeadLetterSend<K, V> = (record: ConsumerRecord<K, V>, cause: unknown) => Promise<void>
 
-/** Errors that are marked as non-retriable are not retried; see {@link isWorthRetrying}. */
+/** Errors that are marked as non-retriable are not retried; see {@link isRetriable}. */
 export interface RetryPolicy {
   /** Total attempts, including the first; 2..1,000,000. */
   readonly attempts: number
@@ -69,7 +69,8 @@ export function resolvePolicy<K, V>(policy: ErrorPolicy<K, V>, name: string): Re
   if ('deadLetter' in policy && policy.deadLetter !== undefined) {
     throw invalidOption(name, 'retry and deadLetter', '{retry, otherwise: {deadLetter}}')
   }
-  if (typeof retry !== 'object' || retry === null) throw invalidOption(`${name}.retry`, shown(retry), '{attempts}')
+  if (typeof retry !== 'object' || retry === null)
+    throw invalidOption(`${name}.retry`, formatValue(retry), '{attempts}')
   checkOptions(`${name}.retry of run`, retry, RETRY_NAMES)
   if (typeof otherwise === 'object') checkOptions(`${name}.otherwise of run`, otherwise, FINAL_POLICY_NAMES)
   const { attempts, initialBackoffMs, maxBackoffMs } = retry
@@ -87,10 +88,10 @@ function checkedFinal<K, V>(final: FinalPolicy<K, V>, name: string): FinalPolicy
   const deadLetter = final?.deadLetter
   const isTopic = typeof deadLetter === 'string' && deadLetter !== ''
   if (isTopic || typeof deadLetter === 'function') return final
-  throw invalidOption(name, shown(final), name.endsWith('.otherwise') ? FINAL_POLICIES : POLICIES)
+  throw invalidOption(name, formatValue(final), name.endsWith('.otherwise') ? FINAL_POLICIES : POLICIES)
 }
 
-function shown(value: unknown): string {
+function formatValue(value: unknown): string {
   return JSON.stringify(value) ?? String(value)
 }
 
@@ -98,14 +99,14 @@ function shown(value: unknown): string {
  * Whether another attempt may succeed. False for an error whose `retriable` property is false (applications can set it;
  * StratalogErrors have it), and for `AbortError`, which is a deliberate cancellation.
  */
-export function isWorthRetrying(error: unknown): boolean {
+export function isRetriable(error: unknown): boolean {
   if (typeof error !== 'object' || error === null) return true
   const { retriable, name } = error as { readonly retriable?: unknown; readonly name?: unknown }
   return retriable !== false && name !== 'AbortError'
 }
 
 /** Whether the error is a deliberate cancellation, and so unrelated to the record. */
-export function isEnd(error: unknown): boolean {
+export function isCancellation(error: unknown): boolean {
   if (isStratalogError(error)) return error.code === 'CANCELLED' || error.code === 'CLIENT_CLOSED'
   return error instanceof Error && error.name === 'AbortError'
 }

@@ -32,7 +32,7 @@ describe('tasks with keys', () => {
           running.add(key, { index, key, turns })
           if (index === dropAt) dropped.push(...running.remove((task) => task.key === 'k1').map((task) => task.index))
         }
-        await running.room(1)
+        await running.waitForCapacity(1)
         assert.ok(most <= concurrency)
         assert.deepEqual(
           [...done, ...dropped].toSorted((a, b) => a - b),

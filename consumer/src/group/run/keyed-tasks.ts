@@ -1,6 +1,6 @@
 /**
  * Runs tasks with the same key sequentially, in the order added, and tasks with different keys concurrently. The caller
- * limits their number with `room`.
+ * limits their number with `waitForCapacity`.
  */
 import { ChangeSignal } from '../../change-signal.ts'
 
@@ -39,11 +39,11 @@ export class KeyedTasks<T> {
   }
 
   /** Removes and returns the matching tasks that have not started. */
-  remove(isMeant: (task: T) => boolean): T[] {
+  remove(predicate: (task: T) => boolean): T[] {
     const dropped: T[] = []
     for (const queue of new Set([...this.#byKey.values(), ...this.#ready])) {
       const kept = queue.waiting.filter((task) => {
-        if (!isMeant(task)) return true
+        if (!predicate(task)) return true
         dropped.push(task)
         return false
       })
@@ -55,9 +55,9 @@ export class KeyedTasks<T> {
     return dropped
   }
 
-  /** Resolves when fewer than `below` tasks are waiting or running. */
-  async room(below: number): Promise<void> {
-    while (this.#size >= below) await this.#changed.wait()
+  /** Resolves when fewer than `limit` tasks are waiting or running. */
+  async waitForCapacity(limit: number): Promise<void> {
+    while (this.#size >= limit) await this.#changed.wait()
   }
 
   #startReady(): void {

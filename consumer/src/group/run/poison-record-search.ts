@@ -25,10 +25,10 @@ export interface SearchedTask {
 
 export interface PoisonRecordSearchOptions<Task extends SearchedTask> {
   /**
-   * Resolves when the record is processed or abandoned; never rejects. @param endedCount the number of processes that
+   * Resolves when the record is processed or abandoned; never rejects. @param crashCount the number of processes that
    * it has crashed.
    */
-  readonly work: (task: Task, endedCount: number) => Promise<void>
+  readonly work: (task: Task, crashCount: number) => Promise<void>
   readonly release: (task: Task) => void
   /** Commits `offset` with the partition's interruption, together with the processed offsets of `former`. */
   readonly commitWindowStart: (
@@ -83,19 +83,19 @@ export class PoisonRecordSearch<Task extends SearchedTask> {
     return true
   }
 
-  remove(isMeant: (task: Task) => boolean): Task[] {
+  remove(predicate: (task: Task) => boolean): Task[] {
     const dropped: Task[] = []
     for (const { waiting } of this.#suspects.values()) {
-      dropped.push(...waiting.filter(isMeant))
-      waiting.splice(0, waiting.length, ...waiting.filter((task) => !isMeant(task)))
+      dropped.push(...waiting.filter(predicate))
+      waiting.splice(0, waiting.length, ...waiting.filter((task) => !predicate(task)))
     }
     this.#waitingCount -= dropped.length
     this.#changed.notify()
     return dropped
   }
 
-  async room(below: number): Promise<void> {
-    while (this.#waitingCount >= below) await this.#changed.wait()
+  async waitForCapacity(limit: number): Promise<void> {
+    while (this.#waitingCount >= limit) await this.#changed.wait()
   }
 
   async idle(): Promise<void> {
@@ -153,8 +153,8 @@ export class PoisonRecordSearch<Task extends SearchedTask> {
   async #runWindow(suspect: Suspect<Task>): Promise<void> {
     const { partition, endOffset, isLocated, foundOffset, windowRecords, count, waiting } = suspect
     const { commitWindowStart, work } = this.#options
-    const behind = waiting.findIndex(({ record }) => record.offset >= endOffset)
-    const window = waiting.splice(0, Math.min(windowRecords, behind < 0 ? waiting.length : behind))
+    const firstAfterEnd = waiting.findIndex(({ record }) => record.offset >= endOffset)
+    const window = waiting.splice(0, Math.min(windowRecords, firstAfterEnd < 0 ? waiting.length : firstAfterEnd))
     this.#waitingCount -= window.length
     const first = window[0]!.record.offset
     partition.interruption = { count, endOffset: window.at(-1)!.record.offset + 1, underWay: true }

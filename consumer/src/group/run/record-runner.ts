@@ -10,7 +10,7 @@
  */
 import { backoffDelayMs, delay, isStratalogError, onAbort, withAbort } from '@stratalog/client'
 import { type ErrorName, messageOf, StratalogError } from '@stratalog/proto'
-import { Milestone } from '../../change-signal.ts'
+import { Latch } from '../../change-signal.ts'
 import type { ConsumerRecord } from '../../consumer-record.ts'
 import { RecordIterator } from '../../iterators.ts'
 import type { PartitionState } from '../../partition-state.ts'
@@ -20,7 +20,7 @@ import type { GroupPartition } from '../group-partition.ts'
 import type { GroupSession } from '../group-session.ts'
 import type { DeliveredEntry } from '../offset-tracker.ts'
 import { DeadLetterTopics, sendDeadLetter, toDeadLetter } from './dead-letter.ts'
-import { decide, type FinalPolicy, isEnd, isWorthRetrying } from './error-policy.ts'
+import { decide, type FinalPolicy, isCancellation, isRetriable } from './error-policy.ts'
 import { KeyedTasks } from './keyed-tasks.ts'
 import { PoisonRecordSearch } from './poison-record-search.ts'
 import { callHandler } from './process-tracing.ts'
@@ -37,9 +37,9 @@ interface Task<K, V> {
   /** The outputs of its handler; null if the run has no transactions. */
   outputs: RecordOutputs | null
   /** Whether the cluster has rejected its outputs. */
-  wasRefused?: boolean
+  wasRejected?: boolean
   /** The number of processes that the record is known to have crashed; default: none. */
-  readonly endedCount?: number
+  readonly crashCount?: number
   /** Called when the record is processed, or left to another run or member. */
   readonly onSettled?: () => void
 }
@@ -53,7 +53,7 @@ export class RecordRunner<K, V> {
   /** null = the run has no transactions. */
   #series: RecordSeries<Task<K, V>> | null = null
   readonly #tasks: KeyedTasks<Task<K, V>>
-  readonly #crashSearch: PoisonRecordSearch<Task<K, V>>
+  readonly #poisonSearch: PoisonRecordSearch<Task<K, V>>
   readonly #deadLetterTopics: DeadLetterTopics
   readonly #stopping = new AbortController()
   #failure: { readonly error: unknown } | null = null
@@ -76,9 +76,9 @@ export class RecordRunner<K, V> {
       task.onSettled === undefined ? this.#work(task) : this.#work(task).then(() => this.#reportSettled(task)),
     )
     const { commits, member } = session
-    this.#crashSearch = new PoisonRecordSearch({
-      work: (task, endedCount) =>
-        new Promise((resolve) => this.#begin({ ...task, endedCount, onSettled: () => resolve() })),
+    this.#poisonSearch = new PoisonRecordSearch({
+      work: (task, crashCount) =>
+        new Promise((resolve) => this.#begin({ ...task, crashCount, onSettled: () => resolve() })),
       release: (task) => this.#begin(task),
       commitWindowStart: (partition, offset, former) =>
         commits.commitWindowStart(partition, offset, former, WINDOW_COMMIT_TIMEOUT_MS),
@@ -93,7 +93,7 @@ export class RecordRunner<K, V> {
     const { signal, transactions } = this.#run
     if (transactions !== null) this.#series = await this.#openSeries(transactions)
     // Once a close stops waiting for handlers, the run stops waiting too.
-    const abandoned = new Milestone()
+    const abandoned = new Latch()
     const stopListening = [
       onAbort(ended, abandoned.finish),
       onAbort(signal, (error) => this.#stop(error)),
@@ -124,9 +124,9 @@ export class RecordRunner<K, V> {
     try {
       await this.#findDeadLetterTopic()
       for (;;) {
-        await this.#tasks.room(inFlightMax)
-        if (this.#series?.isFull) await this.#outputRoom(this.#series)
-        if (this.#crashSearch.waitingCount >= inFlightMax) await this.#crashSearch.room(inFlightMax)
+        await this.#tasks.waitForCapacity(inFlightMax)
+        if (this.#series?.isFull) await this.#waitForOutputCapacity(this.#series)
+        if (this.#poisonSearch.waitingCount >= inFlightMax) await this.#poisonSearch.waitForCapacity(inFlightMax)
         const next = await records.next()
         if (next.done) break
         this.#enqueue(next.value)
@@ -137,8 +137,8 @@ export class RecordRunner<K, V> {
     await records.return()
     // Waiting records are left to the next owner, as if they had not been delivered.
     this.#remove(() => true)
-    await this.#crashSearch.idle()
-    await this.#tasks.room(1)
+    await this.#poisonSearch.idle()
+    await this.#tasks.waitForCapacity(1)
     await this.#series?.end(this.#session.member.client.options.requestTimeoutMs)
   }
 
@@ -156,7 +156,7 @@ export class RecordRunner<K, V> {
   }
 
   /** Waits while too many outputs are waiting for their transaction, unless the run ends. */
-  async #outputRoom(series: RecordSeries<Task<K, V>>): Promise<void> {
+  async #waitForOutputCapacity(series: RecordSeries<Task<K, V>>): Promise<void> {
     const { signal } = this.#stopping
     while (series.isFull && !signal.aborted) await withAbort(series.changed(), signal).catch(() => {})
   }
@@ -188,7 +188,7 @@ export class RecordRunner<K, V> {
     if (delivered === null) return
     const task: Task<K, V> = { record, ...delivered, outputs: null }
     if (this.#series !== null) task.outputs = this.#series.add(delivered.partition, task)
-    if (this.#run.maxDeliveries === 0 || !this.#crashSearch.take(task)) this.#begin(task)
+    if (this.#run.maxDeliveries === 0 || !this.#poisonSearch.take(task)) this.#begin(task)
   }
 
   #begin(task: Task<K, V>): void {
@@ -202,8 +202,8 @@ export class RecordRunner<K, V> {
     return rawKey === null ? null : `${partition.key} ${rawKey.toString('latin1')}`
   }
 
-  #remove(isMeant: (task: Task<K, V>) => boolean): void {
-    for (const task of [...this.#crashSearch.remove(isMeant), ...this.#tasks.remove(isMeant)]) leave(task)
+  #remove(predicate: (task: Task<K, V>) => boolean): void {
+    for (const task of [...this.#poisonSearch.remove(predicate), ...this.#tasks.remove(predicate)]) leave(task)
   }
 
   #reportSettled({ outputs, onSettled = () => {} }: Task<K, V>): void {
@@ -215,15 +215,15 @@ export class RecordRunner<K, V> {
   async #work(task: Task<K, V>): Promise<void> {
     const { handover, stalledHandlers, member } = this.#session
     const { handler, maxDeliveries } = this.#run
-    const { record, partition, entry, outputs, endedCount = 0 } = task
-    if (this.#series?.isFull) await this.#outputRoom(this.#series)
+    const { record, partition, entry, outputs, crashCount = 0 } = task
+    if (this.#series?.isFull) await this.#waitForOutputCapacity(this.#series)
     while (handover.suspended !== null) await handover.suspended
     if (partition.leaving.aborted || this.#stopping.signal.aborted) {
       abandon(task)
       return
     }
-    if (maxDeliveries > 0 && endedCount >= maxDeliveries) {
-      await this.#afterFailure(task, deliveriesExceeded(record, endedCount), endedCount)
+    if (maxDeliveries > 0 && crashCount >= maxDeliveries) {
+      await this.#afterFailure(task, deliveriesExceeded(record, crashCount), crashCount)
       return
     }
     for (let attempt = 1; ; attempt++) {
@@ -248,20 +248,20 @@ export class RecordRunner<K, V> {
   async #afterFailure(task: Task<K, V>, error: unknown, attempt: number): Promise<boolean> {
     const { record, partition, entry } = task
     const { onError } = this.#run
-    const ending = this.#endOf(partition)
+    const abortSignal = this.#abortSignalFor(partition)
     try {
       // A cancelled attempt is not the record's fault, so the next owner or run handles it.
-      if (isEnd(error) && ending.aborted) throw error
+      if (isCancellation(error) && abortSignal.aborted) throw error
       if (isStratalogError(error, 'CLIENT_CLOSED')) throw handlerFailed(record, attempt, error)
       const policy = typeof onError === 'function' ? await decide(onError, error, record, attempt) : onError
-      if (attempt >= policy.attempts || !isWorthRetrying(error)) {
+      if (attempt >= policy.attempts || !isRetriable(error)) {
         await this.#applyFinalPolicy(task, policy.final, error, attempt)
         finish(task)
         return false
       }
       const backoff = { initialMs: policy.initialBackoffMs, maxMs: policy.maxBackoffMs }
       entry.sinceMs = null
-      await delay(backoffDelayMs(attempt, backoff, Math.random), ending)
+      await delay(backoffDelayMs(attempt, backoff, Math.random), abortSignal)
       return true
     } catch (failure) {
       abandon(task)
@@ -283,14 +283,14 @@ export class RecordRunner<K, V> {
       try {
         if (typeof deadLetter === 'function') await deadLetter(record, error)
         else {
-          const ending = this.#endOf(partition)
-          await withAbort(this.#deadLetterTopics.ensure(deadLetter, topic, this.#stopping.signal), ending)
+          const abortSignal = this.#abortSignalFor(partition)
+          await withAbort(this.#deadLetterTopics.ensure(deadLetter, topic, this.#stopping.signal), abortSignal)
           const letter = toDeadLetter(record, group, attempts, error)
-          if (tx === null) await sendDeadLetter(client, deadLetter, letter, ending)
+          if (tx === null) await sendDeadLetter(client, deadLetter, letter, abortSignal)
           else await tx.sendPlain(deadLetter, letter)
         }
       } catch (cause) {
-        const text = `${placeOf(record)} could not be put into the dead-letter topic: ${messageOf(cause)}`
+        const text = `${describePosition(record)} could not be put into the dead-letter topic: ${messageOf(cause)}`
         throw errorOf(record, 'HANDLER_FAILED', text, cause)
       }
     }
@@ -302,8 +302,8 @@ export class RecordRunner<K, V> {
   /** Applies the error policy to a record whose outputs the cluster permanently rejects. */
   #onRefused(task: Task<K, V>, error: StratalogError): void {
     const attempts = task.outputs?.attemptCount ?? 1
-    if (!task.wasRefused) {
-      task.wasRefused = true
+    if (!task.wasRejected) {
+      task.wasRejected = true
       void this.#afterFailure(task, error, attempts)
       return
     }
@@ -312,7 +312,7 @@ export class RecordRunner<K, V> {
     this.#stop(handlerFailed(task.record, attempts, error))
   }
 
-  #endOf(partition: GroupPartition): AbortSignal {
+  #abortSignalFor(partition: GroupPartition): AbortSignal {
     return AbortSignal.any([this.#stopping.signal, partition.leaving])
   }
 }
@@ -339,21 +339,21 @@ function leave<K, V>(task: Task<K, V>): void {
   task.onSettled?.()
 }
 
-function placeOf<K, V>({ topic, partition, offset }: ConsumerRecord<K, V>): string {
+function describePosition<K, V>({ topic, partition, offset }: ConsumerRecord<K, V>): string {
   return `offset ${offset} of ${topic}-${partition}`
 }
 
 function deliveriesExceeded<K, V>(record: ConsumerRecord<K, V>, count: number): StratalogError {
-  const text = `${placeOf(record)} has crashed ${count} processes that handled it`
+  const text = `${describePosition(record)} has crashed ${count} processes that handled it`
   return errorOf(record, 'DELIVERIES_EXCEEDED', text, undefined, { deliveries: String(count) })
 }
 
 function handlerFailed<K, V>(record: ConsumerRecord<K, V>, attempts: number, cause: unknown): StratalogError {
-  const often = attempts === 1 ? '' : ` ${attempts} times`
+  const attemptsText = attempts === 1 ? '' : ` ${attempts} times`
   return errorOf(
     record,
     'HANDLER_FAILED',
-    `the handler failed${often} at ${placeOf(record)}: ${messageOf(cause)}`,
+    `the handler failed${attemptsText} at ${describePosition(record)}: ${messageOf(cause)}`,
     cause,
   )
 }

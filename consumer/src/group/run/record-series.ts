@@ -1,7 +1,7 @@
 /** Commits each record's offset together with the outputs of its handler. */
 import type { SeriesInput, SeriesOptions, TransactionSeries } from '@stratalog/producer'
 import type { GroupSession } from '../group-session.ts'
-import { type HandledRecord, offsetsBehind } from '../transaction-offsets.ts'
+import { type HandledRecord, offsetsAfter } from '../transaction-offsets.ts'
 import type { TransactionSource } from './run-options.ts'
 
 export type RecordSeries<Task> = TransactionSeries<unknown, unknown, Task>
@@ -14,7 +14,5 @@ export function openRecordSeries<K, V, Task extends HandledRecord>(
   session: GroupSession<K, V>,
   options: Omit<SeriesOptions<Task>, 'offsetsOf'>,
 ): Promise<RecordSeries<Task>> {
-  return source.transaction((tx) =>
-    tx.series<Task>({ ...options, offsetsOf: (tasks) => offsetsBehind(session, tasks) }),
-  )
+  return source.transaction((tx) => tx.series<Task>({ ...options, offsetsOf: (tasks) => offsetsAfter(session, tasks) }))
 }

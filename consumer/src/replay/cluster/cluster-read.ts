@@ -26,64 +26,64 @@ export async function* readCluster(
   options: SourceReadOptions,
   readOptions: ClusterReadOptions,
 ): AsyncGenerator<SourceChunk, void, undefined> {
-  const place: Place = { position: options.fromOffset, lastEpoch: 0 }
+  const cursor: ReadCursor = { position: options.fromOffset, lastEpoch: 0 }
   const attempts = new Attempts(client, split, options.signal, readOptions)
-  while (place.position < split.endOffset) {
+  while (cursor.position < split.endOffset) {
     try {
       const broker = await attempts.broker()
-      const { position: fromOffset, lastEpoch } = place
+      const { position: fromOffset, lastEpoch } = cursor
       const pulled = pull(client, { ...options, ...readOptions, split, broker, fromOffset, lastEpoch })
       for await (const data of pulled) {
         attempts.succeeded()
-        yield* soundChunks(split, data, place, options.skipCorrupt)
+        yield* validChunks(split, data, cursor, options.skipCorrupt)
       }
     } catch (error) {
       throwIfAborted(options.signal)
-      await attempts.failed(error, place.position)
+      await attempts.failed(error, cursor.position)
     }
   }
 }
 
-interface Place {
+interface ReadCursor {
   position: number
   /** Leader epoch of the last batch read; 0 = none was read. */
   lastEpoch: number
 }
 
 /**
- * Converts received batches into chunks with valid CRCs, and advances `place`. Corruption causes an error or a chunk of
+ * Converts received batches into chunks with valid CRCs, and advances `cursor`. Corruption causes an error or a chunk of
  * its own.
  */
-function* soundChunks(
+function* validChunks(
   split: ReplaySplit,
   { bytes, nextOffset }: PulledData,
-  place: Place,
+  cursor: ReadCursor,
   skipCorrupt: boolean,
 ): Generator<SourceChunk, void, undefined> {
-  const all = batchesIn(split, bytes, place.position)
+  const all = batchesIn(split, bytes, cursor.position)
   const moveTo = (offset: number, batches: readonly BatchView[], corrupt: SourceChunk['corrupt']): SourceChunk => {
-    place.position = Math.max(place.position, offset)
-    return { bytes, batches, nextOffset: place.position, file: null, corrupt }
+    cursor.position = Math.max(cursor.position, offset)
+    return { bytes, batches, nextOffset: cursor.position, file: null, corrupt }
   }
-  let sound: BatchView[] = []
+  let valid: BatchView[] = []
   for (const [index, batch] of all.entries()) {
     const { position, header } = batch
     if (verifyBatchCrc(bytes, position, header.sizeBytes)) {
-      place.lastEpoch = Math.max(place.lastEpoch, header.leaderEpoch)
-      sound.push(batch)
+      cursor.lastEpoch = Math.max(cursor.lastEpoch, header.leaderEpoch)
+      valid.push(batch)
       continue
     }
-    const last = sound.at(-1)
-    if (last !== undefined) yield moveTo(last.header.lastOffset + 1, sound, null)
-    sound = []
-    const startOffset = place.position
+    const last = valid.at(-1)
+    if (last !== undefined) yield moveTo(last.header.lastOffset + 1, valid, null)
+    valid = []
+    const startOffset = cursor.position
     const error = batchCorrupt(split, startOffset, 'its CRC does not match', null)
     if (!skipCorrupt) throw error
     // The last offset in a corrupt header cannot be trusted; the next batch shows where it ends.
-    const damagedEnd = all[index + 1]?.header.baseOffset ?? nextOffset
-    yield moveTo(Math.min(damagedEnd, split.endOffset), [], { startOffset, error })
+    const corruptEnd = all[index + 1]?.header.baseOffset ?? nextOffset
+    yield moveTo(Math.min(corruptEnd, split.endOffset), [], { startOffset, error })
   }
-  yield moveTo(nextOffset, sound, null)
+  yield moveTo(nextOffset, valid, null)
 }
 
 /** Errors: CORRUPT_MESSAGE if the message is not a sequence of batches. */

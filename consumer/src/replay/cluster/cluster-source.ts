@@ -63,11 +63,11 @@ export function clusterSource(client: Client, options: ClusterSourceOptions = {}
     },
     async bounds(partitions, call = {}) {
       const queries = partitions.map(({ topic, partition }) => ({ topic, partition, position: 'latest' as const }))
-      const answers = await listOffsets(client, queries, call)
-      return answers.map(({ logStartOffset, visibleEnd }) => ({ logStartOffset, visibleEnd }))
+      const results = await listOffsets(client, queries, call)
+      return results.map(({ logStartOffset, visibleEnd }) => ({ logStartOffset, visibleEnd }))
     },
-    async offsetsForTime(questions, call = {}) {
-      const queries = questions.map(({ topic, partition, timestampMs }) => {
+    async offsetsForTime(timeQueries, call = {}) {
+      const queries = timeQueries.map(({ topic, partition, timestampMs }) => {
         return { topic, partition, position: { timestamp: timestampMs } }
       })
       return (await listOffsets(client, queries, call)).map(({ offset }) => offset)
@@ -76,10 +76,10 @@ export function clusterSource(client: Client, options: ClusterSourceOptions = {}
     async range(range, targetBytes, call = {}) {
       const hosts = await hostsOf(client, range, call)
       if (range.startOffset >= range.endOffset) return { points: [], hosts }
-      const [answer] = await client.admin.planSplits([{ ...range, targetBytes }], call)
-      invariant(answer !== undefined, 'every query has a result')
-      if (answer.error !== null) throw answer.error
-      const points = answer.splits.map(({ startOffset, bytes, leaderEpoch }) => {
+      const [result] = await client.admin.planSplits([{ ...range, targetBytes }], call)
+      invariant(result !== undefined, 'every query has a result')
+      if (result.error !== null) throw result.error
+      const points = result.splits.map(({ startOffset, bytes, leaderEpoch }) => {
         return { offset: startOffset, bytes, leaderEpoch }
       })
       return { points, hosts }
@@ -99,33 +99,35 @@ async function listOffsets(
   queries: readonly OffsetQuery[],
   call: SourceCallOptions,
 ): Promise<OffsetAnswer[]> {
-  const answers = await client.admin.listOffsets(queries, call)
-  for (const { error } of answers) if (error !== null) throw error
-  return answers
+  const results = await client.admin.listOffsets(queries, call)
+  for (const { error } of results) if (error !== null) throw error
+  return results
 }
 
 async function committedOffsets(
   client: Client,
   groupId: string,
-  places: readonly TopicPartition[],
+  topicPartitions: readonly TopicPartition[],
   call: SourceCallOptions,
 ): Promise<(number | null)[]> {
-  const topics = [...new Set(places.map(({ topic }) => topic))]
+  const topics = [...new Set(topicPartitions.map(({ topic }) => topic))]
   const selection = topics.map((topic) => ({
     topic,
-    partitions: places.flatMap((place) => (place.topic === topic ? [place.partition] : [])),
+    partitions: topicPartitions.flatMap((topicPartition) =>
+      topicPartition.topic === topic ? [topicPartition.partition] : [],
+    ),
   }))
   const offsets = new Map<string, number | null>()
   for (const { topic, partition, offset, error } of await client.admin.fetchOffsets(groupId, selection, call)) {
     if (error !== null) throw error
     offsets.set(topicPartitionKey(topic, partition), offset)
   }
-  return places.map(({ topic, partition }) => offsets.get(topicPartitionKey(topic, partition)) ?? null)
+  return topicPartitions.map(({ topic, partition }) => offsets.get(topicPartitionKey(topic, partition)) ?? null)
 }
 
 /** The brokers with a replica of the partition, the leader first. */
-async function hostsOf(client: Client, place: TopicPartition, call: SourceCallOptions): Promise<ReplayHost[]> {
-  const found = (await client.metadata.topic(place.topic, call)).partitions[place.partition]
+async function hostsOf(client: Client, topicPartition: TopicPartition, call: SourceCallOptions): Promise<ReplayHost[]> {
+  const found = (await client.metadata.topic(topicPartition.topic, call)).partitions[topicPartition.partition]
   if (found === undefined) return []
   const ids = new Set([...(found.leaderId === null ? [] : [found.leaderId]), ...found.replicas])
   return [...ids].flatMap((brokerId) => {

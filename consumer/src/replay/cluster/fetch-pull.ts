@@ -14,7 +14,7 @@ type FetchData = stratalog.v1.FetchData.$Properties
 /** A broker that sends heartbeats but no data for this many stall timeouts has a replica that is stuck. */
 const STUCK_FACTOR = 4
 /** Number of stall checks per stall timeout. */
-const WATCH_FACTOR = 10
+const CHECKS_PER_TIMEOUT = 10
 /** Approximate sizes of requests, which bound the bytes waiting to be sent. */
 const START_BYTES = 160
 const CREDIT_BYTES = 24
@@ -52,7 +52,7 @@ export async function* pull(client: Client, options: PullOptions): AsyncGenerato
     onData: (data) => inbox.put(data),
     onEnd: (error) => inbox.fail(error ?? endedEarly(options)),
   })
-  const watch = setInterval(() => inbox.watch(), options.stallTimeoutMs / WATCH_FACTOR)
+  const watch = setInterval(() => inbox.watch(), options.stallTimeoutMs / CHECKS_PER_TIMEOUT)
   const stopListening = onAbort(options.signal, () => inbox.fail(new StratalogError('CANCELLED')))
   try {
     const start = {

@@ -16,11 +16,11 @@ export interface SourceAccess {
   readonly transport?: LocalTransport
 }
 
-interface Question {
+interface CredentialsRequest {
   readonly requestId: string
 }
 
-interface Answer {
+interface CredentialsResponse {
   readonly responseTo: string
   readonly credentials: Credentials | null
   readonly problem: string
@@ -41,7 +41,7 @@ function openAccess(client: Client): SourceAccess {
   if (login === null) return { tls: tls?.options ?? null, loginChannel: null }
   const loginChannel = `stratalog-login-${randomUUID()}`
   const channel = new BroadcastChannel(loginChannel)
-  const answer = async (responseTo: string): Promise<Answer> => {
+  const respond = async (responseTo: string): Promise<CredentialsResponse> => {
     try {
       return { responseTo, credentials: await login.credentials(), problem: '' }
     } catch (error) {
@@ -49,8 +49,8 @@ function openAccess(client: Client): SourceAccess {
     }
   }
   channel.onmessage = (event: unknown) => {
-    const { requestId } = (event as { readonly data: Partial<Question> }).data
-    if (requestId !== undefined) void answer(requestId).then((message) => channel.postMessage(message))
+    const { requestId } = (event as { readonly data: Partial<CredentialsRequest> }).data
+    if (requestId !== undefined) void respond(requestId).then((message) => channel.postMessage(message))
   }
   channel.unref()
   client.closeFirst(async () => channel.close())
@@ -65,21 +65,21 @@ export function clientOptionsFrom({
   if (transport !== undefined) return { transport }
   return {
     ...(tls === null ? {} : { tls }),
-    ...(loginChannel === null ? {} : { auth: () => askForLogin(loginChannel) }),
+    ...(loginChannel === null ? {} : { auth: () => requestCredentials(loginChannel) }),
   }
 }
 
-function askForLogin(name: string): Promise<Credentials> {
+function requestCredentials(name: string): Promise<Credentials> {
   const channel = new BroadcastChannel(name)
   const requestId = randomUUID()
   return new Promise((resolve, reject) => {
     channel.onmessage = (event: unknown) => {
-      const { responseTo, credentials, problem } = (event as { readonly data: Partial<Answer> }).data
+      const { responseTo, credentials, problem } = (event as { readonly data: Partial<CredentialsResponse> }).data
       if (responseTo !== requestId) return
       channel.close()
       if (credentials) resolve(credentials)
       else reject(new Error(problem))
     }
-    channel.postMessage({ requestId } satisfies Question)
+    channel.postMessage({ requestId } satisfies CredentialsRequest)
   })
 }

@@ -8,7 +8,7 @@ import { FakeFiles } from '../test/fake-files.ts'
 import { splitOf } from '../test/memory-source.ts'
 import type { Processes } from './folder-lock.ts'
 import { Journal, type JournalEntry, readCheckpoint } from './journal.ts'
-import { checkSameReplay, OutputFolder } from './output-folder.ts'
+import { checkSameReplay, OutputDirectory } from './output-directory.ts'
 import { type ReplaySummary, summarize } from './summary.ts'
 import { countsBy } from './thread-messages.ts'
 
@@ -44,8 +44,8 @@ function processes(pid: number, alive: readonly number[] = []): Processes {
   return { self: { pid, host: 'h', startedAt: null }, isAlive: (owner) => alive.includes(owner.pid) }
 }
 
-function begun(files: FakeFiles): { folder: OutputFolder; header: Parameters<OutputFolder['begin']>[0] } {
-  const folder = new OutputFolder(files, 'out', processes(1))
+function begun(files: FakeFiles): { folder: OutputDirectory; header: Parameters<OutputDirectory['begin']>[0] } {
+  const folder = new OutputDirectory(files, 'out', processes(1))
   const header = {
     manifest: manifestOf('t'),
     asked: { format: 'csv', request: { from: '7d' } },
@@ -62,7 +62,7 @@ test('appended entries survive a power loss', () => {
   const { folder, header } = begun(files)
   folder.append(entry(1))
   files.losePower()
-  const found = new OutputFolder(files, 'out', processes(2)).find(true)
+  const found = new OutputDirectory(files, 'out', processes(2)).find(true)
   assert.deepEqual(JSON.parse(JSON.stringify(found?.entries)), [entry(1)])
   assert.deepEqual(found?.header.manifest, header.manifest)
   const seen = readCheckpoint('out', files)
@@ -109,7 +109,7 @@ test('other corruption, and files that are not checkpoints, fail with CHECKPOINT
   ]
   for (const [content, message] of wrong) {
     files.put(PATH, content)
-    assert.throws(() => new OutputFolder(files, 'out', processes(2)).find(true), {
+    assert.throws(() => new OutputDirectory(files, 'out', processes(2)).find(true), {
       code: 'CHECKPOINT_DAMAGED',
       message,
     })
@@ -120,7 +120,7 @@ test('a non-empty directory is not written to', () => {
   const files = new FakeFiles()
   files.put('out/notes.txt', 'mine')
   for (const resume of [false, true]) {
-    assert.throws(() => new OutputFolder(files, 'out', processes(2)).find(resume), {
+    assert.throws(() => new OutputDirectory(files, 'out', processes(2)).find(resume), {
       code: 'OUTPUT_EXISTS',
       message: /out is not empty: it holds notes.txt/,
       hint: /empty or does not exist/,
@@ -128,31 +128,31 @@ test('a non-empty directory is not written to', () => {
   }
   const other = new FakeFiles()
   begun(other)
-  assert.throws(() => new OutputFolder(other, 'out', processes(2)).find(false), {
+  assert.throws(() => new OutputDirectory(other, 'out', processes(2)).find(false), {
     code: 'OUTPUT_EXISTS',
     hint: /resume it/,
   })
   const unfinished = new FakeFiles()
   unfinished.put(`out/${CHECKPOINT_FILE}.tmp`, '{"for')
-  assert.equal(new OutputFolder(unfinished, 'out', processes(2)).find(true), null, 'killed before it began')
+  assert.equal(new OutputDirectory(unfinished, 'out', processes(2)).find(true), null, 'killed before it began')
 })
 
 test('a file that the checkpoint lists must exist with its original size', () => {
   const files = new FakeFiles()
   const { folder } = begun(files)
   folder.append({ ...entry(0), file: { path: 'topic=t/part=0/a.csv', bytes: 3, sha256: '' } })
-  assert.throws(() => new OutputFolder(files, 'out', processes(2)).find(true), {
+  assert.throws(() => new OutputDirectory(files, 'out', processes(2)).find(true), {
     code: 'CHECKPOINT_DAMAGED',
     message: /a.csv: .* gone/,
   })
   files.put('out/topic=t/part=0/a.csv', 'four')
-  assert.throws(() => new OutputFolder(files, 'out', processes(2)).find(true), {
+  assert.throws(() => new OutputDirectory(files, 'out', processes(2)).find(true), {
     code: 'CHECKPOINT_DAMAGED',
     message: /4 bytes, 3/,
   })
   files.put('out/topic=t/part=0/a.csv', 'ok\n')
   files.put('out/topic=t/part=0/b.csv.tmp', 'half')
-  const again = new OutputFolder(files, 'out', processes(2))
+  const again = new OutputDirectory(files, 'out', processes(2))
   assert.equal(again.find(true)?.entries.length, 1)
   again.clean(manifestOf('t'))
   again.complete(summaryOf([]))
@@ -210,15 +210,15 @@ test('another topic, plan or form fails with CHECKPOINT_MISMATCH, naming the dif
 test('a directory stays locked while the process that writes it is alive', () => {
   const files = new FakeFiles()
   const { folder } = begun(files)
-  const other = new OutputFolder(files, 'out', processes(2, [1]))
+  const other = new OutputDirectory(files, 'out', processes(2, [1]))
   assert.throws(() => other.find(true), { code: 'OUTPUT_IN_USE', message: 'out is being written by process 1' })
   folder.close()
   assert.equal(other.find(true)?.entries.length, 0)
   // Killed: its lock stays, and means nothing.
   assert.ok(files.exists('out/_lock'))
-  assert.equal(new OutputFolder(files, 'out', processes(3, [])).find(true)?.entries.length, 0)
+  assert.equal(new OutputDirectory(files, 'out', processes(3, [])).find(true)?.entries.length, 0)
   files.put('out/_lock', '{"pid":')
-  assert.equal(new OutputFolder(files, 'out', processes(4, [3])).find(true)?.entries.length, 0)
+  assert.equal(new OutputDirectory(files, 'out', processes(4, [3])).find(true)?.entries.length, 0)
 })
 
 test('a checkpoint with valid JSON of the wrong shape is reported as corrupt', () => {

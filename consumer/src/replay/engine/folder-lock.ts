@@ -43,12 +43,12 @@ export const NODE_PROCESSES: Processes = {
  * lives.
  * Errors: OUTPUT_IN_USE naming the process; OUTPUT_FAILED.
  */
-export function lockFolder(files: OutputFiles, folder: string, processes: Processes): () => void {
-  const path = `${folder}/${LOCK_FILE}`
+export function lockFolder(files: OutputFiles, directory: string, processes: Processes): () => void {
+  const path = `${directory}/${LOCK_FILE}`
   return withOutputErrors(path, () => {
     if (files.exists(path)) {
       const owner = ownerIn(files.read(path))
-      if (owner !== null && processes.isAlive(owner)) throw inUse(folder, owner)
+      if (owner !== null && processes.isAlive(owner)) throw inUse(directory, owner)
       files.remove(path)
     }
     const fd = files.createNew(path)
@@ -74,9 +74,9 @@ function ownerIn(bytes: Buffer): LockOwner | null {
   }
 }
 
-function inUse(folder: string, { pid, host }: LockOwner): StratalogError {
-  return new StratalogError('OUTPUT_IN_USE', `${folder} is being written by process ${pid}`, {
-    metadata: { path: folder, pid: String(pid), host },
+function inUse(directory: string, { pid, host }: LockOwner): StratalogError {
+  return new StratalogError('OUTPUT_IN_USE', `${directory} is being written by process ${pid}`, {
+    metadata: { path: directory, pid: String(pid), host },
   })
 }
 

@@ -50,18 +50,18 @@ export class Journal {
     this.#fd = withOutputErrors(path, () => files.openForAppend(path))
   }
 
-  /** Creates the journal in `folder`, which must exist. */
-  static create(files: OutputFiles, folder: string, header: JournalHeader): Journal {
-    const path = `${folder}/${CHECKPOINT_FILE}`
+  /** Creates the journal in `directory`, which must exist. */
+  static create(files: OutputFiles, directory: string, header: JournalHeader): Journal {
+    const path = `${directory}/${CHECKPOINT_FILE}`
     withOutputErrors(path, () =>
-      writeWholeFile(files, folder, CHECKPOINT_FILE, lineOf({ format: FORMAT, version: VERSION, ...header })),
+      writeWholeFile(files, directory, CHECKPOINT_FILE, lineOf({ format: FORMAT, version: VERSION, ...header })),
     )
     return new Journal(files, path)
   }
 
   /** Opens the journal in a directory to continue it; null if there is none. */
-  static load(files: OutputFiles, folder: string): LoadedJournal | null {
-    const found = readJournal(files, folder)
+  static load(files: OutputFiles, directory: string): LoadedJournal | null {
+    const found = readJournal(files, directory)
     if (found === null) return null
     const { path, header, entries, wholeBytes } = found
     const journal = new Journal(files, path)
@@ -100,8 +100,8 @@ export interface ReplayCheckpoint {
  * Reads the checkpoint in a directory; null if there is none. Errors: CHECKPOINT_DAMAGED; OUTPUT_FAILED if it cannot be
  * read.
  */
-export function readCheckpoint(folder: string, files: OutputFiles = NODE_OUTPUT_FILES): ReplayCheckpoint | null {
-  const found = readJournal(files, folder)
+export function readCheckpoint(directory: string, files: OutputFiles = NODE_OUTPUT_FILES): ReplayCheckpoint | null {
+  const found = readJournal(files, directory)
   if (found === null) return null
   const { header, entries } = found
   const { manifest, startedAtMs } = header
@@ -112,9 +112,9 @@ export function readCheckpoint(folder: string, files: OutputFiles = NODE_OUTPUT_
 /** Reads the journal. `wholeBytes` is the file's size without an incomplete last line. */
 function readJournal(
   files: OutputFiles,
-  folder: string,
+  directory: string,
 ): { path: string; header: JournalHeader; entries: JournalEntry[]; wholeBytes: number } | null {
-  const path = `${folder}/${CHECKPOINT_FILE}`
+  const path = `${directory}/${CHECKPOINT_FILE}`
   if (!files.exists(path)) return null
   const bytes = withOutputErrors(path, () => files.read(path))
   const lines: unknown[] = []
@@ -127,7 +127,7 @@ function readJournal(
     if (line === undefined) {
       const isLast = newline === -1 || newline === bytes.length - 1
       if (isLast && lines.length > 0) break
-      throw damaged(path, `line ${lines.length + 1} is not JSON`)
+      throw corruptCheckpoint(path, `line ${lines.length + 1} is not JSON`)
     }
     lines.push(line)
     start = end + 1
@@ -139,33 +139,34 @@ function readJournal(
 
 function checkedHeader(path: string, line: unknown): JournalHeader {
   const header = line as (JournalHeader & { readonly format: string; readonly version: number }) | undefined
-  if (header?.format !== FORMAT) throw damaged(path, 'it is not a replay checkpoint')
-  if (header.version !== VERSION) throw damaged(path, `it has version ${header.version}, this one reads ${VERSION}`)
+  if (header?.format !== FORMAT) throw corruptCheckpoint(path, 'it is not a replay checkpoint')
+  if (header.version !== VERSION)
+    throw corruptCheckpoint(path, `it has version ${header.version}, this one reads ${VERSION}`)
   const { manifest, asked, startedAtMs } = header
   // Applications may build a plan themselves, so its id and ranges are not validated as in parseManifest.
-  const isWhole =
+  const isComplete =
     isJsonObject(manifest) && Array.isArray(manifest.splits) && isJsonObject(asked) && Number.isSafeInteger(startedAtMs)
-  if (!isWhole) throw damaged(path, 'its first line is incomplete')
+  if (!isComplete) throw corruptCheckpoint(path, 'its first line is incomplete')
   return header
 }
 
 function checkedEntries(path: string, lines: readonly unknown[]): JournalEntry[] {
   const byId = new Map<string, JournalEntry>()
   for (const line of lines as readonly JournalEntry[]) {
-    if (typeof line?.splitId !== 'string') throw damaged(path, 'a line names no split')
-    const isWhole =
+    if (typeof line?.splitId !== 'string') throw corruptCheckpoint(path, 'a line names no split')
+    const isComplete =
       COUNT_NAMES.every((name) => Number.isSafeInteger(line[name])) &&
       Array.isArray(line.gaps) &&
       (line.file === null || isJsonObject(line.file)) &&
       (line.rejects === null || isJsonObject(line.rejects))
-    if (!isWhole) throw damaged(path, `the line of split ${line.splitId} is incomplete`)
+    if (!isComplete) throw corruptCheckpoint(path, `the line of split ${line.splitId} is incomplete`)
     byId.set(line.splitId, line)
   }
   return [...byId.values()]
 }
 
-export function damaged(path: string, why: string): StratalogError {
-  return new StratalogError('CHECKPOINT_DAMAGED', `${path}: ${why}`, { metadata: { path } })
+export function corruptCheckpoint(path: string, reason: string): StratalogError {
+  return new StratalogError('CHECKPOINT_DAMAGED', `${path}: ${reason}`, { metadata: { path } })
 }
 
 function parsed(text: string): unknown {

@@ -12,7 +12,7 @@ export interface RateLimit {
   readonly shared: SharedArrayBuffer
 }
 
-const SAVED_NS = 100_000_000n
+const BURST_NS = 100_000_000n
 /** Shorter waits are added to the next one. */
 const SHORTEST_WAIT_MS = 5
 
@@ -39,7 +39,7 @@ export class RateLimiter {
     for (;;) {
       const before = Atomics.load(this.#nextNs, 0)
       const nowNs = this.#nowNs()
-      const from = before > nowNs - SAVED_NS ? before : nowNs - SAVED_NS
+      const from = before > nowNs - BURST_NS ? before : nowNs - BURST_NS
       const after = from + costNs
       if (Atomics.compareExchange(this.#nextNs, 0, before, after) !== before) continue
       return after > nowNs ? Number(after - nowNs) / 1e6 : 0

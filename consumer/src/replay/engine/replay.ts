@@ -16,7 +16,7 @@ import type { FormOptions, ReplaySink } from '../sinks/sink.ts'
 import { orderSplits } from '../split-cuts.ts'
 import type { JournalEntry, LoadedJournal } from './journal.ts'
 import { type ChunkConsumer, OrderedChunks } from './ordered-chunks.ts'
-import { checkSameReplay, OutputFolder } from './output-folder.ts'
+import { checkSameReplay, OutputDirectory } from './output-directory.ts'
 import { ProgressMeter } from './progress.ts'
 import { createRateLimit } from './rate-limiter.ts'
 import { toReplayFilter } from './record-filter.ts'
@@ -46,9 +46,9 @@ export async function replay(options: ReplayOptions): Promise<ReplaySummary> {
 class ReplayRun {
   readonly #options: ReplayOptions
   readonly #resolved: ResolvedReplayOptions
-  readonly #folder: OutputFolder | null
+  readonly #directory: OutputDirectory | null
   readonly #startedAtMs = Date.now()
-  readonly #begunAt = performance.now()
+  readonly #runStartMs = performance.now()
   readonly #results = new Map<string, SplitResult>()
   #form: FileForm | null = null
 
@@ -57,12 +57,12 @@ class ReplayRun {
     this.#options = options
     this.#resolved = resolved
     const dir = sink.kind === 'files' ? sink.dir : checkpointDir
-    this.#folder = dir === undefined ? null : new OutputFolder(NODE_OUTPUT_FILES, dir)
+    this.#directory = dir === undefined ? null : new OutputDirectory(NODE_OUTPUT_FILES, dir)
   }
 
   async run(): Promise<ReplaySummary> {
     const { sink, onProgress, resume } = this.#options
-    const found = this.#folder?.find(resume === true) ?? null
+    const found = this.#directory?.find(resume === true) ?? null
     const manifest = await this.#findManifest(found)
     await this.#prepare(manifest, found)
     const meter = new ProgressMeter(manifest.splits, performance.now())
@@ -75,11 +75,11 @@ class ReplayRun {
       const doneSplits = (found?.entries ?? []).map(({ splitId, sinkState }) => ({ splitId, sinkState }))
       await sink.open?.({ manifest, isResumed: found !== null, doneSplits })
     }
-    const left = orderSplits(manifest.splits).filter(({ id }) => !this.#results.has(id))
+    const remaining = orderSplits(manifest.splits).filter(({ id }) => !this.#results.has(id))
     const reportProgress = (): void => onProgress?.(meter.at(performance.now()))
     const timer = setInterval(reportProgress, this.#resolved.progressIntervalMs)
     try {
-      await this.#read(left, resumedSplitCount > 0, meter)
+      await this.#read(remaining, resumedSplitCount > 0, meter)
     } finally {
       clearInterval(timer)
     }
@@ -91,15 +91,15 @@ class ReplayRun {
       resumedSplitCount,
       startedAtMs: found?.header.startedAtMs ?? this.#startedAtMs,
       finishedAtMs: Date.now(),
-      durationMs: Math.round(performance.now() - this.#begunAt),
+      durationMs: Math.round(performance.now() - this.#runStartMs),
     })
-    this.#folder?.complete(summary)
+    this.#directory?.complete(summary)
     return summary
   }
 
   async close(): Promise<void> {
     const { sink } = this.#options
-    this.#folder?.close()
+    this.#directory?.close()
     if (sink.kind === 'records') await sink.close?.()
   }
 
@@ -123,8 +123,8 @@ class ReplayRun {
     const { skipCorrupt, onDeleted } = this.#resolved
     const asked = this.#asked()
     if (found !== null) {
-      checkSameReplay(this.#folder?.path ?? '', found.header, manifest, asked)
-      this.#folder?.clean(manifest)
+      checkSameReplay(this.#directory?.path ?? '', found.header, manifest, asked)
+      this.#directory?.clean(manifest)
       this.#form = found.header.resolved as FileForm | null
       return
     }
@@ -133,7 +133,7 @@ class ReplayRun {
       this.#form = await resolveForm(sink, source, manifest, sampling)
       if (sink.kind === 'text') checkIsText(this.#form)
     }
-    this.#folder?.begin({ manifest, asked, resolved: this.#form, startedAtMs: this.#startedAtMs })
+    this.#directory?.begin({ manifest, asked, resolved: this.#form, startedAtMs: this.#startedAtMs })
   }
 
   /** Settings that a resumed run must repeat. */
@@ -141,7 +141,7 @@ class ReplayRun {
     const { sink, filter, request } = this.#options
     return {
       sink: sink.kind === 'records' ? (sink.name ?? sink.kind) : sink.kind === 'module' ? sink.url : sink.kind,
-      ...(sink.kind === 'files' || sink.kind === 'text' ? formAsked(sink) : {}),
+      ...(sink.kind === 'files' || sink.kind === 'text' ? requestedForm(sink) : {}),
       filter: filter ?? null,
       request: request ?? {},
     }
@@ -176,7 +176,7 @@ class ReplayRun {
 
   #done(result: SplitResult, sinkState: unknown, meter: ProgressMeter): void {
     const entry: JournalEntry = sinkState === undefined ? result : { ...result, sinkState }
-    this.#folder?.append(entry)
+    this.#directory?.append(entry)
     this.#results.set(result.splitId, result)
     meter.done(result.splitId, result)
     for (const gap of result.gaps) this.#options.onGap?.(gap)
@@ -188,7 +188,7 @@ class ReplayRun {
     if (sink.kind === 'records') return { kind: 'records' }
     if (sink.kind === 'module') return { kind: 'module', url: sink.url, options: sink.options }
     if (form === null) throw new InvariantError('a text or file output has a form')
-    return sink.kind === 'files' ? { kind: 'files', folder: sink.dir, form } : { kind: 'text', form }
+    return sink.kind === 'files' ? { kind: 'files', directory: sink.dir, form } : { kind: 'text', form }
   }
 }
 
@@ -201,7 +201,14 @@ function consumerOf(sink: ReplaySink, finish: (result: SplitResult, sinkState?: 
   }
 }
 
-function formAsked({ format, compression, columns, fields, place, spreadsheet }: FormOptions): Record<string, unknown> {
+function requestedForm({
+  format,
+  compression,
+  columns,
+  fields,
+  place,
+  spreadsheet,
+}: FormOptions): Record<string, unknown> {
   return {
     format,
     compression: compression ?? 'default',

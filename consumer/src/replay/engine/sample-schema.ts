@@ -12,7 +12,7 @@ import {
   checkSchema,
   nameColumns,
   type OutputSchema,
-  PLACE_COLUMNS,
+  POSITION_COLUMNS,
   REST_COLUMN,
 } from '../sinks/columns.ts'
 import { KEEPS_TEXT, parseVerbatim } from '../sinks/exact-json.ts'
@@ -33,21 +33,21 @@ const MAJORITY_OF_TEN = 9
 /** Tab, line feed, form feed, carriage return, escape. */
 const TEXT_CONTROLS = [0x09, 0x0a, 0x0c, 0x0d, 0x1b]
 /** Partition directories of the output (`topic=T/part=P`), which readers treat as columns. */
-const FOLDER_COLUMNS = ['topic', 'part']
+const DIRECTORY_COLUMNS = ['topic', 'part']
 
 type SampleOptions = Pick<ReadSplitOptions, 'filter' | 'skipCorrupt' | 'onDeleted' | 'signal'>
-type AskedForm = FormOptions & { readonly kind: 'files' | 'text' }
+type RequestedForm = FormOptions & { readonly kind: 'files' | 'text' }
 
 /** Errors: UNSUPPORTED_FORMAT, INVALID_CONFIG, and those of reading the sample. */
 export async function resolveForm(
-  asked: AskedForm,
+  requested: RequestedForm,
   source: ReplaySource,
   manifest: ReplayManifest,
   options: SampleOptions,
 ): Promise<FileForm> {
-  const { format, place = true, fields, spreadsheet = false } = asked
-  const compression = asked.compression ?? COMPRESSIONS[format]?.[0] ?? 'none'
-  const wanted = asked.columns ?? (fields === undefined ? 'auto' : 'json')
+  const { format, place = true, fields, spreadsheet = false } = requested
+  const compression = requested.compression ?? COMPRESSIONS[format]?.[0] ?? 'none'
+  const wanted = requested.columns ?? (fields === undefined ? 'auto' : 'json')
   checkForm(format, compression, wanted === 'auto' ? 'text' : wanted)
   if (spreadsheet && format !== 'csv') throw unsupported(`${format} is not for spreadsheets`, 'Choose csv.')
   const form = (schema: OutputSchema): FileForm => ({
@@ -70,14 +70,14 @@ export async function resolveForm(
     const message = `Node ${process.versions.node} cannot keep the digits of every JSON number`
     throw unsupported(message, 'Use Node 22 or later, or columns of the kind text or raw.')
   }
-  const folders = asked.kind === 'files' && format !== 'ndjson' ? FOLDER_COLUMNS : []
-  const own = place ? [...PLACE_COLUMNS, REST_COLUMN].map(({ name }) => name) : []
+  const directories = requested.kind === 'files' && format !== 'ndjson' ? DIRECTORY_COLUMNS : []
+  const own = place ? [...POSITION_COLUMNS, REST_COLUMN].map(({ name }) => name) : []
   const jsonForm = (named: readonly Column[], chosen: boolean): FileForm =>
     form({ mode: 'json', fields: named, place, ...(place ? { rest: true } : {}), ...(chosen ? { chosen } : {}) })
   if (fields !== undefined) {
     // A duplicate or reserved column name is the application's mistake, so report it before columns are renamed.
     checkSchema({ mode: 'json', fields, place, rest: place })
-    const times = new TimePrecisionInference(nameColumns(fields, [...folders, ...own]))
+    const times = new TimePrecisionInference(nameColumns(fields, [...directories, ...own]))
     if (times.needsSample && (format === 'parquet' || format === 'arrow')) {
       await takeSample(source, manifest, options, (value) => times.add(jsonOf(value)))
     }
@@ -94,7 +94,7 @@ export async function resolveForm(
   })
   const { objectCount, otherCount } = inference
   if (wanted === 'json' || isMajority(objectCount, objectCount + otherCount)) {
-    return jsonForm(nameColumns(inference.fields(), [...folders, ...own]), false)
+    return jsonForm(nameColumns(inference.fields(), [...directories, ...own]), false)
   }
   // Short binary values are often valid UTF-8 by chance. Control characters therefore count as text only if every value is text.
   const valueCount = objectCount + otherCount

@@ -8,7 +8,7 @@ import type { LogRecord } from '@stratalog/proto/records'
 import { partitionError } from '../errors.ts'
 import type { ReplaySplit } from '../manifest.ts'
 import type { ReplayBatch } from '../replay-batch.ts'
-import { type EncoderFactory, endingOf, type FileForm, textCompressionOf } from '../sinks/file-format.ts'
+import { type EncoderFactory, extensionOf, type FileForm, textCompressionOf } from '../sinks/file-format.ts'
 import { rejectFilePath, splitFilePath } from '../sinks/file-names.ts'
 import type { Misfit } from '../sinks/misfits.ts'
 import type { OutputFiles } from '../sinks/output-files.ts'
@@ -46,16 +46,16 @@ export class FileOutput implements SplitOutput {
   recordCount = 0
   rejectedCount = 0
   readonly #visit = (record: LogRecord): void => {
-    const left = this.#encoder.append(record)
+    const rejectReason = this.#encoder.append(record)
     this.recordCount++
-    if (left === null) return
-    this.#rejects.add(record, left)
+    if (rejectReason === null) return
+    this.#rejects.add(record, rejectReason)
     this.rejectedCount++
   }
 
-  constructor(files: OutputFiles, folder: string, form: FileForm, makeEncoder: EncoderFactory, split: ReplaySplit) {
-    this.#file = new SplitFile(files, folder, splitFilePath(split, endingOf(form)))
-    this.#rejects = new RejectFile(split, () => new SplitFile(files, folder, rejectFilePath(split)))
+  constructor(files: OutputFiles, directory: string, form: FileForm, makeEncoder: EncoderFactory, split: ReplaySplit) {
+    this.#file = new SplitFile(files, directory, splitFilePath(split, extensionOf(form)))
+    this.#rejects = new RejectFile(split, () => new SplitFile(files, directory, rejectFilePath(split)))
     const compression = textCompressionOf(form)
     this.#compressor = compression === null ? null : new StreamCompressor(this.#file, compression)
     this.#encoder = makeEncoder(this.#compressor ?? this.#file, split, true)
@@ -63,7 +63,7 @@ export class FileOutput implements SplitOutput {
 
   take(batch: ReplayBatch): Promise<void> | null {
     batch.forEach(this.#visit)
-    return this.#compressor === null ? null : this.#compressor.room()
+    return this.#compressor === null ? null : this.#compressor.waitForCapacity()
   }
 
   async finish(): Promise<FinishedOutput> {
@@ -97,8 +97,8 @@ export class ChunkOutput implements SplitOutput {
   recordCount = 0
   readonly rejectedCount = 0
   readonly #visit = (record: LogRecord): void => {
-    const left = this.#encoder.append(record)
-    if (left !== null) throw doesNotFit(this.#split, record, left)
+    const rejectReason = this.#encoder.append(record)
+    if (rejectReason !== null) throw doesNotFit(this.#split, record, rejectReason)
     this.recordCount++
   }
 
@@ -111,12 +111,12 @@ export class ChunkOutput implements SplitOutput {
 
   take(batch: ReplayBatch): Promise<void> | null {
     batch.forEach(this.#visit)
-    return this.#credit.room()
+    return this.#credit.waitForCapacity()
   }
 
   async finish(): Promise<FinishedOutput> {
     this.#encoder.finish()
-    await this.#credit.room()
+    await this.#credit.waitForCapacity()
     const { misfits, absentFields } = this.#encoder
     return { file: null, rejects: null, misfits, absentFields }
   }
@@ -167,7 +167,7 @@ export class ChunkCredit implements ByteTarget {
   }
 
   /** Returns null if more can be sent, or else a promise that resolves when the main thread has taken enough. */
-  room(): Promise<void> | null {
+  waitForCapacity(): Promise<void> | null {
     if (this.#outstandingBytes <= this.#bytesMax || this.#isReleased) return null
     invariant(this.#waiter === null, 'only one split at a time waits for credit')
     return new Promise((resolve) => {
@@ -182,7 +182,7 @@ export class ChunkCredit implements ByteTarget {
     this.#waiter = null
   }
 
-  give(bytes: number): void {
+  grant(bytes: number): void {
     this.#outstandingBytes -= bytes
     invariant(this.#outstandingBytes >= 0, 'no more is taken than was sent')
     if (this.#outstandingBytes > this.#bytesMax) return

@@ -50,7 +50,7 @@ function doneOf(messages: readonly FromWorker[]): SplitResult {
 }
 
 test('a split is written to a file, and records that do not fit to a reject file', async () => {
-  const { worker, messages, files } = await opened(setup({ kind: 'files', folder: 'out', form: CSV }))
+  const { worker, messages, files } = await opened(setup({ kind: 'files', directory: 'out', form: CSV }))
   await worker.run(splitOf('t', 0, 1, 5), true)
   const { recordCount, rejectedCount, file, rejects, gaps } = doneOf(messages)
   assert.deepEqual({ recordCount, rejectedCount, gaps }, { recordCount: 4, rejectedCount: 1, gaps: [] })
@@ -63,7 +63,7 @@ test('a split is written to a file, and records that do not fit to a reject file
 
 test('a split without matching records leaves no file', async () => {
   const { worker, messages, files } = await opened(
-    setup({ kind: 'files', folder: 'out', form: CSV }, { where: [{ path: ['n'], comparison: '>', operand: 100 }] }),
+    setup({ kind: 'files', directory: 'out', form: CSV }, { where: [{ path: ['n'], comparison: '>', operand: 100 }] }),
   )
   await worker.run(splitOf('t', 0, 0, 5), true)
   const { recordCount, filteredCount, file } = doneOf(messages)
@@ -72,7 +72,7 @@ test('a split without matching records leaves no file', async () => {
 })
 
 test('a full disk fails the split and leaves no output, and the worker continues', async () => {
-  const { worker, messages, files } = await opened(setup({ kind: 'files', folder: 'out', form: CSV }))
+  const { worker, messages, files } = await opened(setup({ kind: 'files', directory: 'out', form: CSV }))
   files.roomBytes = 3
   await worker.run(splitOf('t', 0, 0, 5), true)
   const last = messages.at(-1)
@@ -85,7 +85,7 @@ test('a full disk fails the split and leaves no output, and the worker continues
 })
 
 test('a stop discards the split in progress', async () => {
-  const { worker, messages, files } = await opened(setup({ kind: 'files', folder: 'out', form: CSV }))
+  const { worker, messages, files } = await opened(setup({ kind: 'files', directory: 'out', form: CSV }))
   const running = worker.run(splitOf('t', 0, 0, 5), true)
   await worker.stop()
   await running

@@ -105,7 +105,7 @@ export class SplitWorker {
 
   receive(message: ToWorker): void {
     if (message.type === 'split') void this.run(message.split, message.withHeader)
-    else if (message.type === 'credit') this.#credit.give(message.bytes)
+    else if (message.type === 'credit') this.#credit.grant(message.bytes)
     else void this.stop()
   }
 
@@ -197,7 +197,7 @@ export class SplitWorker {
     const { output } = this.#setup
     if (output.kind === 'files') {
       const makeEncoder = await encoderFactory(output.form)
-      return (split) => new FileOutput(files, output.folder, output.form, makeEncoder, split)
+      return (split) => new FileOutput(files, output.directory, output.form, makeEncoder, split)
     }
     if (output.kind === 'module') {
       const { openSplit } = (await import(output.url)) as Partial<SplitModule>

@@ -11,7 +11,7 @@ import type { RateLimit } from './rate-limiter.ts'
 import type { RecordFilter } from './record-filter.ts'
 
 export type WorkerOutput =
-  | { readonly kind: 'files'; readonly folder: string; readonly form: FileForm }
+  | { readonly kind: 'files'; readonly directory: string; readonly form: FileForm }
   | { readonly kind: 'text'; readonly form: FileForm }
   | { readonly kind: 'records' }
   | { readonly kind: 'module'; readonly url: string; readonly options: unknown }

@@ -41,7 +41,7 @@ export class WorkerPool {
   readonly failed: Promise<never>
   #resolve: () => void = () => {}
   #reject: (error: unknown) => void = () => {}
-  #leftCount: number
+  #remainingCount: number
   /** Whether the output of the next split begins with a header. */
   #withHeader: boolean
   #isClosing = false
@@ -57,7 +57,7 @@ export class WorkerPool {
     this.#setup = setup
     this.#listeners = listeners
     this.#waiting = [...splits]
-    this.#leftCount = splits.length
+    this.#remainingCount = splits.length
     this.#withHeader = withHeader
     this.failed = new Promise((_, reject) => {
       this.#reject = reject
@@ -98,7 +98,7 @@ export class WorkerPool {
     if (this.#isClosing) return
     switch (message.type) {
       case 'ready':
-        this.#giveNext(thread)
+        this.#assignNext(thread)
         break
       case 'progress':
         this.#listeners.progress(message.splitId, message.counts, message.position)
@@ -126,12 +126,12 @@ export class WorkerPool {
       this.#reject(error)
       return
     }
-    this.#leftCount--
-    if (this.#leftCount === 0) this.#resolve()
-    this.#giveNext(thread)
+    this.#remainingCount--
+    if (this.#remainingCount === 0) this.#resolve()
+    this.#assignNext(thread)
   }
 
-  #giveNext(thread: Thread): void {
+  #assignNext(thread: Thread): void {
     const split = this.#waiting.shift()
     if (split === undefined) return
     thread.split = split

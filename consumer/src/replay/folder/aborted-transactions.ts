@@ -7,11 +7,11 @@
 import { type FileHandle, readFile } from 'node:fs/promises'
 import { AbortedBatches, type AbortedTransaction, abortedTransactionIn, type BatchView } from '@stratalog/proto/records'
 import { ABORTED_INDEX_ENTRY_BYTES, type LogCheckpoint, readAbortedIndexEntry } from '@stratalog/proto/segment-files'
-import { isValidBatch, type PlacedHeader, walkAllHeaders } from './header-walk.ts'
+import { isValidBatch, type LocatedHeader, walkAllHeaders } from './header-walk.ts'
 import { type PartitionState, withFile } from './partition-bounds.ts'
 import { orMissing, type SegmentFile } from './partition-files.ts'
 
-export class AbortedInFolder {
+export class AbortedTransactionFilter {
   readonly #state: PartitionState
   readonly #fromOffset: number
   readonly #endOffset: number
@@ -66,17 +66,17 @@ async function abortedInLog(segment: SegmentFile, checkpoint: LogCheckpoint): Pr
   const start = scan.segmentBaseOffset === segment.baseOffset ? scan.position : 0
   const found: AbortedTransaction[] = []
   await withFile(segment, async (file) => {
-    for await (const placed of walkAllHeaders(file, start)) {
-      const { control, transactional } = placed.header
-      if (!control || !transactional || !(await isValidBatch(file, placed))) continue
-      const aborted = abortedTransactionIn(await readBatch(file, placed), 0)
+    for await (const located of walkAllHeaders(file, start)) {
+      const { control, transactional } = located.header
+      if (!control || !transactional || !(await isValidBatch(file, located))) continue
+      const aborted = abortedTransactionIn(await readBatch(file, located), 0)
       if (aborted !== null) found.push(aborted)
     }
   })
   return found
 }
 
-async function readBatch(file: FileHandle, { position, header }: PlacedHeader): Promise<Buffer> {
+async function readBatch(file: FileHandle, { position, header }: LocatedHeader): Promise<Buffer> {
   const batch = Buffer.allocUnsafe(header.sizeBytes)
   await file.read(batch, 0, batch.length, position)
   return batch

@@ -10,8 +10,8 @@ import { throwIfAborted } from '@stratalog/client'
 import { batchCorrupt, endsBefore, rangeDeleted, topicRecreated } from '../errors.ts'
 import type { ReplaySplit } from '../manifest.ts'
 import type { SourceChunk, SourceReadOptions } from '../source.ts'
-import { AbortedInFolder } from './aborted-transactions.ts'
-import type { DataFolder, FoundPartition } from './data-folder.ts'
+import { AbortedTransactionFilter } from './aborted-transactions.ts'
+import type { DataDirectory, FoundPartition } from './data-directory.ts'
 import { findBatch } from './header-walk.ts'
 import { openOrMissing, type PartitionState, partitionState } from './partition-bounds.ts'
 import { epochAt, type SegmentFile } from './partition-files.ts'
@@ -24,18 +24,18 @@ const CHUNK_BYTES_MIN = 32 * KIB
 /** Maximum attempts to open a listed file. Retention may delete it between the listing and the open. */
 const ATTEMPTS_MAX = 10
 
-export async function* readFolder(
-  folder: DataFolder,
+export async function* readDirectory(
+  dataDir: DataDirectory,
   split: ReplaySplit,
   options: SourceReadOptions,
   unsafeToLogEnd: boolean,
 ): AsyncGenerator<SourceChunk, void, undefined> {
   let position = options.fromOffset
-  let leastEpoch = 0
+  let minEpoch = 0
   let attempts = 0
   while (position < split.endOffset) {
     throwIfAborted(options.signal)
-    const state = await plannedState(folder, split, unsafeToLogEnd)
+    const state = await plannedState(dataDir, split, unsafeToLogEnd)
     if (position < state.logStartOffset) throw rangeDeleted(split, position, state.logStartOffset)
     const index = state.segments.findLastIndex(({ baseOffset }) => baseOffset <= position)
     const segment = state.segments[index]
@@ -51,13 +51,13 @@ export async function* readFolder(
     attempts = 0
     try {
       // The topic may have been created again before the file was opened.
-      await checkTopic(folder, split)
+      await checkTopic(dataDir, split)
       const nextBase = state.segments[index + 1]?.baseOffset ?? state.committedEnd
-      const range: SegmentRange = { segment, endOffset: Math.min(nextBase, split.endOffset), nextBase, leastEpoch }
-      const aborted = new AbortedInFolder(state, position, nextBase)
+      const range: SegmentRange = { segment, endOffset: Math.min(nextBase, split.endOffset), nextBase, minEpoch }
+      const aborted = new AbortedTransactionFilter(state, position, nextBase)
       for await (const chunk of readSegment(file, split, { ...state, aborted }, range, position, options)) {
         position = chunk.nextOffset
-        leastEpoch = chunk.leaderEpoch
+        minEpoch = chunk.leaderEpoch
         yield chunk
         throwIfAborted(options.signal)
       }
@@ -81,16 +81,20 @@ function missingFile(
 }
 
 /** Checks that the partition's files are of the planned topic and reach the end of the plan. */
-async function plannedState(folder: DataFolder, split: ReplaySplit, unsafeToLogEnd: boolean): Promise<PartitionState> {
-  const state = await partitionState(folder, await checkTopic(folder, split), unsafeToLogEnd)
+async function plannedState(
+  dataDir: DataDirectory,
+  split: ReplaySplit,
+  unsafeToLogEnd: boolean,
+): Promise<PartitionState> {
+  const state = await partitionState(dataDir, await checkTopic(dataDir, split), unsafeToLogEnd)
   if (split.endOffset > state.committedEnd) throw endsBefore(split, split.endOffset, state.committedEnd)
   return state
 }
 
-async function checkTopic(folder: DataFolder, split: ReplaySplit): Promise<FoundPartition> {
-  const place = await folder.partition(split.topic, split.partition)
-  if (place.topicId !== split.topicId) throw topicRecreated(split, place.topicId)
-  return place
+async function checkTopic(dataDir: DataDirectory, split: ReplaySplit): Promise<FoundPartition> {
+  const location = await dataDir.partition(split.topic, split.partition)
+  if (location.topicId !== split.topicId) throw topicRecreated(split, location.topicId)
+  return location
 }
 
 interface SegmentRange {
@@ -100,11 +104,11 @@ interface SegmentRange {
   /** Base offset of the next segment. This segment should contain every offset below it. */
   readonly nextBase: number
   /** Epoch of the last batch before this segment. */
-  readonly leastEpoch: number
+  readonly minEpoch: number
 }
 
 /** `leaderEpoch` is that of the last batch. */
-interface FolderChunk extends SourceChunk {
+interface DirectoryChunk extends SourceChunk {
   readonly leaderEpoch: number
 }
 
@@ -112,14 +116,14 @@ interface FolderChunk extends SourceChunk {
 async function* readSegment(
   file: FileHandle,
   split: ReplaySplit,
-  state: PartitionState & { readonly aborted: AbortedInFolder },
-  { segment, endOffset, nextBase, leastEpoch }: SegmentRange,
+  state: PartitionState & { readonly aborted: AbortedTransactionFilter },
+  { segment, endOffset, nextBase, minEpoch }: SegmentRange,
   fromOffset: number,
   options: SourceReadOptions,
-): AsyncGenerator<FolderChunk, void, undefined> {
+): AsyncGenerator<DirectoryChunk, void, undefined> {
   const first = await findBatch(file, segment, fromOffset)
   // If an index entry or a batch before `fromOffset` is corrupt, the file is read from its start.
-  let place =
+  let location =
     first !== null && first.header.baseOffset <= fromOffset
       ? { position: first.position, offset: first.header.baseOffset }
       : { position: 0, offset: segment.baseOffset }
@@ -127,39 +131,39 @@ async function* readSegment(
   // The CRC does not cover the epoch. When skipping corruption, it is not checked, so that a wrong epoch costs no
   // records.
   const known = (offset: number): number | null => epochAt(state.checkpoint, offset)
-  let leaderEpoch = leastEpoch
-  while (place.offset < endOffset) {
-    let damage: { readonly position: number; readonly offset: number; readonly reason: string } | null = null
+  let leaderEpoch = minEpoch
+  while (location.offset < endOffset) {
+    let corruption: { readonly position: number; readonly offset: number; readonly reason: string } | null = null
     const scan: ScanOptions = {
-      position: place.position,
-      expectedOffset: place.offset,
+      position: location.position,
+      expectedOffset: location.offset,
       endOffset,
       chunkBytes,
-      leastEpoch: options.skipCorrupt ? null : leaderEpoch,
+      minEpoch: options.skipCorrupt ? null : leaderEpoch,
       epochAt: known,
     }
     for await (const step of scanSegment(file, scan)) {
       if (step.kind === 'corruption') {
-        damage = step
+        corruption = step
         break
       }
       const { bytes, batches, nextOffset, position } = step
-      place = { position: position + bytes.length, offset: nextOffset }
+      location = { position: position + bytes.length, offset: nextOffset }
       leaderEpoch = step.leaderEpoch
       if (nextOffset <= fromOffset) continue
       const kept = await state.aborted.without(bytes, batches)
       yield { bytes, batches: kept, nextOffset, file: { path: segment.path, position }, corrupt: null, leaderEpoch }
     }
-    if (place.offset >= endOffset) return
-    const at = damage ?? { ...place, reason: 'the file ends before it' }
+    if (location.offset >= endOffset) return
+    const at = corruption ?? { ...location, reason: 'the file ends before it' }
     const error = batchCorrupt(split, at.offset, at.reason, { path: segment.path, position: at.position })
     const next = await resync(file, at.position, at.offset, nextBase)
-    place = next ?? { position: at.position, offset: nextBase }
+    location = next ?? { position: at.position, offset: nextBase }
     // Corruption before the requested offsets does not matter.
-    if (place.offset <= fromOffset) continue
+    if (location.offset <= fromOffset) continue
     if (!options.skipCorrupt) throw error
     const startOffset = Math.max(at.offset, fromOffset)
-    const nextOffset = Math.min(place.offset, endOffset)
+    const nextOffset = Math.min(location.offset, endOffset)
     const corrupt = { startOffset, error }
     yield { bytes: Buffer.alloc(0), batches: [], nextOffset, file: null, corrupt, leaderEpoch }
   }

@@ -8,8 +8,8 @@ import { resolve } from 'node:path'
 import { checkOptions, type OptionNames, StratalogError, type TopicPartition } from '@stratalog/proto'
 import { invalidField, topicRecreated } from '../errors.ts'
 import type { ReplaySource, SourceBounds } from '../source.ts'
-import { DataFolder } from './data-folder.ts'
-import { readFolder } from './folder-read.ts'
+import { DataDirectory } from './data-directory.ts'
+import { readDirectory } from './folder-read.ts'
 import { clipRanges } from './missing-ranges.ts'
 import { type PartitionState, partitionState, visibleBounds } from './partition-bounds.ts'
 import { splitPoints } from './split-points.ts'
@@ -30,17 +30,17 @@ export function folderSource(directory: string, options: FolderSourceOptions = {
   checkOptions('folderSource', options, OPTIONS)
   const { unsafeToLogEnd = false } = options
   const dir = resolve(directory)
-  const folder = new DataFolder(dir)
+  const dataDir = new DataDirectory(dir)
   const stateOf = async ({ topic, partition }: TopicPartition): Promise<PartitionState> =>
-    await partitionState(folder, await folder.partition(topic, partition), unsafeToLogEnd)
+    await partitionState(dataDir, await dataDir.partition(topic, partition), unsafeToLogEnd)
   return {
     kind: 'folder',
     spec: { kind: 'folder', dir, unsafeToLogEnd },
-    clusterId: () => folder.clusterId(),
+    clusterId: () => dataDir.clusterId(),
     async topic(name) {
-      const found = await folder.partitionsOf(name)
+      const found = await dataDir.partitionsOf(name)
       const topicId = found[0]!.topicId
-      const other = found.find((place) => place.topicId !== topicId)?.topicId
+      const other = found.find((location) => location.topicId !== topicId)?.topicId
       if (other !== undefined) {
         const message = `the directories of topic ${name} belong to two topics of that name, with ids ${topicId} and ${other}`
         const hint = 'The topic was deleted and re-created: remove the directories of the old one.'
@@ -50,12 +50,12 @@ export function folderSource(directory: string, options: FolderSourceOptions = {
     },
     async bounds(partitions) {
       const bounds: SourceBounds[] = []
-      for (const place of partitions) bounds.push(await visibleBounds(await stateOf(place)))
+      for (const location of partitions) bounds.push(await visibleBounds(await stateOf(location)))
       return bounds
     },
-    async offsetsForTime(questions) {
+    async offsetsForTime(queries) {
       const offsets: (number | null)[] = []
-      for (const question of questions) offsets.push(await offsetForTime(await stateOf(question), question.timestampMs))
+      for (const query of queries) offsets.push(await offsetForTime(await stateOf(query), query.timestampMs))
       return offsets
     },
     async committedOffsets(groupId) {
@@ -67,13 +67,13 @@ export function folderSource(directory: string, options: FolderSourceOptions = {
     async range(range, targetBytes) {
       const { startOffset, endOffset } = range
       if (startOffset >= endOffset) return { points: [], hosts: [] }
-      const place = await folder.partition(range.topic, range.partition)
-      if (place.topicId !== range.topicId) throw topicRecreated(range, place.topicId)
-      const state = await partitionState(folder, place, unsafeToLogEnd)
+      const location = await dataDir.partition(range.topic, range.partition)
+      if (location.topicId !== range.topicId) throw topicRecreated(range, location.topicId)
+      const state = await partitionState(dataDir, location, unsafeToLogEnd)
       const missing = clipRanges(state.missing, startOffset, endOffset)
       return { points: await splitPoints(state, startOffset, endOffset, targetBytes), hosts: [], missing }
     },
-    read: (split, readOptions) => readFolder(folder, split, readOptions, unsafeToLogEnd),
+    read: (split, readOptions) => readDirectory(dataDir, split, readOptions, unsafeToLogEnd),
     async [Symbol.asyncDispose]() {},
   }
 }

@@ -23,7 +23,7 @@ import { orMissing, type SegmentFile } from './partition-files.ts'
 
 const WALK_BYTES = 256 * 1024
 
-export interface PlacedHeader {
+export interface LocatedHeader {
   readonly position: number
   readonly header: BatchHeader
 }
@@ -64,7 +64,7 @@ export async function segmentBytes(file: FileHandle): Promise<SegmentBytes> {
 /**
  * The headers from `position` on, in order, until the file ends or the next batch does not follow the last. CRCs are not checked.
  */
-export async function* walkHeaders(file: FileHandle, position: number): AsyncGenerator<PlacedHeader, void, undefined> {
+export async function* walkHeaders(file: FileHandle, position: number): AsyncGenerator<LocatedHeader, void, undefined> {
   const buffer = Buffer.allocUnsafe(WALK_BYTES)
   let at = position
   let expectedOffset: number | null = null
@@ -86,10 +86,10 @@ export async function* walkHeaders(file: FileHandle, position: number): AsyncGen
 export async function* walkAllHeaders(
   file: FileHandle,
   position: number,
-): AsyncGenerator<PlacedHeader, void, undefined> {
+): AsyncGenerator<LocatedHeader, void, undefined> {
   const bytes = await segmentBytes(file)
   for (let start: number | undefined = position; start !== undefined; ) {
-    let last: PlacedHeader | null = null
+    let last: LocatedHeader | null = null
     for await (last of walkHeaders(file, start)) yield last
     if (last !== null && last.position + last.header.sizeBytes === bytes.sizeBytes) return
     // The last header may be the corrupt one, so its length is not trusted.
@@ -112,19 +112,19 @@ export async function floorPosition(file: FileHandle, segment: SegmentFile, offs
  * The batch that holds `offset`, or the file's first batch if that starts later; null if the file ends or is corrupt
  * before it.
  */
-export async function findBatch(file: FileHandle, segment: SegmentFile, offset: number): Promise<PlacedHeader | null> {
-  for await (const placed of walkHeaders(file, await floorPosition(file, segment, offset))) {
-    const { baseOffset, lastOffset } = placed.header
+export async function findBatch(file: FileHandle, segment: SegmentFile, offset: number): Promise<LocatedHeader | null> {
+  for await (const located of walkHeaders(file, await floorPosition(file, segment, offset))) {
+    const { baseOffset, lastOffset } = located.header
     // Batches follow one another without a gap, and the first begins at the segment's base offset.
     if (baseOffset > Math.max(offset, segment.baseOffset)) return null
-    if (placed.position === 0 && baseOffset !== segment.baseOffset) return null
-    if (lastOffset >= offset) return placed
+    if (located.position === 0 && baseOffset !== segment.baseOffset) return null
+    if (lastOffset >= offset) return located
   }
   return null
 }
 
 /** Whether the file has the whole batch and its CRC matches. */
-export async function isValidBatch(file: FileHandle, { position, header }: PlacedHeader): Promise<boolean> {
+export async function isValidBatch(file: FileHandle, { position, header }: LocatedHeader): Promise<boolean> {
   const { sizeBytes } = header
   // A corrupt header may claim any size, so check it before allocating memory.
   if (position + sizeBytes > (await file.stat()).size) return false

@@ -16,7 +16,7 @@ import { type Corruption, findCorruption, type LogCheckpoint } from '@stratalog/
 import { partitionError } from '../errors.ts'
 import type { OffsetRange } from '../gap.ts'
 import type { SourceBounds } from '../source.ts'
-import type { DataFolder, FoundPartition } from './data-folder.ts'
+import type { DataDirectory, FoundPartition } from './data-directory.ts'
 import { floorPosition, headerAt, isValidBatch, segmentBytes, walkHeaders } from './header-walk.ts'
 import { missingRanges } from './missing-ranges.ts'
 import {
@@ -54,31 +54,31 @@ export interface PartitionState {
  * Errors: OFFSET_NOT_AVAILABLE when the committed end is unknown.
  */
 export async function partitionState(
-  folder: DataFolder,
-  place: FoundPartition,
+  dataDir: DataDirectory,
+  found: FoundPartition,
   unsafeToLogEnd: boolean,
 ): Promise<PartitionState> {
   // Read it before the files, so that they contain at least the offsets that it records.
-  const committed = await folder.committed(place)
-  const { checkpoint, segments } = await settledFiles(place.directory)
+  const committed = await dataDir.committed(found)
+  const { checkpoint, segments } = await settledFiles(found.directory)
   // A directory copied from Kafka has neither file, so its log starts with the first segment.
   const isKnown = checkpoint !== null || committed !== null
   const logStartOffset = isKnown
     ? Math.max(checkpoint?.logStartOffset ?? 0, committed?.logStartOffset ?? 0)
     : (segments[0]?.baseOffset ?? 0)
   let committedEnd = committed?.committedEnd ?? null
-  const recoveryPoint = await readRecoveryPoint(place.directory, checkpoint?.generation ?? null)
+  const recoveryPoint = await readRecoveryPoint(found.directory, checkpoint?.generation ?? null)
   const flushedEnd = Math.max(checkpoint?.flushedEndOffset ?? 0, recoveryPoint, logStartOffset)
   if (unsafeToLogEnd) {
     committedEnd = Math.max(committedEnd ?? 0, flushedEnd, await validEnd(segments))
   } else if (committedEnd !== null && !isLastFileMissing(checkpoint, segments)) {
     committedEnd = Math.min(committedEnd, Math.max(flushedEnd, await cleanEnd(segments, committedEnd)))
   }
-  if (committedEnd === null) throw committedEndUnknown(folder, place)
+  if (committedEnd === null) throw committedEndUnknown(dataDir, found)
   committedEnd = Math.max(committedEnd, logStartOffset)
   const bases = segments.map(({ baseOffset }) => baseOffset)
   const missing = missingRanges(logStartOffset, committedEnd, bases, segmentBases(checkpoint))
-  return { directory: place.directory, logStartOffset, committedEnd, segments, checkpoint, missing }
+  return { directory: found.directory, logStartOffset, committedEnd, segments, checkpoint, missing }
 }
 
 /** Reads a consistent pair of checkpoint and file list, although a broker may write between the reads. */
@@ -127,12 +127,12 @@ async function endOfData(file: FileHandle, segment: SegmentFile, endOffset: numb
     let firstOffset: number | null = null
     let reached: number | null = null
     let dataEnd: number | null = null
-    for await (const placed of walkHeaders(file, await floorPosition(file, segment, end - 1))) {
-      const { header } = placed
+    for await (const located of walkHeaders(file, await floorPosition(file, segment, end - 1))) {
+      const { header } = located
       if (header.baseOffset >= end) break
       firstOffset ??= header.baseOffset
       reached = header.lastOffset + 1
-      if (!header.control || !(await isValidBatch(file, placed))) dataEnd = reached
+      if (!header.control || !(await isValidBatch(file, located))) dataEnd = reached
     }
     if (firstOffset === null || reached !== end) return null
     if (dataEnd !== null) return dataEnd
@@ -171,10 +171,10 @@ async function cleanEnd(segments: readonly SegmentFile[], endOffset: number): Pr
   const found = await withFile(last, async (file) => {
     let end = last.baseOffset
     let position = 0
-    for await (const placed of walkHeaders(file, await floorPosition(file, last, endOffset - 1))) {
-      end = placed.header.lastOffset + 1
+    for await (const located of walkHeaders(file, await floorPosition(file, last, endOffset - 1))) {
+      end = located.header.lastOffset + 1
       if (end >= endOffset) return endOffset
-      position = placed.position + placed.header.sizeBytes
+      position = located.position + located.header.sizeBytes
     }
     return position === (await file.stat()).size ? end : endOffset
   })
@@ -200,7 +200,7 @@ async function validEnd(segments: readonly SegmentFile[]): Promise<number> {
         expectedOffset: null,
         endOffset: Number.MAX_SAFE_INTEGER,
         chunkBytes: SCAN_BYTES,
-        leastEpoch: 0,
+        minEpoch: 0,
         epochAt: () => null,
       })
       let invalidAt: number | null = null
@@ -218,9 +218,9 @@ async function validEnd(segments: readonly SegmentFile[]): Promise<number> {
   return found ?? last.baseOffset
 }
 
-function committedEndUnknown(folder: DataFolder, place: FoundPartition): StratalogError {
-  const message = `${folder.path} does not record how far ${place.topic}-${place.partition} is committed`
-  return partitionError('OFFSET_NOT_AVAILABLE', place, message, {
+function committedEndUnknown(dataDir: DataDirectory, found: FoundPartition): StratalogError {
+  const message = `${dataDir.path} does not record how far ${found.topic}-${found.partition} is committed`
+  return partitionError('OFFSET_NOT_AVAILABLE', found, message, {
     hint:
       'A running broker records it once a second: copy that file, too, or start the broker once. To read to ' +
       'the end of the files, with records that the cluster may never have committed, choose unsafeToLogEnd.',

@@ -7,7 +7,7 @@
  */
 import type { FileHandle } from 'node:fs/promises'
 import { findValidBatch } from '@stratalog/proto/segment-files'
-import { headerAt, type PlacedHeader, segmentBytes } from './header-walk.ts'
+import { headerAt, type LocatedHeader, segmentBytes } from './header-walk.ts'
 
 /**
  * @param position the position of the corruption, where the batch of `offset` should be.
@@ -20,11 +20,11 @@ export async function resync(
   offset: number,
   endOffset: number,
 ): Promise<{ readonly position: number; readonly offset: number } | null> {
-  const damaged = await headerAt(file, position)
-  if (damaged !== null && damaged.baseOffset === offset) {
-    const next = await headerAt(file, position + damaged.sizeBytes)
-    if (next !== null && next.baseOffset === damaged.lastOffset + 1) {
-      return { position: position + damaged.sizeBytes, offset: next.baseOffset }
+  const corrupt = await headerAt(file, position)
+  if (corrupt !== null && corrupt.baseOffset === offset) {
+    const next = await headerAt(file, position + corrupt.sizeBytes)
+    if (next !== null && next.baseOffset === corrupt.lastOffset + 1) {
+      return { position: position + corrupt.sizeBytes, offset: next.baseOffset }
     }
   }
   const next = await findValidBatch(await segmentBytes(file), position, async (found) => {
@@ -35,7 +35,7 @@ export async function resync(
 }
 
 /** Whether the next batch, or the end of the file's offsets, follows at the position that the header implies. */
-async function isFollowed(file: FileHandle, { position, header }: PlacedHeader, endOffset: number): Promise<boolean> {
+async function isFollowed(file: FileHandle, { position, header }: LocatedHeader, endOffset: number): Promise<boolean> {
   const end = header.lastOffset + 1
   return end === endOffset || (await headerAt(file, position + header.sizeBytes))?.baseOffset === end
 }

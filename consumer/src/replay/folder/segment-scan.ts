@@ -29,43 +29,43 @@ export interface ScanOptions {
   readonly endOffset: number
   readonly chunkBytes: number
   /** Minimum epoch of the first batch, because epochs never decrease; null = epochs are not checked. */
-  readonly leastEpoch: number | null
+  readonly minEpoch: number | null
   /** The known epoch of an offset, or null. */
   readonly epochAt: (offset: number) => number | null
 }
 
-interface Place {
+interface ScanCursor {
   position: number
   expectedOffset: number | null
-  leastEpoch: number
+  minEpoch: number
 }
 
 /** Stops at `endOffset`, at the end of the file, or at corruption. Does not close the file. */
 export async function* scanSegment(file: FileHandle, options: ScanOptions): AsyncGenerator<ScanStep, void, undefined> {
   const { endOffset, chunkBytes } = options
-  const place: Place = {
+  const cursor: ScanCursor = {
     position: options.position,
     expectedOffset: options.expectedOffset,
-    leastEpoch: options.leastEpoch ?? 0,
+    minEpoch: options.minEpoch ?? 0,
   }
-  let reading = readAt(file, place.position, chunkBytes)
+  let reading = readAt(file, cursor.position, chunkBytes)
   try {
     for (;;) {
       const { buffer, isFileEnd } = await reading
-      const start = place.position
-      const { batches, wholeBytes, neededBytes, fault } = takeBatches(buffer, isFileEnd, place, options)
-      const isOver = fault !== null || neededBytes === 0 || (place.expectedOffset ?? 0) >= endOffset
-      if (!isOver) reading = readAt(file, place.position, Math.max(chunkBytes, neededBytes))
+      const start = cursor.position
+      const { batches, wholeBytes, neededBytes, fault } = takeBatches(buffer, isFileEnd, cursor, options)
+      const isDone = fault !== null || neededBytes === 0 || (cursor.expectedOffset ?? 0) >= endOffset
+      if (!isDone) reading = readAt(file, cursor.position, Math.max(chunkBytes, neededBytes))
       if (wholeBytes > 0) {
         const bytes = buffer.subarray(0, wholeBytes)
-        const { leastEpoch: leaderEpoch, expectedOffset } = place
+        const { minEpoch: leaderEpoch, expectedOffset } = cursor
         yield { kind: 'batches', bytes, batches, position: start, nextOffset: expectedOffset!, leaderEpoch }
       }
       if (fault !== null) {
-        const offset = place.expectedOffset ?? 0
-        yield { kind: 'corruption', position: place.position, offset, reason: fault }
+        const offset = cursor.expectedOffset ?? 0
+        yield { kind: 'corruption', position: cursor.position, offset, reason: fault }
       }
-      if (isOver) return
+      if (isDone) return
     }
   } finally {
     await reading.catch(() => {})
@@ -80,8 +80,8 @@ interface Taken {
   readonly fault: string | null
 }
 
-/** Moves `place` to the end of the valid batches at the start of the buffer. */
-function takeBatches(buffer: Buffer, isFileEnd: boolean, place: Place, options: ScanOptions): Taken {
+/** Moves `cursor` to the end of the valid batches at the start of the buffer. */
+function takeBatches(buffer: Buffer, isFileEnd: boolean, cursor: ScanCursor, options: ScanOptions): Taken {
   const batches: BatchView[] = []
   let at = 0
   const stop = (neededBytes: number, fault: string | null = null): Taken => ({
@@ -90,7 +90,7 @@ function takeBatches(buffer: Buffer, isFileEnd: boolean, place: Place, options: 
     neededBytes,
     fault,
   })
-  while (place.expectedOffset === null || place.expectedOffset < options.endOffset) {
+  while (cursor.expectedOffset === null || cursor.expectedOffset < options.endOffset) {
     const restBytes = buffer.length - at
     if (restBytes === 0 && isFileEnd) return stop(0)
     const header = nextBatch(buffer, at, isFileEnd ? restBytes : Number.POSITIVE_INFINITY)
@@ -98,9 +98,9 @@ function takeBatches(buffer: Buffer, isFileEnd: boolean, place: Place, options: 
     if (typeof header === 'string') return stop(0, header)
     const { baseOffset, sizeBytes } = header
     // Validate the header first, because its size determines how much memory is allocated.
-    const known = options.leastEpoch === null ? null : options.epochAt(baseOffset)
-    const leastEpoch = options.leastEpoch === null ? Number.NEGATIVE_INFINITY : place.leastEpoch
-    const fault = placeFault(buffer, at, place.expectedOffset ?? baseOffset, leastEpoch)
+    const known = options.minEpoch === null ? null : options.epochAt(baseOffset)
+    const minEpoch = options.minEpoch === null ? Number.NEGATIVE_INFINITY : cursor.minEpoch
+    const fault = placeFault(buffer, at, cursor.expectedOffset ?? baseOffset, minEpoch)
     if (fault !== null) return stop(0, fault)
     if (known !== null && header.leaderEpoch !== known) {
       return stop(0, `leader epoch is ${header.leaderEpoch}, not ${known}`)
@@ -109,9 +109,9 @@ function takeBatches(buffer: Buffer, isFileEnd: boolean, place: Place, options: 
     if (!verifyBatchCrc(buffer, at, sizeBytes)) return stop(0, 'CRC-32C does not match')
     batches.push({ position: at, header })
     at += sizeBytes
-    place.position += sizeBytes
-    place.expectedOffset = header.lastOffset + 1
-    place.leastEpoch = header.leaderEpoch
+    cursor.position += sizeBytes
+    cursor.expectedOffset = header.lastOffset + 1
+    cursor.minEpoch = header.leaderEpoch
   }
   return stop(0)
 }

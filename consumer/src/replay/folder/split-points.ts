@@ -1,7 +1,7 @@
 /** Finds the points at which a partition's range can be split: indexed batches about `targetBytes` apart. */
 import type { FileHandle } from 'node:fs/promises'
 import type { SplitPoint } from '../source.ts'
-import { findBatch, headerAt, type PlacedHeader, readOffsetIndex, walkHeaders } from './header-walk.ts'
+import { findBatch, headerAt, type LocatedHeader, readOffsetIndex, walkHeaders } from './header-walk.ts'
 import { type PartitionState, withFile } from './partition-bounds.ts'
 import type { SegmentFile } from './partition-files.ts'
 
@@ -55,16 +55,16 @@ async function segmentCuts(
   const first = await findBatch(file, segment, Math.max(startOffset, segment.baseOffset))
   if (first === null) return { cuts: [], startPosition: fileBytes, endPosition: fileBytes }
   const last = await findBatch(file, segment, endOffset)
-  const endPosition = last === null ? fileBytes : placeOfEnd(last, endOffset)
+  const endPosition = last === null ? fileBytes : endPositionOf(last, endOffset)
   const cuts: Cut[] = [toCut(first)]
   let latest = first
-  const add = (placed: PlacedHeader): void => {
-    const { position, header } = placed
+  const add = (located: LocatedHeader): void => {
+    const { position, header } = located
     if (position - latest.position < targetBytes || position >= endPosition) return
     // A corrupt header may hold any offset.
     if (header.baseOffset <= latest.header.lastOffset || header.baseOffset >= endOffset) return
-    cuts.push(toCut(placed))
-    latest = placed
+    cuts.push(toCut(located))
+    latest = located
   }
   let indexed = first.position
   for (const { lastOffset, position } of await readOffsetIndex(segment)) {
@@ -76,19 +76,19 @@ async function segmentCuts(
   }
   // The index of the active segment is written later than its log, possibly by more than `targetBytes`.
   if (endPosition - indexed > targetBytes) {
-    for await (const placed of walkHeaders(file, indexed)) {
-      if (placed.header.baseOffset >= endOffset) break
-      add(placed)
+    for await (const located of walkHeaders(file, indexed)) {
+      if (located.header.baseOffset >= endOffset) break
+      add(located)
     }
   }
   return { cuts, startPosition: first.position, endPosition }
 }
 
-function toCut({ position, header }: PlacedHeader): Cut {
+function toCut({ position, header }: LocatedHeader): Cut {
   return { offset: header.baseOffset, at: position, leaderEpoch: Math.max(0, header.leaderEpoch) }
 }
 
 /** Returns the file position at which the range ends: the end of the batch that holds its last offset. */
-function placeOfEnd({ position, header }: PlacedHeader, endOffset: number): number {
+function endPositionOf({ position, header }: LocatedHeader, endOffset: number): number {
   return header.baseOffset < endOffset ? position + header.sizeBytes : position
 }

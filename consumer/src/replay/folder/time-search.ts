@@ -14,7 +14,7 @@ import { scanSegment } from './segment-scan.ts'
 const SCAN_BYTES = 256 * 1024
 
 /** The start of a batch. */
-interface Place {
+interface BatchStart {
   readonly position: number
   readonly offset: number
 }
@@ -65,23 +65,23 @@ async function searchSegment(
   { logStartOffset, endOffset }: { readonly logStartOffset: number; readonly endOffset: number },
   timestampMs: number,
 ): Promise<number | null> {
-  let place: Place | null = await searchStart(file, segment, timestampMs)
+  let batchStart: BatchStart | null = await searchStart(file, segment, timestampMs)
   /** An offset within corrupt data that no valid record has followed yet. */
   let inCorruption: number | null = null
-  while (place !== null) {
+  while (batchStart !== null) {
     const scan = scanSegment(file, {
-      position: place.position,
-      expectedOffset: place.offset,
+      position: batchStart.position,
+      expectedOffset: batchStart.offset,
       endOffset,
       chunkBytes: SCAN_BYTES,
-      leastEpoch: null,
+      minEpoch: null,
       epochAt: () => null,
     })
-    place = null
+    batchStart = null
     for await (const step of scan) {
       if (step.kind === 'corruption') {
-        place = await resync(file, step.position, step.offset, endOffset)
-        const corruptEnd = place?.offset ?? endOffset
+        batchStart = await resync(file, step.position, step.offset, endOffset)
+        const corruptEnd = batchStart?.offset ?? endOffset
         if (corruptEnd <= logStartOffset) continue
         inCorruption ??= Math.min(Math.max(step.offset, logStartOffset) + 1, corruptEnd - 1)
         continue
@@ -100,13 +100,13 @@ async function searchSegment(
 }
 
 /** A batch at or before the first record of that time, as late as the time index allows. */
-async function searchStart(file: FileHandle, segment: SegmentFile, timestampMs: number): Promise<Place> {
+async function searchStart(file: FileHandle, segment: SegmentFile, timestampMs: number): Promise<BatchStart> {
   const start = { position: 0, offset: segment.baseOffset }
   const entry = (await readTimeIndex(segment)).findLast(({ timestamp }) => timestamp <= timestampMs)
   if (entry === undefined) return start
-  const placed = await findBatch(file, segment, entry.lastOffset)
-  const agrees = placed?.header.lastOffset === entry.lastOffset && placed.header.maxTimestamp === entry.timestamp
-  return agrees ? { position: placed.position, offset: placed.header.baseOffset } : start
+  const located = await findBatch(file, segment, entry.lastOffset)
+  const agrees = located?.header.lastOffset === entry.lastOffset && located.header.maxTimestamp === entry.timestamp
+  return agrees ? { position: located.position, offset: located.header.baseOffset } : start
 }
 
 function firstRecordAt(

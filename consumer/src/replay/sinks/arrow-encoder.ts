@@ -30,15 +30,15 @@ const MESSAGE_PREFIX_BYTES = 8
 
 /** Errors: UNSUPPORTED_FORMAT when the optional package is not installed. */
 export async function loadArrow(): Promise<
-  (target: ByteTarget, schema: OutputSchema, place: TopicPartition, codec: ArrowCodec) => RecordEncoder
+  (target: ByteTarget, schema: OutputSchema, topicPartition: TopicPartition, codec: ArrowCodec) => RecordEncoder
 > {
   const arrow = await loadFormatPackage('arrow', '@uwdata/flechette', () => import('@uwdata/flechette'))
   arrow.setCompressionCodec(arrow.CompressionType.ZSTD, {
     encode: (bytes) => nodeZstd().zstdCompressSync(bytes),
     decode: (bytes) => nodeZstd().zstdDecompressSync(bytes),
   })
-  return (target, schema, place, codec) => {
-    const shaper = new RowShaper(schema, place, 3)
+  return (target, schema, topicPartition, codec) => {
+    const shaper = new RowShaper(schema, topicPartition, 3)
     return new ColumnarEncoder(shaper, new ArrowWriter(arrow, target, shaper.columns, codec))
   }
 }

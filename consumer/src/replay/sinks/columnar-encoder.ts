@@ -43,7 +43,7 @@ export class ColumnarEncoder implements RecordEncoder {
   }
 
   append(record: LogRecord): string | null {
-    const left = this.#shaper.shape(record)
+    const rejectReason = this.#shaper.shape(record)
     const { row } = this.#shaper
     for (let index = 0; index < row.length; index++) {
       const cell = row[index] ?? null
@@ -53,7 +53,7 @@ export class ColumnarEncoder implements RecordEncoder {
     }
     this.#rowCount++
     if (this.#rowCount >= ROWS_MAX || this.#bytes >= BYTES_MAX) this.#writeRows()
-    return left
+    return rejectReason
   }
 
   finish(): void {

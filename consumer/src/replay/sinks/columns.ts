@@ -53,7 +53,7 @@ const LONE_SURROGATE = /\p{Surrogate}/gu
 const TYPES: readonly ColumnType[] = ['boolean', 'int32', 'int64', 'double', 'string', 'json', 'binary', 'timestamp']
 
 /** The position columns, which precede a record's JSON fields. The `_` avoids name clashes. */
-export const PLACE_COLUMNS: readonly Column[] = [
+export const POSITION_COLUMNS: readonly Column[] = [
   { name: '_partition', type: 'int32' },
   { name: '_offset', type: 'int64' },
   { name: '_timestamp', type: 'timestamp' },
@@ -66,7 +66,7 @@ export const REST_COLUMN: Column = { name: '_rest', type: 'json' }
 
 export function columnsOf(schema: OutputSchema): readonly Column[] {
   if (schema.mode === 'json') {
-    const place = schema.place ? PLACE_COLUMNS : []
+    const place = schema.place ? POSITION_COLUMNS : []
     return [...place, ...(schema.rest === true ? [REST_COLUMN] : []), ...schema.fields]
   }
   const bytes: ColumnType = schema.mode === 'raw' ? 'binary' : 'string'
@@ -100,19 +100,20 @@ export function nameColumns(fields: readonly Column[], taken: readonly string[])
 /** Errors: INVALID_CONFIG naming the column. */
 export function checkSchema(schema: OutputSchema): OutputSchema {
   const columns = columnsOf(schema)
-  if (columns.length === 0) throw wrong('the schema has no columns: no JSON object was found in the sample')
+  if (columns.length === 0) throw invalidSchema('the schema has no columns: no JSON object was found in the sample')
   const seen = new Set<string>()
   for (const { name, type, precision } of columns) {
-    if (typeof name !== 'string' || name === '') throw wrong('a column of the schema has no name')
+    if (typeof name !== 'string' || name === '') throw invalidSchema('a column of the schema has no name')
     if (!TYPES.includes(type))
-      throw wrong(`column ${name} has the type ${String(type)}; use one of ${TYPES.join(', ')}`)
+      throw invalidSchema(`column ${name} has the type ${String(type)}; use one of ${TYPES.join(', ')}`)
     if (precision !== undefined && (type !== 'timestamp' || !PRECISIONS.includes(precision))) {
-      throw wrong(`column ${name} has the precision ${precision}; only a timestamp has one, which is 3, 6 or 9`)
+      throw invalidSchema(`column ${name} has the precision ${precision}; only a timestamp has one, which is 3, 6 or 9`)
     }
     if (seen.has(name)) {
-      throw wrong(`the schema has two columns ${name}; omit the position columns, or name the fields yourself`)
+      throw invalidSchema(`the schema has two columns ${name}; omit the position columns, or name the fields yourself`)
     }
-    if (type === 'binary' && schema.mode === 'json') throw wrong(`column ${name} is binary, which no JSON value fits`)
+    if (type === 'binary' && schema.mode === 'json')
+      throw invalidSchema(`column ${name} is binary, which no JSON value fits`)
     seen.add(name)
   }
   return schema
@@ -131,7 +132,8 @@ export function parseFields(text: string): Column[] {
   do {
     const at = pattern.lastIndex
     const match = pattern.exec(text)
-    if (match === null) throw wrong(`the fields cannot be read from ${JSON.stringify(text.slice(at, at + 40))} on`)
+    if (match === null)
+      throw invalidSchema(`the fields cannot be read from ${JSON.stringify(text.slice(at, at + 40))} on`)
     const [whole, quoted, plain = '', type = 'string'] = match
     fields.push({ name: quoted === undefined ? plain : nameIn(quoted), ...parseType(type) })
     if (!whole.endsWith(',')) return fields
@@ -150,10 +152,10 @@ function nameIn(quoted: string): string {
   try {
     return String(JSON.parse(quoted))
   } catch {
-    throw wrong(`${quoted} is not a valid JSON-quoted name`)
+    throw invalidSchema(`${quoted} is not a valid JSON-quoted name`)
   }
 }
 
-function wrong(message: string): StratalogError {
+function invalidSchema(message: string): StratalogError {
   return new StratalogError('INVALID_CONFIG', message, { metadata: { field: 'schema' } })
 }

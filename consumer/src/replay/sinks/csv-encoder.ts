@@ -30,11 +30,11 @@ export class CsvEncoder implements RecordEncoder {
   constructor(
     target: ByteTarget,
     schema: OutputSchema,
-    place: TopicPartition,
+    topicPartition: TopicPartition,
     { withHeader, forSpreadsheet }: CsvOptions,
   ) {
     this.#out = new ChunkBuffer(target)
-    this.#shaper = new RowShaper(schema, place)
+    this.#shaper = new RowShaper(schema, topicPartition)
     this.#forSpreadsheet = forSpreadsheet
     if (!withHeader) return
     const names = this.#shaper.columns.map(({ name }) => quoted(forSpreadsheet ? spreadsheetText(name) : name))
@@ -50,7 +50,7 @@ export class CsvEncoder implements RecordEncoder {
   }
 
   append(record: LogRecord): string | null {
-    const left = this.#shaper.shape(record)
+    const rejectReason = this.#shaper.shape(record)
     const { row, columns } = this.#shaper
     let line = ''
     for (let index = 0; index < row.length; index++) {
@@ -59,7 +59,7 @@ export class CsvEncoder implements RecordEncoder {
     }
     // Most readers skip an empty line.
     this.#out.appendText(line === '' ? '""\n' : `${line}\n`)
-    return left
+    return rejectReason
   }
 
   finish(): void {

@@ -43,7 +43,7 @@ export function fieldCell(type: ColumnType, value: unknown): Cell | undefined {
 }
 
 /** Describes, for an error or report, why a value does not fit its column. */
-export function whyUnfit({ type, precision }: Column, value: unknown): string {
+export function describeMismatch({ type, precision }: Column, value: unknown): string {
   const text = JSON.stringify(value) ?? 'undefined'
   return `${text.length > 60 ? `${text.slice(0, 57)}...` : text}, the column is ${type}${precision === undefined ? '' : `(${precision})`}`
 }
@@ -54,9 +54,9 @@ function stringCell(value: unknown): string | undefined {
   return (value as unknown as UnicodeText).isWellFormed() ? value : undefined
 }
 
-function numberCell<T extends Cell>(value: unknown, hold: (value: number | string) => T | null): T | undefined {
+function numberCell<T extends Cell>(value: unknown, convert: (value: number | string) => T | null): T | undefined {
   const number = typeof value === 'number' ? value : keptNumber(value)
-  return number === null ? undefined : (hold(number) ?? undefined)
+  return number === null ? undefined : (convert(number) ?? undefined)
 }
 
 function int32Of(value: number | string): number | null {

@@ -37,7 +37,7 @@ export interface FileForm {
 }
 
 /** Makes the encoder of one split. `withHeader` is false where the split continues a stream. */
-export type EncoderFactory = (target: ByteTarget, place: TopicPartition, withHeader: boolean) => RecordEncoder
+export type EncoderFactory = (target: ByteTarget, topicPartition: TopicPartition, withHeader: boolean) => RecordEncoder
 
 /** Errors: UNSUPPORTED_FORMAT naming what would be allowed. */
 export function checkForm(format: FileFormat, compression: FileCompression, mode: ColumnsMode): void {
@@ -54,7 +54,7 @@ export function checkForm(format: FileFormat, compression: FileCompression, mode
 }
 
 /** The file name extension, including the dot. */
-export function endingOf({ format, compression }: FileForm): string {
+export function extensionOf({ format, compression }: FileForm): string {
   if (format === 'parquet') return '.parquet'
   if (format === 'arrow') return '.arrows'
   const compressed = compression === 'gzip' ? '.gz' : compression === 'zstd' ? '.zst' : ''
@@ -72,17 +72,18 @@ export async function encoderFactory(form: FileForm): Promise<EncoderFactory> {
   const { format, compression, schema } = form
   if (format === 'parquet') {
     const make = await loadParquet()
-    return (target, place) => make(target, schema, place, compression)
+    return (target, topicPartition) => make(target, schema, topicPartition, compression)
   }
   if (format === 'arrow') {
     const make = await loadArrow()
     const codec = compression === 'zstd' ? 'zstd' : 'none'
-    return (target, place) => make(target, schema, place, codec)
+    return (target, topicPartition) => make(target, schema, topicPartition, codec)
   }
   const forSpreadsheet = form.spreadsheet === true
   return format === 'csv'
-    ? (target, place, withHeader) => new CsvEncoder(target, schema, place, { withHeader, forSpreadsheet })
-    : (target, place) => new NdjsonEncoder(target, place, schema)
+    ? (target, topicPartition, withHeader) =>
+        new CsvEncoder(target, schema, topicPartition, { withHeader, forSpreadsheet })
+    : (target, topicPartition) => new NdjsonEncoder(target, topicPartition, schema)
 }
 
 export function unsupported(message: string, hint: string): StratalogError {

@@ -13,16 +13,16 @@ export const SUCCESS_FILE = '_SUCCESS'
 /** Written instead when records are missing; lists them. */
 export const INCOMPLETE_FILE = '_INCOMPLETE'
 /** Records that the columns do not hold in full. */
-export const REJECTS_FOLDER = '_rejected'
+export const REJECTS_DIRECTORY = '_rejected'
 /** Suffix of files that are being written. */
 export const TEMPORARY_ENDING = '.tmp'
 
-/** `topic=T/part=P/<start>-<end>.<ending>` */
-export function splitFilePath(split: ReplaySplit, ending: string): string {
+/** `topic=T/part=P/<start>-<end>.<extension>` */
+export function splitFilePath(split: ReplaySplit, extension: string): string {
   const { topic, partition, startOffset, endOffset } = split
-  return `topic=${topic}/part=${partition}/${offsetText(startOffset)}-${offsetText(endOffset)}${ending}`
+  return `topic=${topic}/part=${partition}/${offsetText(startOffset)}-${offsetText(endOffset)}${extension}`
 }
 
 export function rejectFilePath(split: ReplaySplit): string {
-  return `${REJECTS_FOLDER}/${splitFilePath(split, '.ndjson')}`
+  return `${REJECTS_DIRECTORY}/${splitFilePath(split, '.ndjson')}`
 }

@@ -30,11 +30,11 @@ export interface Misfit {
 const NAMES_MAX = 100
 
 export class MisfitLog {
-  readonly #place: TopicPartition
+  readonly #topicPartition: TopicPartition
   readonly #found = new Map<string, Misfit>()
 
   constructor({ topic, partition }: TopicPartition) {
-    this.#place = { topic, partition }
+    this.#topicPartition = { topic, partition }
   }
 
   /** The entries: at most 100 named fields, plus one entry per reason for all other fields. */
@@ -45,7 +45,7 @@ export class MisfitLog {
   /** @param detail is called for the first value of each field and reason. */
   add(reason: MisfitReason, field: string | null, offset: number, detail: () => string): void {
     addTo(this.#found, reason, field, 1, (name) => {
-      return { reason, field: name, count: 1, ...this.#place, firstOffset: offset, detail: detail() }
+      return { reason, field: name, count: 1, ...this.#topicPartition, firstOffset: offset, detail: detail() }
     })
   }
 }

@@ -25,15 +25,17 @@ export class NdjsonEncoder implements RecordEncoder {
   readonly #misfits: MisfitLog
   /** Null unless fields are chosen. */
   readonly #fields: NdjsonFields | null
-  readonly #hasPlace: boolean
+  readonly #hasPosition: boolean
 
-  constructor(target: ByteTarget, place: TopicPartition, schema: OutputSchema) {
+  constructor(target: ByteTarget, topicPartition: TopicPartition, schema: OutputSchema) {
     this.#out = new ChunkBuffer(target)
-    this.#prefix = Buffer.from(`{"topic":${JSON.stringify(place.topic)},"partition":${place.partition},"offset":`)
+    this.#prefix = Buffer.from(
+      `{"topic":${JSON.stringify(topicPartition.topic)},"partition":${topicPartition.partition},"offset":`,
+    )
     this.#embedsJson = schema.mode === 'json'
-    this.#fields = schema.chosen === true ? new NdjsonFields(schema, place) : null
-    this.#hasPlace = schema.place
-    this.#misfits = this.#fields?.shaper.misfits ?? new MisfitLog(place)
+    this.#fields = schema.chosen === true ? new NdjsonFields(schema, topicPartition) : null
+    this.#hasPosition = schema.place
+    this.#misfits = this.#fields?.shaper.misfits ?? new MisfitLog(topicPartition)
   }
 
   get misfits(): readonly Misfit[] {
@@ -47,12 +49,12 @@ export class NdjsonEncoder implements RecordEncoder {
   append(record: LogRecord): string | null {
     const { value } = record
     if (this.#fields !== null) {
-      const { text, left } = this.#fields.shape(record)
-      if (this.#hasPlace) this.#writeLine(record, value === null ? null : Buffer.from(text), true)
+      const { text, rejectReason } = this.#fields.shape(record)
+      if (this.#hasPosition) this.#writeLine(record, value === null ? null : Buffer.from(text), true)
       else this.#out.appendText(`${text}\n`)
-      return left
+      return rejectReason
     }
-    const fault = this.#embedsJson && value !== null ? whyNoJson(value) : null
+    const fault = this.#embedsJson && value !== null ? jsonErrorOf(value) : null
     if (fault !== null) this.#misfits.add('no-object', null, record.offset, () => fault)
     this.#writeLine(record, value, fault === null)
     return null
@@ -72,7 +74,7 @@ export class NdjsonEncoder implements RecordEncoder {
       jsonStringBytesMax(key?.length ?? 0) +
       jsonStringBytesMax(value?.length ?? 0) +
       (headers?.length ?? 0) * 3
-    const chunk = this.#out.room(bytes)
+    const chunk = this.#out.ensureCapacity(bytes)
     let at = this.#out.position
     this.#prefix.copy(chunk, at)
     at += this.#prefix.length
@@ -109,7 +111,7 @@ function writeJson(chunk: Buffer, position: number, value: Buffer): number {
   return at
 }
 
-function whyNoJson(value: Buffer): string | null {
+function jsonErrorOf(value: Buffer): string | null {
   if (!isUtf8(value)) return 'the value is not UTF-8'
   try {
     JSON.parse(value.toString('utf8'))

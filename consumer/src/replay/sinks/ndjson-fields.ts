@@ -22,13 +22,13 @@ export class NdjsonFields {
     this.#hasRest = this.shaper.columns[0] === REST_COLUMN
   }
 
-  /** `left` describes the part of the record that the object lacks, or is null. `_rest` is omitted when it is null. */
-  shape(record: LogRecord): { readonly text: string; readonly left: string | null } {
-    const left = this.shaper.shape(record)
+  /** `rejectReason` describes the part of the record that the object lacks, or is null. `_rest` is omitted when it is null. */
+  shape(record: LogRecord): { readonly text: string; readonly rejectReason: string | null } {
+    const rejectReason = this.shaper.shape(record)
     const { row, columns } = this.shaper
     const members = row.map((cell, index) => this.#prefixes[index] + jsonOf(cell, columns[index]!.type))
     if (this.#hasRest && row[0] === null) members.shift()
-    return { text: `{${members.join(',')}}`, left }
+    return { text: `{${members.join(',')}}`, rejectReason }
   }
 }
 

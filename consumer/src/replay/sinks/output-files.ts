@@ -39,7 +39,7 @@ export interface OutputFiles {
   sync(fd: number): void
   close(fd: number): void
   /** Once this returns, the new name and the directory's other entries survive a power loss. */
-  rename(from: string, to: string, folder: string): void
+  rename(from: string, to: string, directory: string): void
   /** No error when the file does not exist. */
   remove(path: string): void
 }
@@ -61,10 +61,10 @@ export const NODE_OUTPUT_FILES: OutputFiles = {
   truncate: (fd, sizeBytes) => ftruncateSync(fd, sizeBytes),
   sync: (fd) => fdatasyncSync(fd),
   close: (fd) => closeSync(fd),
-  rename(from, to, folder) {
+  rename(from, to, directory) {
     renameSync(from, to)
     if (process.platform === 'win32') return
-    const fd = openSync(folder, 'r')
+    const fd = openSync(directory, 'r')
     try {
       fsyncSync(fd)
     } finally {
@@ -92,8 +92,8 @@ export function withOutputErrors<T>(path: string, step: () => T): T {
 }
 
 /** Writes a file under a temporary name and renames it. Once this returns, it survives a power loss. */
-export function writeWholeFile(files: OutputFiles, folder: string, name: string, text: string): void {
-  const path = `${folder}/${name}`
+export function writeWholeFile(files: OutputFiles, directory: string, name: string, text: string): void {
+  const path = `${directory}/${name}`
   const fd = files.create(path + TEMPORARY_ENDING)
   try {
     files.write(fd, Buffer.from(text))
@@ -101,5 +101,5 @@ export function writeWholeFile(files: OutputFiles, folder: string, name: string,
   } finally {
     files.close(fd)
   }
-  files.rename(path + TEMPORARY_ENDING, path, folder)
+  files.rename(path + TEMPORARY_ENDING, path, directory)
 }

@@ -23,7 +23,9 @@ export class PackedEncoder implements RecordEncoder {
   append(record: LogRecord): null {
     const { key, value } = record
     const headers = record.headers.length === 0 ? null : packHeaders(record.headers)
-    const chunk = this.#out.room(FIXED_BYTES + (key?.length ?? 0) + (value?.length ?? 0) + (headers?.length ?? 0))
+    const chunk = this.#out.ensureCapacity(
+      FIXED_BYTES + (key?.length ?? 0) + (value?.length ?? 0) + (headers?.length ?? 0),
+    )
     const start = this.#out.position
     chunk.writeDoubleLE(record.offset, start)
     chunk.writeDoubleLE(record.timestamp, start + 8)

@@ -28,11 +28,11 @@ const COMPRESSORS = {
 
 /** Errors: UNSUPPORTED_FORMAT when the optional package is not installed. */
 export async function loadParquet(): Promise<
-  (target: ByteTarget, schema: OutputSchema, place: TopicPartition, codec: ParquetCodec) => RecordEncoder
+  (target: ByteTarget, schema: OutputSchema, topicPartition: TopicPartition, codec: ParquetCodec) => RecordEncoder
 > {
   const parquet = await loadFormatPackage('parquet', 'hyparquet-writer', () => import('hyparquet-writer'))
-  return (target, schema, place, codec) => {
-    const shaper = new RowShaper(schema, place, 3)
+  return (target, schema, topicPartition, codec) => {
+    const shaper = new RowShaper(schema, topicPartition, 3)
     return new ColumnarEncoder(shaper, new RowGroups(parquet, target, shaper.columns, codec))
   }
 }

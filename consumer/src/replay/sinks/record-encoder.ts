@@ -39,7 +39,7 @@ export class ChunkBuffer {
   }
 
   /** Returns the chunk, with space for `bytes` contiguous bytes from `position` on. */
-  room(bytes: number): Buffer {
+  ensureCapacity(bytes: number): Buffer {
     if (bytes > this.#chunk.length - this.position) {
       this.flush()
       if (bytes > this.#chunk.length) this.#chunk = Buffer.allocUnsafe(bytes)
@@ -48,13 +48,13 @@ export class ChunkBuffer {
   }
 
   append(bytes: Uint8Array): void {
-    const chunk = this.room(bytes.length)
+    const chunk = this.ensureCapacity(bytes.length)
     chunk.set(bytes, this.position)
     this.position += bytes.length
   }
 
   appendText(text: string): void {
-    const chunk = this.room(text.length * 3)
+    const chunk = this.ensureCapacity(text.length * 3)
     this.position += chunk.write(text, this.position)
   }
 

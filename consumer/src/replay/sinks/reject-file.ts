@@ -5,12 +5,12 @@ import { ChunkBuffer } from './record-encoder.ts'
 import type { SplitFile, WrittenFile } from './split-file.ts'
 
 export class RejectFile {
-  readonly #place: TopicPartition
+  readonly #topicPartition: TopicPartition
   readonly #create: () => SplitFile
   #open: { readonly file: SplitFile; readonly out: ChunkBuffer } | null = null
 
-  constructor(place: TopicPartition, create: () => SplitFile) {
-    this.#place = place
+  constructor(topicPartition: TopicPartition, create: () => SplitFile) {
+    this.#topicPartition = topicPartition
     this.#create = create
   }
 
@@ -20,7 +20,7 @@ export class RejectFile {
       const file = this.#create()
       this.#open = { file, out: new ChunkBuffer(file) }
     }
-    const { topic, partition } = this.#place
+    const { topic, partition } = this.#topicPartition
     const { offset, timestamp, key, value, headers } = record
     const line = {
       topic,

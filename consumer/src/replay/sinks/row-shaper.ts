@@ -7,7 +7,7 @@ import { type JsonMember, messageOf, type TopicPartition } from '@stratalog/prot
 import type { LogRecord } from '@stratalog/proto/records'
 import { type Column, columnsOf, type OutputSchema } from './columns.ts'
 import { isJsonObject, ownField, parseVerbatim } from './exact-json.ts'
-import { type Cell, fieldCell, fitsTextColumn, headersCell, textCell, whyUnfit } from './field-cell.ts'
+import { type Cell, describeMismatch, fieldCell, fitsTextColumn, headersCell, textCell } from './field-cell.ts'
 import { fieldReader } from './field-path.ts'
 import { digitCountOf, fitsNanoseconds, type Instant, type TimePrecision, truncateInstant } from './instant.ts'
 import { MisfitLog } from './misfits.ts'
@@ -102,7 +102,7 @@ export class RowShaper {
       return this.#shapeOther(record, TOO_DEEP)
     }
     if (isWithRest) row[this.#fieldStart - 1] = rest.size === 0 ? null : restText(rest)
-    return isWithRest || rest.size === 0 ? null : this.#whyLeft(rest, object)
+    return isWithRest || rest.size === 0 ? null : this.#rejectReasonOf(rest, object)
   }
 
   /** Fills the row of a value without fields. @param reason why it has none. */
@@ -137,7 +137,7 @@ export class RowShaper {
       const cell = withPrecision(column, exact)
       row[index] = cell ?? null
       if (cell !== undefined && cell === exact) continue
-      this.misfits.add(cell === undefined ? 'type' : 'precision', name, offset, () => whyUnfit(column, value))
+      this.misfits.add(cell === undefined ? 'type' : 'precision', name, offset, () => describeMismatch(column, value))
       rest.set(name, [JSON.stringify(value)])
     }
     const names = this.#schema.chosen === true ? [] : Object.keys(object)
@@ -172,7 +172,7 @@ export class RowShaper {
   }
 
   /** Describes the first field that no column holds in full. */
-  #whyLeft(rest: Rest, object: JsonObject): string {
+  #rejectReasonOf(rest: Rest, object: JsonObject): string {
     const [name = ''] = rest.keys()
     const repeated = `field ${name}, or a name inside it, is there more than once`
     const index = this.#schema.fields.findIndex((each) => (each.field ?? each.name) === name)
@@ -182,7 +182,7 @@ export class RowShaper {
     const exact = fieldCell(column.type, value)
     return exact !== undefined && withPrecision(column, exact) === exact
       ? repeated
-      : `field ${name} is ${whyUnfit(column, value)}`
+      : `field ${name} is ${describeMismatch(column, value)}`
   }
 
   #textOf(field: 'key' | 'value', bytes: Buffer | null, offset: number): Buffer | string | null {

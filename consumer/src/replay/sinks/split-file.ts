@@ -10,7 +10,7 @@ import { type OutputFiles, withOutputErrors } from './output-files.ts'
 import type { ByteTarget } from './record-encoder.ts'
 
 /** Differs between threads and processes, in case two write the same split by mistake. */
-const OWN_ENDING = `.${randomBytes(6).toString('hex')}${TEMPORARY_ENDING}`
+const UNIQUE_SUFFIX = `.${randomBytes(6).toString('hex')}${TEMPORARY_ENDING}`
 
 export interface WrittenFile {
   /** Relative to the output directory, with `/` as the separator. */
@@ -28,11 +28,11 @@ export class SplitFile implements ByteTarget {
   #fd: number | null
   #bytes = 0
 
-  /** @param relativePath in `folder`, with `/`. Errors: OUTPUT_FAILED. */
-  constructor(files: OutputFiles, folder: string, relativePath: string) {
+  /** @param relativePath in `directory`, with `/`. Errors: OUTPUT_FAILED. */
+  constructor(files: OutputFiles, directory: string, relativePath: string) {
     this.#files = files
     this.#relativePath = relativePath
-    this.#path = `${folder}/${relativePath}`
+    this.#path = `${directory}/${relativePath}`
     this.#fd = withOutputErrors(this.#path, () => {
       files.makeFolder(dirname(this.#path))
       return files.create(this.#temporaryPath)
@@ -40,7 +40,7 @@ export class SplitFile implements ByteTarget {
   }
 
   get #temporaryPath(): string {
-    return this.#path + OWN_ENDING
+    return this.#path + UNIQUE_SUFFIX
   }
 
   /** Errors: OUTPUT_FAILED. */

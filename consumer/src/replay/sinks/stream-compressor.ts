@@ -47,7 +47,7 @@ export class StreamCompressor implements ByteTarget {
   }
 
   /** Returns null if more can be written, or else a promise that resolves when the thread pool has caught up. */
-  room(): Promise<void> | null {
+  waitForCapacity(): Promise<void> | null {
     this.#check()
     if (this.#backlogBytes <= BACKLOG_BYTES_MAX) return null
     return new Promise<void>((resolve) => {

@@ -193,7 +193,7 @@ test('compressed text is one stream, and a failure of the target is reported', a
     const compressor = new StreamCompressor(target, compression)
     for (let at = 0; at < text.length; at += 1_000_000) {
       compressor.write(Buffer.from(text.slice(at, at + 1_000_000)))
-      await compressor.room()
+      await compressor.waitForCapacity()
     }
     await compressor.end()
     assert.ok(expand(target.bytes).equals(Buffer.from(text)), compression)

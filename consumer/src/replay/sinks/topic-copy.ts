@@ -131,7 +131,7 @@ class TopicCopy implements RecordSink {
       if (present === undefined) {
         const { key, value, headers, timestamp } = record
         batch.push({ topic, partition, key, value, headers, ...(timestamp < 0 ? {} : { timestamp }) })
-      } else if (present !== fingerprintOf(record)) throw foreign(topic, partition, split, record)
+      } else if (present !== fingerprintOf(record)) throw unexpectedRecordError(topic, partition, split, record)
     }
     if (batch.length === 0) return
     if (this.#inFlight.length >= IN_FLIGHT_MAX) await this.#inFlight.shift()
@@ -174,12 +174,12 @@ class TopicCopy implements RecordSink {
   /** Waits until the ends of the partitions no longer move. */
   async #settledBounds(partitions: readonly number[]): Promise<SourceBounds[]> {
     const { topic, destination, signal } = this.#options
-    const places = partitions.map((partition) => ({ topic, partition }))
-    let before = await destination.bounds(places, { signal })
+    const topicPartitions = partitions.map((partition) => ({ topic, partition }))
+    let before = await destination.bounds(topicPartitions, { signal })
     if (before.every(({ visibleEnd }) => visibleEnd === 0)) return before
     for (;;) {
       await delay(SETTLE_INTERVAL_MS, signal)
-      const now = await destination.bounds(places, { signal })
+      const now = await destination.bounds(topicPartitions, { signal })
       if (now.every(({ visibleEnd }, index) => visibleEnd === before[index]!.visibleEnd)) return now
       before = now
     }
@@ -208,7 +208,12 @@ function notEmpty(topic: string, partition: number): StratalogError {
   })
 }
 
-function foreign(topic: string, partition: number, split: ReplaySplit, { offset }: LogRecord): StratalogError {
+function unexpectedRecordError(
+  topic: string,
+  partition: number,
+  split: ReplaySplit,
+  { offset }: LogRecord,
+): StratalogError {
   const message = `${topic}-${partition} holds a different record where ${split.topic}-${split.partition} at ${offset} was expected`
   return partitionError('CHECKPOINT_MISMATCH', { topic, partition }, message, {
     hint: 'Another program wrote to the destination, or it lost records. Delete it and copy again.',

@@ -68,7 +68,7 @@ describe('corruption in a data directory', () => {
     await writeFile(third!, bytes.subarray(0, bytes.length - 20))
     await assert.rejects(readAll(source, manifest), {
       code: 'CORRUPT_MESSAGE',
-      message: /runs past the end, \d+ are there/,
+      message: /runs past the end, only \d+ remain/,
     })
     await unlink(second!)
     await assert.rejects(readAll(source, manifest), {

@@ -1,7 +1,7 @@
 /** Dialogs for users and ACLs. */
 import type { Acl } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
-import { ask } from '../api/client.ts'
+import { callApi } from '../api/client.ts'
 import { openDialog } from '../frame/dialog.tsx'
 import { Action, Field, type Preview } from './action.tsx'
 
@@ -15,7 +15,7 @@ function SetPassword({ known }: { readonly known: string | null }) {
   const [password, setPassword] = useState('')
   const preview = async (): Promise<Preview> => {
     if (name === '' || password === '') return { text: 'Needs a name and a password.', isRefused: true }
-    await ask('setPassword', { user: name, dryRun: true }, { password })
+    await callApi('setPassword', { user: name, dryRun: true }, { password })
     return { text: 'The brokers store only a password verifier. ACLs control what the user can do.' }
   }
   return (
@@ -24,7 +24,7 @@ function SetPassword({ known }: { readonly known: string | null }) {
       preview={preview}
       words={['user', 'add', name || 'NAME', known !== null && '--replace']}
       button={known === null ? 'Add user' : 'Change password'}
-      act={() => ask('setPassword', { user: name }, { password })}
+      act={() => callApi('setPassword', { user: name }, { password })}
     >
       <div class="form">
         {known === null && <Field label="Name" value={name} onInput={setName} />}
@@ -36,7 +36,7 @@ function SetPassword({ known }: { readonly known: string | null }) {
 
 export function openRemoveUser(user: string): void {
   const preview = async (): Promise<Preview> => {
-    await ask('removeUser', { user, dryRun: true })
+    await callApi('removeUser', { user, dryRun: true })
     return { text: 'The user can no longer log in with a password. ACLs stay.', tone: 'bad', confirm: user }
   }
   openDialog(`Remove user ${user}`, () => (
@@ -45,7 +45,7 @@ export function openRemoveUser(user: string): void {
       preview={preview}
       words={['user', 'remove', user]}
       button="Remove user"
-      act={() => ask('removeUser', { user })}
+      act={() => callApi('removeUser', { user })}
     />
   ))
 }
@@ -78,13 +78,18 @@ function AddAcl() {
   const resourceName = type === 'cluster' ? 'kafka-cluster' : isPrefix ? name.slice(0, -1) : name
   const acls = operations.map(
     (operation): Acl => ({
-      ...{ principal: `User:${user}`, host: '*', permission, operation, resourceType: type },
-      ...{ pattern: isPrefix ? 'prefixed' : 'literal', resourceName },
+      principal: `User:${user}`,
+      host: '*',
+      permission,
+      operation,
+      resourceType: type,
+      pattern: isPrefix ? 'prefixed' : 'literal',
+      resourceName,
     }),
   )
   const preview = async (): Promise<Preview> => {
     if (user === '' || resourceName === '') return { text: 'Needs a user and a name.', isRefused: true }
-    const { warnings } = await ask('createAcls', { dryRun: true }, { acls })
+    const { warnings } = await callApi('createAcls', { dryRun: true }, { acls })
     const words = permission === 'allow' ? 'may' : 'is denied, despite other ACLs:'
     return warnings.length > 0
       ? { text: warnings.join(' '), tone: 'warn' }
@@ -97,7 +102,7 @@ function AddAcl() {
       preview={preview}
       words={['acl', 'add', `--${permission}`, user || 'USER', ...option.split(' '), ...target]}
       button={permission === 'allow' ? 'Allow' : 'Deny'}
-      act={() => ask('createAcls', {}, { acls })}
+      act={() => callApi('createAcls', {}, { acls })}
     >
       <div class="form">
         <Field label="User" value={user} onInput={setUser} hint="User name; * matches all users." />
@@ -120,7 +125,7 @@ export function openRemoveAcl(acl: Acl): void {
   const { principal, permission, operation, resourceType, resourceName, pattern } = acl
   const user = principal.replace(/^User:/, '')
   const preview = async (): Promise<Preview> => {
-    await ask('deleteAcls', { dryRun: true }, { acls: [acl] })
+    await callApi('deleteAcls', { dryRun: true }, { acls: [acl] })
     const effect = permission === 'allow' ? 'is no longer allowed to' : 'is no longer denied to'
     return {
       text: `${user} ${effect} ${operation} ${resourceType} ${resourceName}, unless another ACL says so.`,
@@ -137,7 +142,7 @@ export function openRemoveAcl(acl: Acl): void {
       preview={preview}
       words={['acl', 'remove', `--${permission}`, user, '--operation', operation, ...target]}
       button="Remove"
-      act={() => ask('deleteAcls', {}, { acls: [acl] })}
+      act={() => callApi('deleteAcls', {}, { acls: [acl] })}
     />
   ))
 }

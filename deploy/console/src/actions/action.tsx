@@ -6,7 +6,7 @@
 import type { ApiError } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { RefusedError, SilenceError } from '../api/client.ts'
+import { ApiResponseError, UnreachableError } from '../api/client.ts'
 import { refreshAll } from '../api/source.ts'
 import { closeDialog, FormButtons } from '../frame/dialog.tsx'
 import { type Tone, Verdict } from '../parts/basics.tsx'
@@ -34,16 +34,16 @@ export interface ActionProps {
   readonly children?: ComponentChildren
 }
 
-const TYPING_MS = 250
+const DEBOUNCE_MS = 250
 /** Preview retry interval: a rejected change may become possible, for example when a group's members have left. */
-const AGAIN_MS = 3000
+const RETRY_MS = 3000
 
 export function Action({ state, preview, words, button, act, children }: ActionProps) {
   const outcome = usePreview(state, preview)
   const [typed, setTyped] = useState('')
   const [failure, setFailure] = useState<ApiError | string | null>(null)
   const [isActing, setIsActing] = useState(false)
-  const shown = outcome instanceof RefusedError ? null : outcome
+  const shown = outcome instanceof ApiResponseError ? null : outcome
   const confirm = shown?.confirm ?? null
   const isReady = shown !== null && !shown.isRefused && (confirm === null || typed === confirm)
   const submit = async (event: SubmitEvent): Promise<void> => {
@@ -56,8 +56,8 @@ export function Action({ state, preview, words, button, act, children }: ActionP
       closeDialog()
       await refreshAll()
     } catch (error) {
-      if (error instanceof RefusedError) setFailure(error.error)
-      else if (error instanceof SilenceError) setFailure('No response: the change may or may not be applied.')
+      if (error instanceof ApiResponseError) setFailure(error.error)
+      else if (error instanceof UnreachableError) setFailure('No response: the change may or may not be applied.')
       else throw error
     } finally {
       setIsActing(false)
@@ -67,7 +67,7 @@ export function Action({ state, preview, words, button, act, children }: ActionP
     <form onSubmit={submit}>
       {children}
       <div role="status">
-        {outcome instanceof RefusedError && <Refusal error={outcome.error} />}
+        {outcome instanceof ApiResponseError && <Refusal error={outcome.error} />}
         {shown !== null && <Verdict tone={shown.tone}>{shown.text}</Verdict>}
         {shown?.details}
       </div>
@@ -95,19 +95,19 @@ export function Action({ state, preview, words, button, act, children }: ActionP
 }
 
 /** Returns the preview of the latest inputs, keeping the previous one until the new one arrives. */
-function usePreview(state: string, preview: () => Promise<Preview>): Preview | RefusedError | null {
-  const [outcome, setOutcome] = useState<Preview | RefusedError | null>(null)
+function usePreview(state: string, preview: () => Promise<Preview>): Preview | ApiResponseError | null {
+  const [outcome, setOutcome] = useState<Preview | ApiResponseError | null>(null)
   const isFirst = useRef(true)
   useEffect(() => {
     let isOver = false
     let timer: ReturnType<typeof setTimeout>
-    const look = async (): Promise<void> => {
-      const next = await preview().catch((error: unknown) => (error instanceof RefusedError ? error : null))
+    const refreshPreview = async (): Promise<void> => {
+      const next = await preview().catch((error: unknown) => (error instanceof ApiResponseError ? error : null))
       if (isOver) return
       if (next !== null) setOutcome(next)
-      if (next === null || next instanceof RefusedError) timer = setTimeout(look, AGAIN_MS)
+      if (next === null || next instanceof ApiResponseError) timer = setTimeout(refreshPreview, RETRY_MS)
     }
-    timer = setTimeout(look, isFirst.current ? 0 : TYPING_MS)
+    timer = setTimeout(refreshPreview, isFirst.current ? 0 : DEBOUNCE_MS)
     isFirst.current = false
     return () => {
       isOver = true

@@ -1,6 +1,6 @@
 /** The dialog that starts balancing replicas and leaders. */
 import type { BalancePlan } from '@stratalog/proto/http-api'
-import { ask } from '../api/client.ts'
+import { callApi } from '../api/client.ts'
 import { bytesText, counted } from '../format/numbers.ts'
 import { openDialog } from '../frame/dialog.tsx'
 import { Table } from '../parts/table.tsx'
@@ -16,13 +16,13 @@ export function openBalance(): void {
       preview={preview}
       words={['cluster', 'balance', '--now']}
       button="Balance"
-      act={() => ask('startBalancing', {})}
+      act={() => callApi('startBalancing', {})}
     />
   ))
 }
 
 async function preview(): Promise<Preview> {
-  const { plan } = await ask('describeBalance', { withPlan: true })
+  const { plan } = await callApi('describeBalance', { withPlan: true })
   if (plan === null || plan.stepCount === 0) return { text: 'The brokers are balanced already.', isRefused: true }
   const size = plan.bytes === 0 ? 'nothing is copied' : `${bytesText(plan.bytes)} are copied`
   return { text: `${counted(plan.stepCount, 'partition')} are moved, ${size}.`, details: <Steps plan={plan} /> }

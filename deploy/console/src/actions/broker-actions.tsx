@@ -1,13 +1,13 @@
 /** Dialogs for maintenance and for taking a broker out of the cluster. */
 import type { Broker } from '@stratalog/proto/http-api'
-import { ask } from '../api/client.ts'
+import { callApi } from '../api/client.ts'
 import { bytesText, counted } from '../format/numbers.ts'
 import { openDialog } from '../frame/dialog.tsx'
 import { Action, type Preview } from './action.tsx'
 
 export function openDrain({ brokerId }: Broker): void {
   const preview = async (): Promise<Preview> => {
-    const { leaderCount } = await ask('drainBroker', { brokerId, dryRun: true }, {})
+    const { leaderCount } = await callApi('drainBroker', { brokerId, dryRun: true }, {})
     const leads = leaderCount === null ? 'Its partitions' : counted(leaderCount, 'partition')
     return {
       text: `${leads} ${leaderCount === 1 ? 'gets' : 'get'} another leader, without interruption for clients. The broker receives no new replicas until you undrain it.`,
@@ -19,14 +19,14 @@ export function openDrain({ brokerId }: Broker): void {
       preview={preview}
       words={['broker', 'drain', brokerId]}
       button="Drain"
-      act={() => ask('drainBroker', { brokerId }, {})}
+      act={() => callApi('drainBroker', { brokerId }, {})}
     />
   ))
 }
 
 export function openUndrain({ brokerId }: Broker): void {
   const preview = async (): Promise<Preview> => {
-    await ask('undrainBroker', { brokerId, dryRun: true })
+    await callApi('undrainBroker', { brokerId, dryRun: true })
     return { text: 'The broker leads partitions again, and may receive new replicas.' }
   }
   openDialog(`End the maintenance of broker ${brokerId}`, () => (
@@ -35,14 +35,14 @@ export function openUndrain({ brokerId }: Broker): void {
       preview={preview}
       words={['broker', 'undrain', brokerId]}
       button="Undrain"
-      act={() => ask('undrainBroker', { brokerId })}
+      act={() => callApi('undrainBroker', { brokerId })}
     />
   ))
 }
 
 export function openDecommission({ brokerId }: Broker): void {
   const preview = async (): Promise<Preview> => {
-    const { replicaCount, logBytes } = await ask('decommissionBroker', { brokerId, dryRun: true })
+    const { replicaCount, logBytes } = await callApi('decommissionBroker', { brokerId, dryRun: true })
     const size = logBytes === null ? '' : ` (${bytesText(logBytes)})`
     return {
       text: `Moves ${counted(replicaCount, 'replica')}${size} to other brokers; then the broker is removed permanently. You can cancel until it is done.`,
@@ -56,14 +56,14 @@ export function openDecommission({ brokerId }: Broker): void {
       preview={preview}
       words={['broker', 'decommission', brokerId]}
       button="Decommission"
-      act={() => ask('decommissionBroker', { brokerId })}
+      act={() => callApi('decommissionBroker', { brokerId })}
     />
   ))
 }
 
 export function openKeep({ brokerId }: Broker): void {
   const preview = async (): Promise<Preview> => {
-    const { replicaCount } = await ask('keepBroker', { brokerId, dryRun: true })
+    const { replicaCount } = await callApi('keepBroker', { brokerId, dryRun: true })
     return { text: `The broker stays, with the ${counted(replicaCount, 'replica')} that it still has.` }
   }
   openDialog(`Keep broker ${brokerId}`, () => (
@@ -72,7 +72,7 @@ export function openKeep({ brokerId }: Broker): void {
       preview={preview}
       words={['broker', 'decommission', brokerId, '--cancel']}
       button="Keep broker"
-      act={() => ask('keepBroker', { brokerId })}
+      act={() => callApi('keepBroker', { brokerId })}
     />
   ))
 }

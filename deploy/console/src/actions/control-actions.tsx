@@ -1,7 +1,7 @@
 /** The dialogs that change the rate limit and the bindings of a group. */
 import type { Binding, RateLimit } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
-import { ask } from '../api/client.ts'
+import { callApi } from '../api/client.ts'
 import { durationText, parseDuration } from '../format/durations.ts'
 import { counted } from '../format/numbers.ts'
 import { openDialog } from '../frame/dialog.tsx'
@@ -47,7 +47,7 @@ function RateLimitForm({ target, current }: { readonly target: QueueTarget; read
       preview={preview}
       words={queueWords('rate-limit', target, rateLimit === null ? 'none' : `${max.trim()}/${periodText(periodMs)}`)}
       button="Set rate limit"
-      act={() => ask('alterQueue', { queue, group }, { rateLimit })}
+      act={() => callApi('alterQueue', { queue, group }, { rateLimit })}
     >
       <div class="form">
         <Field label="Deliveries" value={max} onInput={setMax} hint="Empty removes the limit." />
@@ -119,8 +119,8 @@ async function changeBindings(
   { queue, group }: QueueTarget,
   change: (bindings: readonly Binding[]) => Binding[],
 ): Promise<void> {
-  const { controls } = await ask('describeQueue', { queue, group })
-  await ask('alterQueue', { queue, group }, { bindings: change(controls.bindings) })
+  const { controls } = await callApi('describeQueue', { queue, group })
+  await callApi('alterQueue', { queue, group }, { bindings: change(controls.bindings) })
 }
 
 function without(bindings: readonly Binding[], binding: Binding): Binding[] {

@@ -1,7 +1,7 @@
 /** Dialogs that reset a consumer group's offsets and delete a group. */
 import type { GroupDetails, OffsetChange, ResetRequest, Stall } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
-import { ask } from '../api/client.ts'
+import { callApi } from '../api/client.ts'
 import { currentTime } from '../api/connection.ts'
 import { counted, signed, UNKNOWN, wholeOr } from '../format/numbers.ts'
 import { dateTime, parseTime } from '../format/times.ts'
@@ -12,7 +12,7 @@ import { sentence } from '../parts/section.tsx'
 import { Table } from '../parts/table.tsx'
 import { Action, type Preview } from './action.tsx'
 
-type Way = 'skip' | 'time' | 'earliest' | 'latest' | 'group'
+type ResetMode = 'skip' | 'time' | 'earliest' | 'latest' | 'group'
 
 const SHOWN_CHANGES = 6
 const COLUMNS = [
@@ -23,16 +23,22 @@ const COLUMNS = [
   { name: 'Difference', kind: 'num' },
 ]
 
-export function openResetOffsets(group: GroupDetails, first: Way = 'time'): void {
+export function openResetOffsets(group: GroupDetails, first: ResetMode = 'time'): void {
   openDialog(`Reset offsets of ${group.group}`, () => <ResetOffsets group={group} first={first} />)
 }
 
-function ResetOffsets({ group: { group, stalls }, first }: { readonly group: GroupDetails; readonly first: Way }) {
+function ResetOffsets({
+  group: { group, stalls },
+  first,
+}: {
+  readonly group: GroupDetails
+  readonly first: ResetMode
+}) {
   const [position, setPosition] = useState<Position>({ way: first, time: '2 h ago', other: '' })
   const { way, time, other } = position
   const stall = stalls[0] ?? null
   const atMs = parseTime(time, currentTime(), zone.value)
-  const place: Readonly<Record<Way, string>> = {
+  const targets: Readonly<Record<ResetMode, string>> = {
     skip: '+1',
     time: atMs === null ? time : new Date(atMs).toISOString(),
     earliest: 'earliest',
@@ -41,7 +47,7 @@ function ResetOffsets({ group: { group, stalls }, first }: { readonly group: Gro
   }
   const skipped = way === 'skip' ? stall : null
   const request: ResetRequest = {
-    to: place[way],
+    to: targets[way],
     ...(skipped === null ? {} : { partitions: [{ topic: skipped.topic, partitions: [skipped.partition] }] }),
   }
   const preview = async (): Promise<Preview> => {
@@ -49,7 +55,7 @@ function ResetOffsets({ group: { group, stalls }, first }: { readonly group: Gro
       return { text: 'Enter a time like 2 h ago, 03:07 or 2027-01-14 03:07.', isRefused: true }
     }
     if (way === 'group' && other === '') return { text: 'Name the group whose offsets to take.', isRefused: true }
-    const { offsets } = await ask('resetOffsets', { group, dryRun: true }, request)
+    const { offsets } = await callApi('resetOffsets', { group, dryRun: true }, request)
     return previewOf(offsets, group)
   }
   const scope = skipped === null ? [] : ['--topic', `${skipped.topic}:${skipped.partition}`]
@@ -59,7 +65,7 @@ function ResetOffsets({ group: { group, stalls }, first }: { readonly group: Gro
       preview={preview}
       words={['group', 'seek', group, '--to', request.to, ...scope]}
       button="Reset offsets"
-      act={() => ask('resetOffsets', { group }, request)}
+      act={() => callApi('resetOffsets', { group }, request)}
     >
       <PositionForm position={position} onChange={setPosition} stall={stall} atMs={atMs} />
     </Action>
@@ -67,7 +73,7 @@ function ResetOffsets({ group: { group, stalls }, first }: { readonly group: Gro
 }
 
 interface Position {
-  readonly way: Way
+  readonly way: ResetMode
   /** The time as the user typed it. */
   readonly time: string
   /** The group whose offsets to copy. */
@@ -87,7 +93,7 @@ function PositionForm({
   readonly atMs: number | null
 }) {
   const { way, time, other } = position
-  const choice = (value: Way, text: string) => (
+  const choice = (value: ResetMode, text: string) => (
     <label class="option">
       <input
         type="radio"
@@ -191,7 +197,7 @@ export function openDeleteGroup({ group, members, queues }: GroupDetails): void 
       words={['group', 'delete', group]}
       button="Delete group"
       act={async () => {
-        await ask('deleteGroup', { group })
+        await callApi('deleteGroup', { group })
         closeDialog()
         go(to(['groups']))
       }}

@@ -1,21 +1,21 @@
 /** Dialogs that move partitions and their leadership, and delete their oldest records. */
 import type { PartitionDetails } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
-import { ask } from '../api/client.ts'
+import { callApi } from '../api/client.ts'
 import { bytesText, counted, whole } from '../format/numbers.ts'
 import { openDialog } from '../frame/dialog.tsx'
 import { Action, Field, type Preview } from './action.tsx'
 
-interface Of {
+interface PartitionProps {
   readonly topic: string
   readonly details: PartitionDetails
 }
 
-export function openTransfer(of: Of): void {
+export function openTransfer(of: PartitionProps): void {
   openDialog(`Transfer leadership of ${of.topic}, partition ${of.details.partition}`, () => <Transfer {...of} />)
 }
 
-function Transfer({ topic, details: { partition, replicas, leaderId } }: Of) {
+function Transfer({ topic, details: { partition, replicas, leaderId } }: PartitionProps) {
   const others = replicas.filter(({ role }) => role === 'voter')
   const [chosen, setChosen] = useState(
     String((others.find(({ isCaughtUp }) => isCaughtUp) ?? others[0])?.brokerId ?? ''),
@@ -32,7 +32,7 @@ function Transfer({ topic, details: { partition, replicas, leaderId } }: Of) {
       preview={preview}
       words={['partition', 'transfer-leader', topic, partition, '--to', chosen]}
       button="Transfer"
-      act={() => ask('transferLeadership', { topic, partition }, { brokerId })}
+      act={() => callApi('transferLeadership', { topic, partition }, { brokerId })}
     >
       <div class="form">
         <Field
@@ -47,16 +47,16 @@ function Transfer({ topic, details: { partition, replicas, leaderId } }: Of) {
   )
 }
 
-export function openMove(of: Of): void {
+export function openMove(of: PartitionProps): void {
   openDialog(`Move replicas of ${of.topic}, partition ${of.details.partition}`, () => <Move {...of} />)
 }
 
-function Move({ topic, details: { partition, replicas, logBytes } }: Of) {
+function Move({ topic, details: { partition, replicas, logBytes } }: PartitionProps) {
   const current = replicas.map(({ brokerId }) => brokerId)
   const [typed, setTyped] = useState(current.join(','))
   const ids = typed.split(',').map((id) => Number(id.trim() || Number.NaN))
   const preview = async (): Promise<Preview> => {
-    await ask('movePartition', { topic, partition, dryRun: true }, { replicas: ids })
+    await callApi('movePartition', { topic, partition, dryRun: true }, { replicas: ids })
     const fresh = ids.filter((id) => !current.includes(id))
     if (fresh.length === 0) return { text: 'Copies nothing: only the order changes, or replicas are removed.' }
     const size = logBytes === null ? 'The log' : bytesText(logBytes * fresh.length)
@@ -68,7 +68,7 @@ function Move({ topic, details: { partition, replicas, logBytes } }: Of) {
       preview={preview}
       words={['partition', 'move', topic, partition, '--to', ids.join(',')]}
       button="Move replicas"
-      act={() => ask('movePartition', { topic, partition }, { replicas: ids })}
+      act={() => callApi('movePartition', { topic, partition }, { replicas: ids })}
     >
       <div class="form">
         <Field label="To brokers" value={typed} onInput={setTyped} hint="The preferred leader comes first." />
@@ -77,20 +77,23 @@ function Move({ topic, details: { partition, replicas, logBytes } }: Of) {
   )
 }
 
-export function openDeleteRecords(of: Of): void {
+export function openDeleteRecords(of: PartitionProps): void {
   openDialog(`Delete records of ${of.topic}, partition ${of.details.partition}`, () => <DeleteRecords {...of} />)
 }
 
-function DeleteRecords({ topic, details: { partition, logStartOffset, endOffset } }: Of) {
+function DeleteRecords({ topic, details: { partition, logStartOffset, endOffset } }: PartitionProps) {
   const [before, setBefore] = useState(String(logStartOffset ?? 0))
   const parameters = { topic, partition, before: before.replaceAll(',', '').trim() }
   const preview = async (): Promise<Preview> => {
-    const answer = await ask('deleteRecords', { ...parameters, dryRun: true })
-    const count = answer.logStartOffset - answer.previousLogStartOffset
+    const response = await callApi('deleteRecords', { ...parameters, dryRun: true })
+    const count = response.logStartOffset - response.previousLogStartOffset
     if (count <= 0) {
-      return { text: `Nothing to delete: the log starts at ${whole(answer.previousLogStartOffset)}.`, isRefused: true }
+      return {
+        text: `Nothing to delete: the log starts at ${whole(response.previousLogStartOffset)}.`,
+        isRefused: true,
+      }
     }
-    const text = `Deletes ${counted(count, 'offset')} from ${whole(answer.previousLogStartOffset)} on, from all replicas. This cannot be undone.`
+    const text = `Deletes ${counted(count, 'offset')} from ${whole(response.previousLogStartOffset)} on, from all replicas. This cannot be undone.`
     return { text, tone: 'bad', confirm: `${topic}-${partition}` }
   }
   return (
@@ -99,7 +102,7 @@ function DeleteRecords({ topic, details: { partition, logStartOffset, endOffset 
       preview={preview}
       words={['topic', 'delete-records', topic, '--partition', partition, '--before', parameters.before]}
       button="Delete records"
-      act={() => ask('deleteRecords', parameters)}
+      act={() => callApi('deleteRecords', parameters)}
     >
       <div class="form">
         <Field

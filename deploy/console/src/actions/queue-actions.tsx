@@ -1,6 +1,6 @@
 /** The dialogs that pause a queue, and that remove, cancel or redrive its jobs. */
 import type { Topic } from '@stratalog/proto/http-api'
-import { ask } from '../api/client.ts'
+import { callApi } from '../api/client.ts'
 import { counted } from '../format/numbers.ts'
 import { visibleText } from '../format/visible-text.ts'
 import { openDialog } from '../frame/dialog.tsx'
@@ -47,7 +47,7 @@ export function openPause(target: QueueTarget, paused: boolean): void {
     {
       words: queueWords(button.toLowerCase(), target),
       button,
-      act: () => ask('alterQueue', { queue, group }, { paused }),
+      act: () => callApi('alterQueue', { queue, group }, { paused }),
     },
   )
 }
@@ -62,7 +62,7 @@ export function openRemoveJob(target: QueueTarget, id: string, isTaken: boolean)
     {
       words: queueWords('remove', target, id),
       button: 'Remove job',
-      act: () => ask('removeJob', { queue, group, id }),
+      act: () => callApi('removeJob', { queue, group, id }),
     },
   )
 }
@@ -76,7 +76,7 @@ export function openCancel(queue: string, id: string, noun: 'schedule' | 'delaye
     {
       words: ['queue', 'remove', queue, id],
       button: `Cancel ${noun}`,
-      act: () => ask('cancelJob', { queue, job: id }),
+      act: () => callApi('cancelJob', { queue, job: id }),
     },
   )
 }
@@ -88,7 +88,7 @@ export function openRemoveDeadLetter(queue: string, id: string): void {
     {
       words: ['queue', 'remove', queue, id, '--dead'],
       button: 'Remove dead letter',
-      act: () => ask('removeJob', { queue: deadTopicOf(queue), id }),
+      act: () => callApi('removeJob', { queue: deadTopicOf(queue), id }),
     },
   )
 }
@@ -100,7 +100,7 @@ export function openRetry(queue: string, id: string): void {
     {
       words: ['queue', 'retry-dead', queue, id],
       button: 'Retry',
-      act: () => ask('redriveJobs', { queue }, { ids: [id] }),
+      act: () => callApi('redriveJobs', { queue }, { ids: [id] }),
     },
   )
 }
@@ -109,7 +109,7 @@ export function openRetryAll(queue: string, count: number): void {
   // Bounded by `count`, because redriven jobs may fail again meanwhile.
   const act = async (): Promise<void> => {
     for (let left = count; left > 0; ) {
-      const { redrivenCount } = await ask('redriveJobs', { queue }, { count: Math.min(left, REDRIVE_COUNT_MAX) })
+      const { redrivenCount } = await callApi('redriveJobs', { queue }, { count: Math.min(left, REDRIVE_COUNT_MAX) })
       if (redrivenCount === 0) return
       left -= redrivenCount
     }

@@ -1,7 +1,7 @@
 /** Dialogs that create, change and delete topics. */
 import type { Setting, Topic } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
-import { ask } from '../api/client.ts'
+import { callApi } from '../api/client.ts'
 import { bytesText, counted, perSecond, whole } from '../format/numbers.ts'
 import { withoutUnit, withUnit } from '../format/setting-values.ts'
 import { openDialog } from '../frame/dialog.tsx'
@@ -25,7 +25,7 @@ function CreateTopic() {
     ...(retention === '' ? {} : { settings: { 'retention.ms': retentionMs } }),
   }
   const preview = async (): Promise<Preview> => {
-    const { partitionCount, replicationFactor } = await ask('createTopic', { dryRun: true }, request)
+    const { partitionCount, replicationFactor } = await callApi('createTopic', { dryRun: true }, request)
     return { text: `${counted(partitionCount, 'partition')} with ${counted(replicationFactor, 'replica')} each.` }
   }
   return (
@@ -38,7 +38,7 @@ function CreateTopic() {
       ]}
       button="Create topic"
       act={async () => {
-        await ask('createTopic', {}, request)
+        await callApi('createTopic', {}, request)
         go(toTopic(name))
       }}
     >
@@ -70,8 +70,8 @@ function AddPartitions({ topic: { name, partitionCount } }: { readonly topic: To
   const [total, setTotal] = useState(String(partitionCount + 1))
   const request = { total: Number(total) }
   const preview = async (): Promise<Preview> => {
-    const answer = await ask('addPartitions', { topic: name, dryRun: true }, request)
-    const added = Math.max(0, request.total - Math.min(partitionCount, answer.partitionCount))
+    const response = await callApi('addPartitions', { topic: name, dryRun: true }, request)
+    const added = Math.max(0, request.total - Math.min(partitionCount, response.partitionCount))
     return {
       text: `Adds ${counted(added, 'partition')}. Records of a key may then go to another partition than before. Cannot be undone.`,
       tone: 'warn',
@@ -83,7 +83,7 @@ function AddPartitions({ topic: { name, partitionCount } }: { readonly topic: To
       preview={preview}
       words={['topic', 'add-partitions', name, '--partitions', total]}
       button="Add partitions"
-      act={() => ask('addPartitions', { topic: name }, request)}
+      act={() => callApi('addPartitions', { topic: name }, request)}
     >
       <div class="form">
         <Field label="Partitions" type="number" value={total} onInput={setTotal} hint={`Now ${partitionCount}.`} />
@@ -104,7 +104,7 @@ function ChangeSetting({ topic, setting }: { readonly topic: string; readonly se
   const next = withoutUnit(typed, unit)
   const request = isUnset ? { unset: [name] } : { set: { [name]: next } }
   const preview = async (): Promise<Preview> => {
-    const { deletedBytes } = await ask('changeTopicSettings', { topic, dryRun: true }, request)
+    const { deletedBytes } = await callApi('changeTopicSettings', { topic, dryRun: true }, request)
     const after = isUnset ? inherited : next
     if (after === value && !isUnset) return { text: 'No change.', isRefused: true }
     if (deletedBytes !== null && deletedBytes > 0) {
@@ -123,7 +123,7 @@ function ChangeSetting({ topic, setting }: { readonly topic: string; readonly se
       preview={preview}
       words={['topic', 'alter', topic, ...(isUnset ? ['--unset', name] : ['--config', `${name}=${next}`])]}
       button="Change setting"
-      act={() => ask('changeTopicSettings', { topic }, request)}
+      act={() => callApi('changeTopicSettings', { topic }, request)}
     >
       <div class="form">
         <Field
@@ -150,7 +150,11 @@ export function openDeleteTopic(topic: Topic): void {
 
 function DeleteTopic({ topic: { name, topicId } }: { readonly topic: Topic }) {
   const preview = async (): Promise<Preview> => {
-    const { logBytes, recordsInPerSecond, groups } = await ask('deleteTopic', { topic: name, topicId, dryRun: true })
+    const { logBytes, recordsInPerSecond, groups } = await callApi('deleteTopic', {
+      topic: name,
+      topicId,
+      dryRun: true,
+    })
     const size = logBytes === null ? 'all its records' : `all ${bytesText(logBytes)} of records`
     const isWritten = recordsInPerSecond !== null && recordsInPerSecond > 0
     return {
@@ -175,7 +179,7 @@ function DeleteTopic({ topic: { name, topicId } }: { readonly topic: Topic }) {
       words={['topic', 'delete', name]}
       button="Delete topic"
       act={async () => {
-        await ask('deleteTopic', { topic: name, topicId })
+        await callApi('deleteTopic', { topic: name, topicId })
         go(to(['topics']))
       }}
     />

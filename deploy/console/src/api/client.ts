@@ -1,7 +1,7 @@
 /** Sends requests to the broker that served the console. */
 import type { ApiError, ErrorAnswer } from '@stratalog/proto/http-api'
-import { noteAnswer, noteSilence } from './connection.ts'
-import { type Answer, type Body, type OperationId, type Parameters, requestLine } from './operations.ts'
+import { noteResponse, noteUnreachable } from './connection.ts'
+import { type Body, type OperationId, type Parameters, type ResponseBody, requestLine } from './operations.ts'
 import { ROOT } from './root.ts'
 import { needLogin } from './session.ts'
 
@@ -10,7 +10,7 @@ const TIMEOUT_MS = 30_000
 const CONSOLE_HEADERS = { 'x-requested-with': 'stratalog-console' }
 
 /** An error response from the broker. */
-export class RefusedError extends Error {
+export class ApiResponseError extends Error {
   readonly error: ApiError
 
   constructor(error: ApiError) {
@@ -20,19 +20,19 @@ export class RefusedError extends Error {
 }
 
 /** No broker responded. */
-export class SilenceError extends Error {}
+export class UnreachableError extends Error {}
 
 export function addressOf<Id extends OperationId>(id: Id, parameters: Parameters<Id>): string {
   return new URL(requestLine(id, parameters).path, ROOT).href
 }
 
-/** Errors: {@link RefusedError}, {@link SilenceError}. */
-export async function ask<Id extends OperationId>(
+/** Errors: {@link ApiResponseError}, {@link UnreachableError}. */
+export async function callApi<Id extends OperationId>(
   id: Id,
   parameters: Parameters<Id>,
   body: Body<Id> | null = null,
   signal?: AbortSignal,
-): Promise<Answer<Id>> {
+): Promise<ResponseBody<Id>> {
   const { method, path } = requestLine(id, parameters)
   const limit = AbortSignal.timeout(TIMEOUT_MS)
   const init: RequestInit = {
@@ -48,27 +48,27 @@ export async function ask<Id extends OperationId>(
     text = await response.text()
   } catch (cause) {
     if (signal?.aborted) throw cause
-    noteSilence()
-    throw new SilenceError('No broker responds.', { cause })
+    noteUnreachable()
+    throw new UnreachableError('No broker responds.', { cause })
   }
-  return readAnswer(id, response, text)
+  return readResponse(id, response, text)
 }
 
-function readAnswer<Id extends OperationId>(id: Id, response: Response, text: string): Answer<Id> {
+function readResponse<Id extends OperationId>(id: Id, response: Response, text: string): ResponseBody<Id> {
   const answer = parse(text)
   if (response.ok) {
-    noteAnswer(response.headers.get('date'))
-    return answer as Answer<Id>
+    noteResponse(response.headers.get('date'))
+    return answer as ResponseBody<Id>
   }
   const error = (answer as Partial<ErrorAnswer> | null)?.error
   if (error === undefined) {
     // The response is from a proxy that cannot reach a broker.
-    noteSilence()
-    throw new SilenceError(`The response has status ${response.status} and is not from a broker.`)
+    noteUnreachable()
+    throw new UnreachableError(`The response has status ${response.status} and is not from a broker.`)
   }
-  noteAnswer(response.headers.get('date'))
+  noteResponse(response.headers.get('date'))
   if (response.status === 401 && id !== 'logIn') needLogin()
-  throw new RefusedError(error)
+  throw new ApiResponseError(error)
 }
 
 function parse(text: string): unknown {

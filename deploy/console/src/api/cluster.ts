@@ -1,10 +1,10 @@
 /** The cluster state, fetched with one request and shared by most pages. */
 import type { Cluster } from '@stratalog/proto/http-api'
-import { ask } from './client.ts'
+import { callApi } from './client.ts'
 import { type Source, useSource } from './source.ts'
 
 export function useCluster(): Source<Cluster> {
-  return useSource('cluster', () => ask('describeCluster', {}))
+  return useSource('cluster', () => callApi('describeCluster', {}))
 }
 
 /** Returns the serving broker's address for CLI commands; null if it is the CLI's default. */

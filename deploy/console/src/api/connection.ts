@@ -7,30 +7,30 @@
 import { type ReadonlySignal, signal } from '@preact/signals'
 import { retryDelayMs } from './retry-delay.ts'
 
-export interface Silence {
+export interface Outage {
   readonly sinceMs: number
   readonly nextTryAtMs: number
 }
 
-const lost = signal<Silence | null>(null)
+const lost = signal<Outage | null>(null)
 const skew = signal(0)
 const clock = signal(Date.now())
 /** `Date` headers have a resolution of one second, so smaller differences are ignored. */
 const SKEW_MIN_MS = 2000
 
 /** Null while the broker responds. */
-export const silence: ReadonlySignal<Silence | null> = lost
+export const outage: ReadonlySignal<Outage | null> = lost
 
 let tryAgain: () => Promise<unknown> = () => Promise.resolve()
 let timer: ReturnType<typeof setTimeout> | undefined
 let tries = 0
 
-/** @param attempt sends any request; its outcome comes back through {@link noteAnswer} or {@link noteSilence}. */
+/** @param attempt sends any request; its outcome comes back through {@link noteResponse} or {@link noteUnreachable}. */
 export function retryWith(attempt: () => Promise<unknown>): void {
   tryAgain = attempt
 }
 
-export function noteAnswer(date: string | null): void {
+export function noteResponse(date: string | null): void {
   const serverMs = date === null ? Number.NaN : Date.parse(date) + 500
   const difference = serverMs - Date.now()
   if (!Number.isNaN(difference)) skew.value = Math.abs(difference) < SKEW_MIN_MS ? 0 : difference
@@ -40,7 +40,7 @@ export function noteAnswer(date: string | null): void {
   lost.value = null
 }
 
-export function noteSilence(): void {
+export function noteUnreachable(): void {
   const known = lost.peek()
   const nowMs = currentTime()
   if (known !== null && known.nextTryAtMs > nowMs) return

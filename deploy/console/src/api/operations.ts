@@ -86,7 +86,7 @@ export const ROUTES = {
 } as const satisfies { readonly [Id in keyof AllOperations]?: string }
 
 export type OperationId = keyof typeof ROUTES
-export type Answer<Id extends OperationId> = AllOperations[Id]['answer']
+export type ResponseBody<Id extends OperationId> = AllOperations[Id]['answer']
 export type Body<Id extends OperationId> = AllOperations[Id]['body']
 
 type NamesIn<Path extends string> = Path extends `${string}{${infer Name}}${infer Rest}` ? Name | NamesIn<Rest> : never

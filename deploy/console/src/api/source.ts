@@ -7,8 +7,8 @@
 import { type ReadonlySignal, signal } from '@preact/signals'
 import type { ApiError } from '@stratalog/proto/http-api'
 import { useEffect } from 'preact/hooks'
-import { RefusedError, SilenceError } from './client.ts'
-import { silence } from './connection.ts'
+import { ApiResponseError, UnreachableError } from './client.ts'
+import { outage } from './connection.ts'
 
 /** Number of unused sources to cache for back navigation. */
 const UNUSED_MAX = 40
@@ -54,21 +54,21 @@ export class Source<Data> {
 
   /** Fetches immediately and restarts the poll interval. */
   refresh(): Promise<void> {
-    this.#pending ??= this.#ask().finally(() => {
+    this.#pending ??= this.#fetch().finally(() => {
       this.#pending = null
     })
     return this.#pending
   }
 
-  async #ask(): Promise<void> {
+  async #fetch(): Promise<void> {
     clearTimeout(this.#timer)
     try {
       this.#data.value = await this.#load()
       this.#error.value = null
     } catch (error) {
       // Without a response the last data stays, and the page shows a notice.
-      if (error instanceof RefusedError) this.#error.value = error.error
-      else if (!(error instanceof SilenceError)) throw error
+      if (error instanceof ApiResponseError) this.#error.value = error.error
+      else if (!(error instanceof UnreachableError)) throw error
     }
     const everyMs = this.#everyMs()
     if (this.#users > 0 && everyMs > 0) this.#timer = setTimeout(() => this.#poll(), everyMs)
@@ -81,7 +81,7 @@ export class Source<Data> {
   }
 
   #poll(): void {
-    if (!document.hidden && silence.peek() === null) void this.refresh()
+    if (!document.hidden && outage.peek() === null) void this.refresh()
   }
 }
 

@@ -1,7 +1,7 @@
 /** Fetches the last hour of the visible topics or groups of a list in one request. */
 import type { TrendList, Values } from '@stratalog/proto/http-api'
 import { useRef, useState } from 'preact/hooks'
-import { ask } from './client.ts'
+import { callApi } from './client.ts'
 import { useSource } from './source.ts'
 
 type Kind = 'topics' | 'groups'
@@ -22,7 +22,7 @@ export function useTrends(kind: Kind): Trends {
   // Trends that are already drawn stay visible while others are fetched.
   const known = useRef<TrendList[Kind]>({})
   const load = async (): Promise<TrendList[Kind]> =>
-    names === '' ? {} : (await ask('listTrends', { [kind]: names }))[kind]
+    names === '' ? {} : (await callApi('listTrends', { [kind]: names }))[kind]
   const timer = useRef<ReturnType<typeof setTimeout>>(undefined)
   const source = useSource(`trends ${kind} ${names}`, load, EVERY_MS)
   Object.assign(known.current, source.data.value)

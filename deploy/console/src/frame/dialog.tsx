@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
-import { place } from './router.ts'
+import { route } from './router.ts'
 
 interface OpenDialog {
   readonly title: string
@@ -53,7 +53,7 @@ export function FormButtons({
 
 function Dialog({ title, content: Content, className }: OpenDialog) {
   const box = useRef<HTMLDialogElement>(null)
-  const { path } = place.value
+  const { path } = route.value
   const openedAt = useRef(path)
   useEffect(() => {
     const element = box.current!

@@ -3,7 +3,7 @@ import type { Cluster } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { useCluster } from '../api/cluster.ts'
-import { now, retryNow, silence } from '../api/connection.ts'
+import { now, outage, retryNow } from '../api/connection.ts'
 import { session, sessionError } from '../api/session.ts'
 import { durationText } from '../format/durations.ts'
 import { counted } from '../format/numbers.ts'
@@ -17,7 +17,7 @@ import { Page, titleOf } from './page.tsx'
 import { PAGES } from './pages.ts'
 import { openPalette } from './palette.tsx'
 import { letterKeys, type Theme, theme, zone } from './preferences.ts'
-import { place, to } from './router.ts'
+import { route, to } from './router.ts'
 
 export function Frame() {
   const user = session.value
@@ -51,7 +51,7 @@ function Bare({ children }: { readonly children: ComponentChildren }) {
 function Shown() {
   const { data } = useCluster()
   const cluster = data.value
-  const { path } = place.value
+  const { path } = route.value
   const problems = cluster?.problems.length ?? 0
   useEffect(() => {
     document.title = `${titleOf(path)}${problems === 0 ? '' : ` (${counted(problems, 'problem')})`}`
@@ -60,7 +60,7 @@ function Shown() {
     <>
       <Bar cluster={cluster} />
       <Notice cluster={cluster} />
-      <main id="main" class={silence.value === null ? '' : 'stale'}>
+      <main id="main" class={outage.value === null ? '' : 'stale'}>
         <Page path={path} />
       </main>
       <Foot cluster={cluster} />
@@ -82,7 +82,7 @@ function Brand({ name }: { readonly name: string }) {
 }
 
 function Bar({ cluster }: { readonly cluster: Cluster | null }) {
-  const [page = ''] = place.value.path
+  const [page = ''] = route.value.path
   const problems = cluster?.problems ?? []
   const isUrgent = problems.some(({ severity }) => severity === 'urgent')
   return (
@@ -111,7 +111,7 @@ function Bar({ cluster }: { readonly cluster: Cluster | null }) {
 
 /** Warns that the page is stale, and links to the consoles of other brokers. */
 function Notice({ cluster }: { readonly cluster: Cluster | null }) {
-  const lost = silence.value
+  const lost = outage.value
   const others = (cluster?.brokers ?? []).filter(
     ({ brokerId, host, state }) => brokerId !== cluster?.brokerId && host !== null && state !== 'unreachable',
   )
@@ -153,7 +153,7 @@ function Foot({ cluster }: { readonly cluster: Cluster | null }) {
     <footer>
       <span>
         {cluster !== null && `Stratalog ${cluster.version}, broker ${cluster.brokerId}`}
-        {silence.value !== null && ', not connected'}
+        {outage.value !== null && ', not connected'}
       </span>
       {session.value?.isReadOnly && <span>Read-only</span>}
       {user !== null && (

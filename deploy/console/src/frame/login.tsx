@@ -1,7 +1,7 @@
 /** The login form, shown if the cluster requires authentication. */
 import type { ApiError } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
-import { ask, RefusedError } from '../api/client.ts'
+import { ApiResponseError, callApi } from '../api/client.ts'
 import { session } from '../api/session.ts'
 import { PageHead, Verdict } from '../parts/basics.tsx'
 import { Refusal } from '../parts/section.tsx'
@@ -15,10 +15,10 @@ export function Login() {
     setIsWaiting(true)
     try {
       const login = { user: String(fields.get('user')), password: String(fields.get('password')) }
-      await ask('logIn', {}, login)
+      await callApi('logIn', {}, login)
       begin()
     } catch (cause) {
-      if (cause instanceof RefusedError) setError(cause.error)
+      if (cause instanceof ApiResponseError) setError(cause.error)
     } finally {
       setIsWaiting(false)
     }
@@ -49,7 +49,7 @@ export function Login() {
 }
 
 export async function logOut(): Promise<void> {
-  await ask('logOut', {})
+  await callApi('logOut', {})
   begin()
 }
 

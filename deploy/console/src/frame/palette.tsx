@@ -3,9 +3,9 @@
  * `payments.settled 7@48211907`.
  */
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { ask } from '../api/client.ts'
+import { callApi } from '../api/client.ts'
 import { whole } from '../format/numbers.ts'
-import { parseTopicPlace } from '../records/record-place.ts'
+import { parseTopicPosition } from '../records/record-position.ts'
 import { closeDialog, openDialog } from './dialog.tsx'
 import { PAGES } from './pages.ts'
 import { go, to, toBroker, toGroup, toQueue, toRecord, toTopic } from './router.ts'
@@ -17,7 +17,7 @@ interface Target {
 }
 
 const SHOWN_MAX = 9
-const TYPING_MS = 120
+const DEBOUNCE_MS = 120
 
 export function openPalette(): void {
   openDialog('Go to', Palette, 'palette')
@@ -85,9 +85,9 @@ function Palette() {
 }
 
 function targetsFor(text: string, all: readonly Target[]): Target[] {
-  const place = parseTopicPlace(text)
-  if (place !== null) {
-    const { topic, partition, offset } = place
+  const position = parseTopicPosition(text)
+  if (position !== null) {
+    const { topic, partition, offset } = position
     const name = `${topic}, partition ${partition}, offset ${whole(offset)}`
     return [{ kind: 'record', name, address: toRecord(topic, partition, offset) }]
   }
@@ -105,10 +105,10 @@ function useTopics(text: string): readonly Target[] {
   useEffect(() => {
     const end = new AbortController()
     const load = async (): Promise<void> => {
-      const answer = await ask('listTopics', { q: text.trim(), limit: SHOWN_MAX * 3 }, null, end.signal)
-      setTopics(answer.topics.map(({ name }) => ({ kind: 'topic', name, address: toTopic(name) })))
+      const response = await callApi('listTopics', { q: text.trim(), limit: SHOWN_MAX * 3 }, null, end.signal)
+      setTopics(response.topics.map(({ name }) => ({ kind: 'topic', name, address: toTopic(name) })))
     }
-    const timer = setTimeout(() => load().catch(() => undefined), text === '' ? 0 : TYPING_MS)
+    const timer = setTimeout(() => load().catch(() => undefined), text === '' ? 0 : DEBOUNCE_MS)
     return () => {
       clearTimeout(timer)
       end.abort()
@@ -123,15 +123,15 @@ function useOthers(): readonly Target[] {
   const [queues, setQueues] = useState<readonly Target[]>([])
   const [brokers, setBrokers] = useState<readonly Target[]>([])
   useEffect(() => {
-    ask('listGroups', {}).then(
+    callApi('listGroups', {}).then(
       ({ groups }) => setGroups(groups.map(({ group }) => ({ kind: 'group', name: group, address: toGroup(group) }))),
       () => undefined,
     )
-    ask('listQueues', {}).then(
+    callApi('listQueues', {}).then(
       ({ queues }) => setQueues(queues.map(({ queue }) => ({ kind: 'queue', name: queue, address: toQueue(queue) }))),
       () => undefined,
     )
-    ask('describeCluster', {}).then(
+    callApi('describeCluster', {}).then(
       ({ brokers }) =>
         setBrokers(
           brokers.map(({ brokerId }) => ({ kind: 'broker', name: `Broker ${brokerId}`, address: toBroker(brokerId) })),

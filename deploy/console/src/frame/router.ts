@@ -1,11 +1,11 @@
 /** URL-based routing. Links behave normally, and going back restores filters and sort order. */
 import { type ReadonlySignal, signal } from '@preact/signals'
 import { ROOT } from '../api/root.ts'
-import { addressAt, type Place, type Query, readPlace } from './place.ts'
+import { addressAt, parseRoute, type Query, type Route } from './route.ts'
 
-const current = signal(readPlace(new URL(location.href), ROOT))
+const current = signal(parseRoute(new URL(location.href), ROOT))
 
-export const place: ReadonlySignal<Place> = current
+export const route: ReadonlySignal<Route> = current
 
 export function to(path: readonly (string | number)[], query: Query = {}): string {
   return addressAt(ROOT, path, query)
@@ -24,7 +24,7 @@ export const toRecord = (topic: string, partition: number, offset: number): stri
 export function go(address: string): void {
   if (address === location.pathname + location.search) return
   history.pushState(null, '', address)
-  current.value = readPlace(new URL(location.href), ROOT)
+  current.value = parseRoute(new URL(location.href), ROOT)
   scrollTo(0, 0)
   focusHeading()
 }
@@ -34,7 +34,7 @@ export function replaceQuery(changes: Query): void {
   const { path, query } = current.peek()
   const next = { ...Object.fromEntries(query), ...changes }
   history.replaceState(null, '', to(path, next))
-  current.value = readPlace(new URL(location.href), ROOT)
+  current.value = parseRoute(new URL(location.href), ROOT)
 }
 
 /** Waits two frames, so that the new page is rendered. */
@@ -63,6 +63,6 @@ function onClick(event: MouseEvent): void {
 export function followAddress(): void {
   document.addEventListener('click', onClick)
   addEventListener('popstate', () => {
-    current.value = readPlace(new URL(location.href), ROOT)
+    current.value = parseRoute(new URL(location.href), ROOT)
   })
 }

@@ -4,7 +4,7 @@ import { openKeyList } from './key-list.tsx'
 import { PAGES } from './pages.ts'
 import { openPalette } from './palette.tsx'
 import { letterKeys } from './preferences.ts'
-import { go, place, to } from './router.ts'
+import { go, route, to } from './router.ts'
 
 /** Whether `g` was the last key: the next one names a page. */
 let isGoing = false
@@ -53,13 +53,13 @@ const ACTIONS: Readonly<Record<string, () => void>> = {
 
 /** Navigates to the parent page: from a record to its topic, from a topic to the list. */
 function goUp(): void {
-  const { path } = place.peek()
+  const { path } = route.peek()
   if (path.length === 4) go(to(path.slice(0, path[2] === 'records' ? 2 : 3)))
   else go(to(path.length > 1 ? path.slice(0, 1) : []))
 }
 
 function closeRecord(): void {
-  const { path, query } = place.peek()
+  const { path, query } = route.peek()
   if (path[2] === 'records') go(to(path.slice(0, 2), Object.fromEntries(query)))
 }
 

@@ -2,7 +2,7 @@
 import type { Acl, AclList, AclResourceType, Operation, Quota, User } from '@stratalog/proto/http-api'
 import { useState } from 'preact/hooks'
 import { openAddAcl, openRemoveAcl, openRemoveUser, openSetPassword } from '../actions/access-actions.tsx'
-import { ask } from '../api/client.ts'
+import { callApi } from '../api/client.ts'
 import { mayAlterCluster } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { bytesText, threeDigits } from '../format/numbers.ts'
@@ -22,9 +22,9 @@ const USER_COLUMNS = [{ name: 'User' }, { name: 'Logs in with', kind: 'p2' }, { 
 const QUOTA_COLUMNS = [{ name: 'For' }, { name: 'Limit' }, { name: 'Per second and broker', kind: 'num' }]
 
 export function AccessPage() {
-  const acls = useSource('acls', () => ask('listAcls', {}), 15_000)
-  const users = useSource('users', () => ask('listUsers', {}), 15_000)
-  const quotas = useSource('quotas', () => ask('listQuotas', {}), 15_000)
+  const acls = useSource('acls', () => callApi('listAcls', {}), 15_000)
+  const users = useSource('users', () => callApi('listUsers', {}), 15_000)
+  const quotas = useSource('quotas', () => callApi('listQuotas', {}), 15_000)
   return (
     <>
       <PageHead title="Access">
@@ -66,7 +66,7 @@ function AccessCheck() {
   const [name, setName] = useState('')
   const [, operation, resourceType] = CHECKS[check]!
   const isCluster = resourceType === 'cluster'
-  const isWhole = user !== '' && (isCluster || name !== '')
+  const isComplete = user !== '' && (isCluster || name !== '')
   return (
     <div class="tools sentence">
       <label for="check-user">Can</label>
@@ -97,8 +97,8 @@ function AccessCheck() {
       )}
       ?
       <span role="status">
-        {isWhole && (
-          <CheckAnswer
+        {isComplete && (
+          <CheckResult
             key={`${user} ${check} ${name}`}
             {...{
               principal: `User:${user}`,
@@ -113,16 +113,16 @@ function AccessCheck() {
   )
 }
 
-function CheckAnswer(question: {
+function CheckResult(request: {
   readonly principal: string
   readonly operation: Operation
   readonly resourceType: AclResourceType
   readonly resourceName: string
 }) {
-  const source = useSource(`access ${JSON.stringify(question)}`, () => ask('checkAccess', question), 0)
-  const answer = source.data.value
-  if (answer === null) return <>{source.error.value?.message}</>
-  const { isAllowed, by, isEnforced } = answer
+  const source = useSource(`access ${JSON.stringify(request)}`, () => callApi('checkAccess', request), 0)
+  const result = source.data.value
+  if (result === null) return <>{source.error.value?.message}</>
+  const { isAllowed, by, isEnforced } = result
   return (
     <>
       <strong>{isAllowed ? 'Yes.' : 'No.'}</strong>{' '}

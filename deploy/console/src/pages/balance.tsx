@@ -1,7 +1,7 @@
 /** The balancing state, and the moves that balancing would make. */
 import type { Balance } from '@stratalog/proto/http-api'
 import { openBalance } from '../actions/balance-actions.tsx'
-import { ask } from '../api/client.ts'
+import { callApi } from '../api/client.ts'
 import { mayAlterCluster } from '../api/session.ts'
 import { refreshAll, useSource } from '../api/source.ts'
 import { counted } from '../format/numbers.ts'
@@ -16,7 +16,7 @@ const STATES: Readonly<Record<Balance['state'], string>> = {
 }
 
 export function BalanceSection() {
-  const source = useSource('balance', () => ask('describeBalance', {}))
+  const source = useSource('balance', () => callApi('describeBalance', {}))
   return (
     <>
       <SectionHead title="Balance" />
@@ -37,7 +37,7 @@ export function BalanceSection() {
 
 function Buttons({ isPaused, isIdle }: { readonly isPaused: boolean; readonly isIdle: boolean }) {
   const change = async (id: 'pauseBalancing' | 'resumeBalancing'): Promise<void> => {
-    await ask(id, {})
+    await callApi(id, {})
     await refreshAll()
   }
   return (

@@ -3,7 +3,7 @@
  * committed offset.
  */
 import { useState } from 'preact/hooks'
-import { ask, RefusedError } from '../api/client.ts'
+import { ApiResponseError, callApi } from '../api/client.ts'
 import { currentTime } from '../api/connection.ts'
 import { parseTime } from '../format/times.ts'
 import { closeDialog, FormButtons, openDialog } from '../frame/dialog.tsx'
@@ -11,7 +11,7 @@ import { zone } from '../frame/preferences.ts'
 import { go, to, toRecord, toTopic } from '../frame/router.ts'
 import { Verdict } from '../parts/basics.tsx'
 import { sentence } from '../parts/section.tsx'
-import { parseRecordPlace } from '../records/record-place.ts'
+import { parseRecordPosition } from '../records/record-position.ts'
 
 const CHOICES = ['Newest', 'Oldest', 'At a time…', 'At an offset…', 'At a group’s offset…'] as const
 
@@ -20,9 +20,9 @@ export function BeginMenu({ topic, partition }: { readonly topic: string; readon
     if (choice === CHOICES[0]) go(toTopic(topic))
     else if (choice === CHOICES[1]) void openOldest(topic, partition)
     else if (choice === CHOICES[2])
-      openQuestion('Go to a time', 'Time, or how long ago', '10 min ago', (text) => timeAddress(topic, text))
+      openPrompt('Go to a time', 'Time, or how long ago', '10 min ago', (text) => timeAddress(topic, text))
     else if (choice === CHOICES[3]) {
-      openQuestion('Go to an offset', 'Partition@offset', `${partition}@0`, (text) => offsetAddress(topic, text))
+      openPrompt('Go to an offset', 'Partition@offset', `${partition}@0`, (text) => offsetAddress(topic, text))
     } else void openGroups(topic)
   }
   return (
@@ -44,7 +44,7 @@ export function BeginMenu({ topic, partition }: { readonly topic: string; readon
 
 /** The first record of a partition that is still there; null if there is none. */
 export async function findOldest(topic: string, partition: number): Promise<string | null> {
-  const { records } = await ask('readRecords', { topic, partition, from: 'earliest', limit: 1 })
+  const { records } = await callApi('readRecords', { topic, partition, from: 'earliest', limit: 1 })
   return records[0] === undefined ? null : toRecord(topic, partition, records[0].offset)
 }
 
@@ -60,33 +60,39 @@ async function timeAddress(topic: string, text: string): Promise<string> {
 }
 
 async function offsetAddress(topic: string, text: string): Promise<string> {
-  const place = parseRecordPlace(text)
-  if (place === null) throw new Error('Enter partition@offset, such as 7@48211907.')
-  return toRecord(topic, place.partition, place.offset)
+  const position = parseRecordPosition(text)
+  if (position === null) throw new Error('Enter partition@offset, such as 7@48211907.')
+  return toRecord(topic, position.partition, position.offset)
 }
 
 async function openGroups(topic: string): Promise<void> {
-  const answer = await ask('listTopicGroups', { topic }).catch(() => null)
+  const answer = await callApi('listTopicGroups', { topic }).catch(() => null)
   const names = (answer?.groups ?? []).map(({ group }) => group)
-  openQuestion('Go to the offset of a group', 'Group', names[0] ?? '', (group) => groupAddress(topic, group), names)
+  openPrompt('Go to the offset of a group', 'Group', names[0] ?? '', (group) => groupAddress(topic, group), names)
 }
 
 /** Returns the URL of the committed offset in the partition where the group lags most. */
 async function groupAddress(topic: string, group: string): Promise<string> {
-  const { partitions } = await ask('describeGroup', { group })
+  const { partitions } = await callApi('describeGroup', { group })
   const own = partitions.filter((each) => each.topic === topic && each.committedOffset !== null)
   const [first] = own.sort((a, b) => (b.lagRecords ?? 0) - (a.lagRecords ?? 0))
   if (first === undefined) throw new Error(`${group} has committed no offset of this topic.`)
   return toRecord(topic, first.partition, first.committedOffset!)
 }
 
-type Answer = (text: string) => Promise<string>
+type ResolveAddress = (text: string) => Promise<string>
 
-function openQuestion(title: string, label: string, first: string, answer: Answer, choices?: readonly string[]): void {
-  openDialog(title, () => <Question label={label} first={first} answer={answer} choices={choices ?? null} />)
+function openPrompt(
+  title: string,
+  label: string,
+  first: string,
+  answer: ResolveAddress,
+  choices?: readonly string[],
+): void {
+  openDialog(title, () => <Prompt label={label} first={first} answer={answer} choices={choices ?? null} />)
 }
 
-function Question({
+function Prompt({
   label,
   first,
   answer,
@@ -94,7 +100,7 @@ function Question({
 }: {
   readonly label: string
   readonly first: string
-  readonly answer: Answer
+  readonly answer: ResolveAddress
   readonly choices: readonly string[] | null
 }) {
   const [text, setText] = useState(first)
@@ -106,7 +112,7 @@ function Question({
       closeDialog()
       go(address)
     } catch (error) {
-      setProblem(error instanceof RefusedError ? sentence(error.message) : (error as Error).message)
+      setProblem(error instanceof ApiResponseError ? sentence(error.message) : (error as Error).message)
     }
   }
   return (

@@ -1,5 +1,5 @@
 /** Plots of a broker's last hour. */
-import { ask } from '../api/client.ts'
+import { callApi } from '../api/client.ts'
 import { useSource } from '../api/source.ts'
 import { bytesText, shortBytes } from '../format/numbers.ts'
 import { Section } from '../parts/section.tsx'
@@ -8,7 +8,11 @@ import { latest } from '../plots/scale.ts'
 import { TimePlot } from '../plots/time-plot.tsx'
 
 export function BrokerPlots({ brokerId }: { readonly brokerId: number }) {
-  const source = useSource(`broker history ${brokerId}`, () => ask('readHistory', { brokerId, minutes: 60 }), 30_000)
+  const source = useSource(
+    `broker history ${brokerId}`,
+    () => callApi('readHistory', { brokerId, minutes: 60 }),
+    30_000,
+  )
   return (
     <Section source={source} rows={5}>
       {({ endAtMs, bytesInPerSecond, bytesOutPerSecond, writeP99Ms }) => (

@@ -1,7 +1,7 @@
 /** The brokers page: the state of each broker, the effect of one more failure, and the metadata quorum. */
 import type { Broker, Cluster, Problem, Quorum, Replica } from '@stratalog/proto/http-api'
 import { openDecommission, openDrain, openKeep, openUndrain } from '../actions/broker-actions.tsx'
-import { ask } from '../api/client.ts'
+import { callApi } from '../api/client.ts'
 import { useCluster } from '../api/cluster.ts'
 import { mayAlterCluster } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
@@ -25,7 +25,7 @@ const QUORUM_COLUMNS = [
 
 export function Brokers({ brokerId }: { readonly brokerId: number | null }) {
   const cluster = useCluster()
-  const quorum = useSource('quorum', () => ask('describeQuorum', {}))
+  const quorum = useSource('quorum', () => callApi('describeQuorum', {}))
   const data = cluster.data.value
   const chosen = data?.brokers.find((broker) => broker.brokerId === brokerId)
   return (

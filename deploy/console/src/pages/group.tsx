@@ -1,7 +1,7 @@
 /** The page of a consumer group: its members and their partitions, and on which record and since when it is stuck. */
 import type { GroupDetails, GroupMember, GroupPartition, History, Stall } from '@stratalog/proto/http-api'
 import { openDeleteGroup, openResetOffsets } from '../actions/group-actions.tsx'
-import { ask } from '../api/client.ts'
+import { callApi } from '../api/client.ts'
 import { mayChange } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { durationText } from '../format/durations.ts'
@@ -26,8 +26,8 @@ const COLUMNS = [
 ]
 
 export function GroupPage({ group }: { readonly group: string }) {
-  const source = useSource(`group ${group}`, () => ask('describeGroup', { group }))
-  const history = useSource(`group history ${group}`, () => ask('readHistory', { group, minutes: 60 }), 30_000)
+  const source = useSource(`group ${group}`, () => callApi('describeGroup', { group }))
+  const history = useSource(`group history ${group}`, () => callApi('readHistory', { group, minutes: 60 }), 30_000)
   const details = source.data.value
   return (
     <>

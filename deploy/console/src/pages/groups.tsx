@@ -1,7 +1,7 @@
 /** The page that lists consumer groups with their lag and stalls. */
 import type { Group, GroupList as GroupAnswer } from '@stratalog/proto/http-api'
 import { useRef } from 'preact/hooks'
-import { ask } from '../api/client.ts'
+import { callApi } from '../api/client.ts'
 import { useSource } from '../api/source.ts'
 import { whole } from '../format/numbers.ts'
 import { replaceQuery } from '../frame/router.ts'
@@ -13,7 +13,7 @@ import { inOrder } from '../parts/steady-order.ts'
 import { byUrgency, GroupList, toneOfGroup } from './group-list.tsx'
 
 export function Groups() {
-  const source = useSource('groups', () => ask('listGroups', {}))
+  const source = useSource('groups', () => callApi('listGroups', {}))
   const groups = source.data.value?.groups ?? []
   const late = groups.filter((group) => toneOfGroup(group) !== null).length
   return (

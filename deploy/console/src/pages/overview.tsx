@@ -1,12 +1,12 @@
 /** The overview page: problems, availability, traffic and recent changes. */
 import type { Change, Cluster, Group, History } from '@stratalog/proto/http-api'
-import { ask } from '../api/client.ts'
+import { callApi } from '../api/client.ts'
 import { useCluster } from '../api/cluster.ts'
 import { currentTime } from '../api/connection.ts'
 import { useSource } from '../api/source.ts'
 import { durationText } from '../format/durations.ts'
 import { bytesText, counted, percent, perSecond, shortCount, whole } from '../format/numbers.ts'
-import { place, replaceQuery, to, toGroup, toTopic } from '../frame/router.ts'
+import { replaceQuery, route, to, toGroup, toTopic } from '../frame/router.ts'
 import { Choice, PageHead, SectionHead, Time } from '../parts/basics.tsx'
 import { Section } from '../parts/section.tsx'
 import { LatencyPlot } from '../plots/latency-plot.tsx'
@@ -38,7 +38,7 @@ export function Overview() {
   // Polled until the first topic exists.
   const topics = useSource(
     'first topic',
-    () => ask('listTopics', { limit: 1 }),
+    () => callApi('listTopics', { limit: 1 }),
     ({ total }) => (total === 0 ? 5000 : 0),
   )
   const isNew = topics.data.value?.total === 0 && (cluster.data.value?.problems.length ?? 0) === 0
@@ -52,7 +52,7 @@ export function Overview() {
           </PageHead>
           <div class="columns">
             <div>
-              {data.problems.length > 0 ? <Problems problems={data.problems} /> : <Answers cluster={data} />}
+              {data.problems.length > 0 ? <Problems problems={data.problems} /> : <HealthSummary cluster={data} />}
               {data.notices.map((notice) => (
                 <p key={notice} class="dim">
                   {notice}
@@ -88,9 +88,9 @@ function summary({ partitions, problems }: Cluster): string {
   return isDamaged || leaderless > 0 ? serves : `${serves} No acknowledged record was lost.`
 }
 
-function Answers({ cluster }: { readonly cluster: Cluster }) {
+function HealthSummary({ cluster }: { readonly cluster: Cluster }) {
   const { partitions, brokers } = cluster
-  const groups = useSource('groups', () => ask('listGroups', {})).data.value?.groups ?? []
+  const groups = useSource('groups', () => callApi('listGroups', {})).data.value?.groups ?? []
   const fullest = brokers
     .map((broker) => ({ broker, share: diskShare(broker) }))
     .reduce<{ id: number; share: number; freeBytes: number } | null>(
@@ -102,17 +102,17 @@ function Answers({ cluster }: { readonly cluster: Cluster }) {
     )
   return (
     <dl class="answers">
-      <Answer title="Partitions" word={whole(partitions.total)} detail="all have a leader" />
-      <Answer
+      <SummaryItem title="Partitions" word={whole(partitions.total)} detail="all have a leader" />
+      <SummaryItem
         title="Replicas"
         word="All in sync"
         detail={
           partitions.moving === 0 ? 'none is being moved' : `${counted(partitions.moving, 'partition')} being moved`
         }
       />
-      <Answer title="Consumer groups" word={whole(groups.length)} detail={groupDetail(groups)} />
+      <SummaryItem title="Consumer groups" word={whole(groups.length)} detail={groupDetail(groups)} />
       {fullest !== null && (
-        <Answer
+        <SummaryItem
           title="Disk space"
           word={`${percent(1 - fullest.share)} % free`}
           detail={`${bytesText(fullest.freeBytes)} on broker ${fullest.id}, the fullest`}
@@ -128,7 +128,15 @@ function groupDetail(groups: readonly Group[]): string {
   return highest < NOTABLE_LAG_MS ? 'all keep up' : `highest lag ${durationText(highest)}`
 }
 
-function Answer({ title, word, detail }: { readonly title: string; readonly word: string; readonly detail: string }) {
+function SummaryItem({
+  title,
+  word,
+  detail,
+}: {
+  readonly title: string
+  readonly word: string
+  readonly detail: string
+}) {
   return (
     <div>
       <dt>{title}</dt>
@@ -155,10 +163,10 @@ function isYoung({ brokers }: Cluster): boolean {
 }
 
 function Traffic({ events, isYoung }: { readonly events: readonly PlotEvent[]; readonly isYoung: boolean }) {
-  const chosen = place.value.query.get('range')
+  const chosen = route.value.query.get('range')
   const usual = isYoung ? '1h' : '6h'
   const range = RANGES.find(([each]) => each === chosen)?.[0] ?? usual
-  const history = useSource(`history ${range}`, () => ask('readHistory', { minutes: MINUTES[range] }), 30_000)
+  const history = useSource(`history ${range}`, () => callApi('readHistory', { minutes: MINUTES[range] }), 30_000)
   return (
     <section aria-label="Traffic">
       <SectionHead title={RANGE_TITLES[range]}>
@@ -219,7 +227,7 @@ function TrafficPlots({ history, events }: { readonly history: History; readonly
 }
 
 function Changes() {
-  const changes = useSource('changes', () => ask('listChanges', { limit: CHANGES }))
+  const changes = useSource('changes', () => callApi('listChanges', { limit: CHANGES }))
   return (
     <section class="side" aria-label="Recent changes">
       <SectionHead title="Recent changes" />

@@ -1,7 +1,7 @@
 /** The page of a partition and its Raft group: leader history, replica progress and the committed offset. */
 import type { PartitionDetails, Replica, Topic } from '@stratalog/proto/http-api'
 import { openDeleteRecords, openMove, openTransfer } from '../actions/partition-actions.tsx'
-import { ask } from '../api/client.ts'
+import { callApi } from '../api/client.ts'
 import { mayAlterCluster, mayDo } from '../api/session.ts'
 import { refreshAll, useSource } from '../api/source.ts'
 import { counted, wholeOr } from '../format/numbers.ts'
@@ -20,7 +20,7 @@ const COLUMNS = [
   { name: 'Generation', kind: 'num p3' },
 ]
 
-interface Of {
+interface PartitionProps {
   readonly topic: string
   readonly details: PartitionDetails
 }
@@ -34,7 +34,7 @@ export function PartitionPage({
   readonly partition: number
   readonly facts: Topic | null
 }) {
-  const source = useSource(`partition ${topic} ${partition}`, () => ask('describePartition', { topic, partition }))
+  const source = useSource(`partition ${topic} ${partition}`, () => callApi('describePartition', { topic, partition }))
   const last = (facts?.partitionCount ?? partition + 1) - 1
   return (
     <>
@@ -58,7 +58,7 @@ function inOrder(replicas: readonly Replica[]): Replica[] {
   return replicas.toSorted((a, b) => rank(a) - rank(b))
 }
 
-function Details({ topic, details: answer, facts }: Of & { readonly facts: Topic | null }) {
+function Details({ topic, details: answer, facts }: PartitionProps & { readonly facts: Topic | null }) {
   const details = { ...answer, replicas: inOrder(answer.replicas) }
   const { leaders, segments, segmentCount } = details
   return (
@@ -154,11 +154,11 @@ function ReplicaTable({ details: { replicas, flushedEndOffsets } }: { readonly d
   )
 }
 
-function Buttons({ topic, details, facts }: Of & { readonly facts: Topic | null }) {
+function Buttons({ topic, details, facts }: PartitionProps & { readonly facts: Topic | null }) {
   const { partition, targetReplicas, replicas } = details
   const isMoving = targetReplicas !== null && targetReplicas.length > 0
   const cancel = async (): Promise<void> => {
-    await ask('cancelMove', { topic, partition })
+    await callApi('cancelMove', { topic, partition })
     await refreshAll()
   }
   return (

@@ -1,7 +1,7 @@
 /** The partitions of a topic: leaders, replicas, and which are under-replicated. */
 import type { Partition, Topic } from '@stratalog/proto/http-api'
 import { openAddPartitions } from '../actions/topic-actions.tsx'
-import { ask } from '../api/client.ts'
+import { callApi } from '../api/client.ts'
 import { useCluster } from '../api/cluster.ts'
 import { mayDo } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
@@ -25,7 +25,7 @@ const COLUMNS = [
 ]
 
 export function Partitions({ topic, facts }: { readonly topic: string; readonly facts: Topic | null }) {
-  const source = useSource(`partitions ${topic}`, () => ask('listPartitions', { topic }))
+  const source = useSource(`partitions ${topic}`, () => callApi('listPartitions', { topic }))
   return (
     <Section source={source} rows={6}>
       {({ partitions }) => {

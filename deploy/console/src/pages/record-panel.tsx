@@ -1,7 +1,7 @@
 /** The details of one record: its content, how it differs from its neighbours, and which groups have read it. */
 import type { Record as ApiRecord, Header, RecordDetails, Stall } from '@stratalog/proto/http-api'
 import { useMemo, useState } from 'preact/hooks'
-import { addressOf, ask } from '../api/client.ts'
+import { addressOf, callApi } from '../api/client.ts'
 import { useSource } from '../api/source.ts'
 import { bytesText, counted, UNKNOWN, whole } from '../format/numbers.ts'
 import { dateTime } from '../format/times.ts'
@@ -13,7 +13,7 @@ import { Refusals, Section } from '../parts/section.tsx'
 import { Shell } from '../parts/shell.tsx'
 import { type OddField, oddFields } from '../records/columns.ts'
 import { recordFields } from '../records/record-fields.ts'
-import { keyTerm, type RecordPlace } from '../records/record-place.ts'
+import { keyTerm, type RecordPosition } from '../records/record-position.ts'
 import { findOldest } from './begin-menu.tsx'
 import { keyText } from './record-table.tsx'
 import { RecordValue } from './record-value.tsx'
@@ -23,12 +23,12 @@ const COMPRESSION_NAMES: Readonly<Record<string, string>> = { none: 'not compres
 
 interface RecordPanelProps {
   readonly topic: string
-  readonly place: RecordPlace
+  readonly place: RecordPosition
 }
 
 export function RecordPanel({ topic, place: { partition, offset } }: RecordPanelProps) {
   const source = useSource(`record ${topic} ${partition}@${offset}`, () =>
-    ask('readRecord', { topic, partition, offset }),
+    callApi('readRecord', { topic, partition, offset }),
   )
   const details = source.data.value
   const before = details === null ? Math.max(0, offset - 1) : details.previousOffset
@@ -76,7 +76,8 @@ function Details({ topic, details }: { readonly topic: string; readonly details:
   const { record, batch, groups, problems } = details
   const { partition, offset, timestamp, headers = [] } = record
   const odd = useOddFields(topic, record)
-  const readers = useSource(`topic groups ${topic}`, () => ask('listTopicGroups', { topic })).data.value?.groups ?? []
+  const readers =
+    useSource(`topic groups ${topic}`, () => callApi('listTopicGroups', { topic })).data.value?.groups ?? []
   const stuck = readers.filter(({ stall }) => isAt(stall, topic, record))
   const { recordCount, bytes, compression, leaderEpoch } = batch
   return (
@@ -175,7 +176,7 @@ function useOddFields(topic: string, record: ApiRecord): readonly OddField[] {
     async () => {
       if (!isWanted) return []
       const from = String(Math.max(0, offset - NEIGHBOURS))
-      const { records } = await ask('readRecords', { topic, partition, from, limit: 2 * NEIGHBOURS })
+      const { records } = await callApi('readRecords', { topic, partition, from, limit: 2 * NEIGHBOURS })
       return records.filter((each) => each.offset !== offset)
     },
     0,

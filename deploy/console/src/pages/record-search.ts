@@ -1,7 +1,7 @@
 /** Searches a topic backwards from its newest record, in chunks, until it has enough matches or the user stops it. */
 import type { ApiError, Record as ApiRecord } from '@stratalog/proto/http-api'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { ask, RefusedError, SilenceError } from '../api/client.ts'
+import { ApiResponseError, callApi, UnreachableError } from '../api/client.ts'
 
 export interface SearchState {
   /** The newest first. */
@@ -30,7 +30,7 @@ export interface SearchRequest {
 }
 
 const PAGE = 100
-const TYPING_MS = 300
+const DEBOUNCE_MS = 300
 const NOTHING: SearchState = {
   records: [],
   searchedCount: 0,
@@ -46,7 +46,7 @@ export function useSearch({ topic, filter, beforeMs }: SearchRequest): Search {
   const run = useRef<SearchRun | null>(null)
   useEffect(() => {
     const next = new SearchRun({ topic, filter, beforeMs }, setState)
-    const timer = setTimeout(() => next.more(), run.current === null ? 0 : TYPING_MS)
+    const timer = setTimeout(() => next.more(), run.current === null ? 0 : DEBOUNCE_MS)
     run.current = next
     return () => {
       clearTimeout(timer)
@@ -91,8 +91,8 @@ class SearchRun {
     try {
       while (this.#state.records.length < this.#wanted && !this.#state.isComplete) await this.#step(pending.signal)
     } catch (error) {
-      if (error instanceof RefusedError) this.#set({ error: error.error })
-      else if (!(error instanceof SilenceError) && !pending.signal.aborted) throw error
+      if (error instanceof ApiResponseError) this.#set({ error: error.error })
+      else if (!(error instanceof UnreachableError) && !pending.signal.aborted) throw error
     }
     this.#pending = null
     this.#set({ isRunning: false })
@@ -107,7 +107,7 @@ class SearchRun {
       ...(this.#cursor === null ? {} : { cursor: this.#cursor }),
       ...(beforeMs === null ? {} : { before: new Date(beforeMs).toISOString() }),
     }
-    const { records, searchedCount, searchedBackToMs, cursor, problems } = await ask(
+    const { records, searchedCount, searchedBackToMs, cursor, problems } = await callApi(
       'searchRecords',
       parameters,
       null,

@@ -10,7 +10,7 @@ import { go, toRecord } from '../frame/router.ts'
 import { type Column, columnsOf } from '../records/columns.ts'
 import { stringOf } from '../records/json-text.ts'
 import { recordFields } from '../records/record-fields.ts'
-import type { RecordPlace } from '../records/record-place.ts'
+import type { RecordPosition } from '../records/record-position.ts'
 
 /** More characters than fit into a row. */
 const TEXT_LENGTH = 400
@@ -21,7 +21,7 @@ export interface RecordTableProps {
   readonly topic: string
   readonly records: readonly ApiRecord[]
   readonly isText: boolean
-  readonly open: RecordPlace | null
+  readonly open: RecordPosition | null
   /** Whether new records are highlighted. */
   readonly isLive: boolean
 }

@@ -2,18 +2,18 @@
 import type { Record as ApiRecord } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
-import { ask } from '../api/client.ts'
+import { callApi } from '../api/client.ts'
 import { currentTime } from '../api/connection.ts'
 import { useSource } from '../api/source.ts'
 import { counted, percent, whole } from '../format/numbers.ts'
 import { shortTime } from '../format/times.ts'
 import { zone } from '../frame/preferences.ts'
-import { place as address, replaceQuery, toTopic } from '../frame/router.ts'
+import { route as address, replaceQuery, toTopic } from '../frame/router.ts'
 import { Choice } from '../parts/basics.tsx'
 import { filterText } from '../parts/filter-input.tsx'
 import { Refusals, Section } from '../parts/section.tsx'
 import { Shell } from '../parts/shell.tsx'
-import { partitionOf, type RecordPlace, withPartition } from '../records/record-place.ts'
+import { partitionOf, type RecordPosition, withPartition } from '../records/record-position.ts'
 import { BeginMenu } from './begin-menu.tsx'
 import { useLive } from './live-records.ts'
 import { RecordPanel } from './record-panel.tsx'
@@ -24,7 +24,7 @@ import { TimeStrip } from './time-strip.tsx'
 export interface RecordsProps {
   readonly topic: string
   /** The record that is open. */
-  readonly place: RecordPlace | null
+  readonly place: RecordPosition | null
   readonly partitionCount: number | null
 }
 
@@ -100,7 +100,7 @@ function PartitionMenu({ count, partition }: { readonly count: number; readonly 
 interface ListProps {
   readonly topic: string
   readonly isText: boolean
-  readonly open: RecordPlace | null
+  readonly open: RecordPosition | null
 }
 
 /** The list's description and its view selector. */
@@ -228,9 +228,9 @@ interface Around {
 
 /** The oldest records before the wanted offset may be deleted by now. */
 async function readAround({ topic, partition, from, limit }: Around): Promise<readonly ApiRecord[]> {
-  const first = await ask('readRecords', { topic, partition, from, limit }).catch(() => null)
+  const first = await callApi('readRecords', { topic, partition, from, limit }).catch(() => null)
   if (first !== null) return first.records
-  return (await ask('readRecords', { topic, partition, from: 'earliest', limit })).records
+  return (await callApi('readRecords', { topic, partition, from: 'earliest', limit })).records
 }
 
 function LiveList({ topic, isText, open }: ListProps) {

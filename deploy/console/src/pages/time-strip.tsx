@@ -1,7 +1,7 @@
 /** A histogram of a topic's records over time. A click jumps to that time. */
 
 import { useState } from 'preact/hooks'
-import { ask } from '../api/client.ts'
+import { callApi } from '../api/client.ts'
 import { useSource } from '../api/source.ts'
 import { whole } from '../format/numbers.ts'
 import { dayText, isSameDay, minuteText } from '../format/times.ts'
@@ -13,12 +13,12 @@ import { useWidth } from '../plots/use-width.ts'
 const PARTS = 168
 const HEIGHT = 44
 const BAR_HEIGHT = 26
-const ROOM_FOR_A_LABEL = 110
+const LABEL_WIDTH = 110
 
 export function TimeStrip({ topic }: { readonly topic: string }) {
-  const source = useSource(`activity ${topic}`, () => ask('readActivity', { topic, parts: PARTS }), 60_000)
+  const source = useSource(`activity ${topic}`, () => callApi('readActivity', { topic, parts: PARTS }), 60_000)
   const [box, width] = useWidth<HTMLDivElement>()
-  const [aimed, setAimed] = useState<number | null>(null)
+  const [hovered, setHovered] = useState<number | null>(null)
   const activity = source.data.value
   const counts = activity?.counts ?? []
   const startAtMs = activity?.startAtMs ?? null
@@ -41,8 +41,8 @@ export function TimeStrip({ topic }: { readonly topic: string }) {
             height={HEIGHT}
             role="img"
             aria-label={`${whole(total)} records since ${dayText(startAtMs, activity!.endAtMs, zone.value)}`}
-            onPointerMove={(event) => setAimed(indexAt(event))}
-            onPointerLeave={() => setAimed(null)}
+            onPointerMove={(event) => setHovered(indexAt(event))}
+            onPointerLeave={() => setHovered(null)}
             onClick={(event) => {
               const index = indexAt(event)
               replaceQuery({ before: index === counts.length - 1 ? null : new Date(endOf(index)).toISOString() })
@@ -53,7 +53,7 @@ export function TimeStrip({ topic }: { readonly topic: string }) {
               return (
                 <rect
                   key={index}
-                  class={index === aimed ? 'segment active' : 'segment'}
+                  class={index === hovered ? 'segment active' : 'segment'}
                   x={index * each}
                   y={BAR_HEIGHT + 2 - height}
                   width={Math.max(1, each - 1)}
@@ -61,11 +61,11 @@ export function TimeStrip({ topic }: { readonly topic: string }) {
                 />
               )
             })}
-            {aimed === null ? (
+            {hovered === null ? (
               <Marks startAtMs={startAtMs} endAtMs={activity!.endAtMs} width={width} />
             ) : (
-              <text class="name" x={Math.min(aimed * each, width - 170)} y={HEIGHT - 2}>
-                {`${whole(counts[aimed]!)} until ${timeText(endOf(aimed), activity!.endAtMs)}`}
+              <text class="name" x={Math.min(hovered * each, width - 170)} y={HEIGHT - 2}>
+                {`${whole(counts[hovered]!)} until ${timeText(endOf(hovered), activity!.endAtMs)}`}
               </text>
             )}
           </svg>
@@ -91,8 +91,8 @@ function Marks({
 }) {
   const isLong = endAtMs - startAtMs > 3 * 86_400_000
   const x = (atMs: number): number => ((atMs - startAtMs) / (endAtMs - startAtMs)) * width
-  const times = axisTimes(startAtMs, endAtMs, Math.max(1, width / ROOM_FOR_A_LABEL), zone.value).filter(
-    (atMs) => x(atMs) < width - ROOM_FOR_A_LABEL / 2,
+  const times = axisTimes(startAtMs, endAtMs, Math.max(1, width / LABEL_WIDTH), zone.value).filter(
+    (atMs) => x(atMs) < width - LABEL_WIDTH / 2,
   )
   return (
     <>

@@ -5,8 +5,18 @@ import { readSort, sortTopics } from './topic-order.ts'
 
 function topic(name: string, change: Partial<Topic> = {}): Topic {
   return {
-    ...{ name, topicId: '0', isInternal: false, partitionCount: 3, replicationFactor: 3, recordsInPerSecond: 0 },
-    ...{ logBytes: 0, retentionMs: 1, cleanupPolicy: 'delete', groups: [], hasProblem: false, rights: [] },
+    name,
+    topicId: '0',
+    isInternal: false,
+    partitionCount: 3,
+    replicationFactor: 3,
+    recordsInPerSecond: 0,
+    logBytes: 0,
+    retentionMs: 1,
+    cleanupPolicy: 'delete',
+    groups: [],
+    hasProblem: false,
+    rights: [],
     ...change,
   } as Topic
 }

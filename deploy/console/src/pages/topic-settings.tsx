@@ -1,7 +1,7 @@
 /** A topic's settings with their descriptions, non-default values first. */
 import type { Setting, Topic } from '@stratalog/proto/http-api'
 import { openChangeSetting, openDeleteTopic } from '../actions/topic-actions.tsx'
-import { ask } from '../api/client.ts'
+import { callApi } from '../api/client.ts'
 import { mayDo } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { withUnit } from '../format/setting-values.ts'
@@ -18,7 +18,7 @@ const COLUMNS = [
 ]
 
 export function TopicSettings({ topic, facts }: { readonly topic: string; readonly facts: Topic | null }) {
-  const source = useSource(`settings ${topic}`, () => ask('describeTopicSettings', { topic }))
+  const source = useSource(`settings ${topic}`, () => callApi('describeTopicSettings', { topic }))
   return (
     <>
       <Section source={source} rows={10}>

@@ -1,6 +1,6 @@
 /** The page of a topic: a summary, and tabs for its records, partitions, consumer groups and settings. */
 import type { Topic } from '@stratalog/proto/http-api'
-import { ask } from '../api/client.ts'
+import { callApi } from '../api/client.ts'
 import { useSource } from '../api/source.ts'
 import { durationText } from '../format/durations.ts'
 import { bytesText, counted, perSecond } from '../format/numbers.ts'
@@ -9,7 +9,7 @@ import { to, toQueue, toTopic } from '../frame/router.ts'
 import { PageHead } from '../parts/basics.tsx'
 import { Refusal, Refusals, Section } from '../parts/section.tsx'
 import { Shell } from '../parts/shell.tsx'
-import { parseRecordPlace } from '../records/record-place.ts'
+import { parseRecordPosition } from '../records/record-position.ts'
 import { GroupList } from './group-list.tsx'
 import { Partitions } from './partitions.tsx'
 import { Records } from './records.tsx'
@@ -31,7 +31,7 @@ export function TopicPage({
   readonly tab: string
   readonly item: string | null
 }) {
-  const source = useSource(`topic ${name}`, () => ask('describeTopic', { topic: name }))
+  const source = useSource(`topic ${name}`, () => callApi('describeTopic', { topic: name }))
   const topic = source.data.value
   const error = source.error.value
   const open = tab === 'records' ? '' : tab
@@ -98,7 +98,7 @@ function Tab({
 }) {
   switch (tab) {
     case '': {
-      const place = item === null ? null : parseRecordPlace(item)
+      const place = item === null ? null : parseRecordPosition(item)
       if (item !== null && place === null) {
         return <p class="empty">A record is named PARTITION@OFFSET, such as 7@48211907, and not {item}.</p>
       }
@@ -120,7 +120,7 @@ function Tab({
 }
 
 function TopicGroups({ topic }: { readonly topic: string }) {
-  const source = useSource(`topic groups ${topic}`, () => ask('listTopicGroups', { topic }))
+  const source = useSource(`topic groups ${topic}`, () => callApi('listTopicGroups', { topic }))
   return (
     <Section source={source} rows={5}>
       {({ groups, errors }) => (

@@ -2,13 +2,13 @@
 import type { Topic, TopicList } from '@stratalog/proto/http-api'
 import { useMemo, useRef } from 'preact/hooks'
 import { openCreateTopic } from '../actions/topic-actions.tsx'
-import { ask } from '../api/client.ts'
+import { callApi } from '../api/client.ts'
 import { mayCreateTopics } from '../api/session.ts'
 import { useSource } from '../api/source.ts'
 import { type Trends, useTrends } from '../api/trends.ts'
 import { durationText } from '../format/durations.ts'
 import { UNKNOWN, whole } from '../format/numbers.ts'
-import { place, replaceQuery, toGroup, toTopic } from '../frame/router.ts'
+import { replaceQuery, route, toGroup, toTopic } from '../frame/router.ts'
 import { Bytes, Mark, PageHead, PerSecond } from '../parts/basics.tsx'
 import { FilterInput, filterText, matcher } from '../parts/filter-input.tsx'
 import { LongTable } from '../parts/long-table.tsx'
@@ -33,7 +33,7 @@ const everyMs = ({ total }: TopicList): number => (total > 1000 ? 60_000 : 10_00
 const LATE_MS = 60_000
 
 export function Topics() {
-  const source = useSource('topics', () => ask('listTopics', { limit: LOADED_MAX }), everyMs)
+  const source = useSource('topics', () => callApi('listTopics', { limit: LOADED_MAX }), everyMs)
   const list = source.data.value
   return (
     <>
@@ -66,7 +66,7 @@ function FoundCount({ list: { topics, total } }: { readonly list: TopicList }) {
 }
 
 function FilteredTopics({ list: { topics } }: { readonly list: TopicList }) {
-  const sort = readSort(place.value.query.get('sort'))
+  const sort = readSort(route.value.query.get('sort'))
   const filter = filterText()
   const shown = useSteadyTopics(topics, sort)
   const trends = useTrends('topics')

@@ -1,9 +1,9 @@
 /** The input that filters a list. The `/` key focuses it, and its text is stored in the URL. */
 import { letterKeys } from '../frame/preferences.ts'
-import { place, replaceQuery } from '../frame/router.ts'
+import { replaceQuery, route } from '../frame/router.ts'
 
 export function filterText(): string {
-  return place.value.query.get('q') ?? ''
+  return route.value.query.get('q') ?? ''
 }
 
 /** Whether a text has all words of the filter. */

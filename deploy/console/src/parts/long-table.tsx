@@ -119,18 +119,18 @@ function useRowHeight(): number {
 function useVisibleSpan(body: { readonly current: HTMLElement | null }, rowHeight: number, count: number): Span {
   const [span, setSpan] = useState<Span>({ first: 0, end: 50 })
   useLayoutEffect(() => {
-    const look = (): void => {
+    const updateSpan = (): void => {
       const top = Math.max(0, -body.current!.getBoundingClientRect().top)
       const first = Math.max(0, Math.min(Math.floor(top / rowHeight) - SPARE_ROWS, count - SPARE_ROWS))
       const end = first + Math.ceil(innerHeight / rowHeight) + 2 * SPARE_ROWS
       setSpan((known) => (known.first === first && known.end === end ? known : { first, end }))
     }
-    look()
-    addEventListener('scroll', look, { passive: true })
-    addEventListener('resize', look)
+    updateSpan()
+    addEventListener('scroll', updateSpan, { passive: true })
+    addEventListener('resize', updateSpan)
     return () => {
-      removeEventListener('scroll', look)
-      removeEventListener('resize', look)
+      removeEventListener('scroll', updateSpan)
+      removeEventListener('resize', updateSpan)
     }
   }, [rowHeight, count])
   return span

@@ -10,7 +10,7 @@ import { counted } from '../format/numbers.ts'
 import { Verdict } from './basics.tsx'
 
 /** Delay before the loading indicator appears, which avoids flicker. */
-const PATIENCE_MS = 300
+const LOADING_DELAY_MS = 300
 
 export function Section<Data>({
   source,
@@ -69,7 +69,7 @@ export function sentence(text: string): string {
 export function Placeholder({ rows }: { readonly rows: number }) {
   const [isShown, setIsShown] = useState(false)
   useEffect(() => {
-    const timer = setTimeout(() => setIsShown(true), PATIENCE_MS)
+    const timer = setTimeout(() => setIsShown(true), LOADING_DELAY_MS)
     return () => clearTimeout(timer)
   }, [])
   return (

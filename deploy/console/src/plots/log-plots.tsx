@@ -17,8 +17,8 @@ export function ReplicaEnds({ details: { replicas, highWatermark } }: { readonly
   const end = Math.max(1, highWatermark ?? 0, ...ends)
   const behind = end - Math.min(end, ...ends)
   const start = Math.max(0, end - Math.max(20, Math.ceil(behind * 1.4)))
-  const room = width - LABEL_WIDTH - 8
-  const x = (offset: number): number => LABEL_WIDTH + Math.max(0, ((offset - start) / (end - start)) * room)
+  const availableWidth = width - LABEL_WIDTH - 8
+  const x = (offset: number): number => LABEL_WIDTH + Math.max(0, ((offset - start) / (end - start)) * availableWidth)
   const height = replicas.length * ROW + 42
   const label = replicas.map(
     ({ brokerId, logEndOffset }) =>
@@ -123,21 +123,21 @@ export function Leaderships({ leaders }: { readonly leaders: readonly Leadership
           <svg width={width} height={42} role="img" aria-label={`Leaders. ${label}`}>
             {dated.map((each, index) => {
               const from = edges[index]!
-              const room = edges[index + 1]! - from
+              const availableWidth = edges[index + 1]! - from
               return (
                 <g key={each.leaderEpoch}>
                   <rect
                     class={each.leaderId === home ? 'term home' : 'term'}
                     x={from}
-                    width={Math.max(1, room - 1)}
+                    width={Math.max(1, availableWidth - 1)}
                     height={22}
                   />
-                  {room > 64 && (
+                  {availableWidth > 64 && (
                     <text class="on-term" x={from + 7} y={15}>
-                      {room > 125 ? `${name(each)}, epoch ${each.leaderEpoch}` : name(each)}
+                      {availableWidth > 125 ? `${name(each)}, epoch ${each.leaderEpoch}` : name(each)}
                     </text>
                   )}
-                  {(index === 0 || room > 84) && (
+                  {(index === 0 || availableWidth > 84) && (
                     <text x={from} y={37}>
                       {shortTime(each.sinceAtMs!, nowMs, zone.value)}
                     </text>

@@ -27,19 +27,19 @@ export interface TimePlotProps {
 
 const MINUTE_MS = 60_000
 const SCALE_WIDTH = 52
-const ROOM_FOR_A_TIME = 110
+const TIME_LABEL_WIDTH = 110
 const HEADROOM = 1.06
 
 /** Pointer position from 0 (oldest) to 1; null outside the plots. */
-const aim = signal<number | null>(null)
+const pointerPosition = signal<number | null>(null)
 
 export function TimePlot(props: TimePlotProps) {
   const { title, values, endAtMs, show, height } = props
   const [box, width] = useWidth<HTMLDivElement>()
   const now = latest(values)
-  const index = aim.value === null ? null : Math.round(aim.value * (values.length - 1))
-  const aimed = index === null ? null : (values[index] ?? null)
-  const shown = index === null ? now : aimed
+  const index = pointerPosition.value === null ? null : Math.round(pointerPosition.value * (values.length - 1))
+  const hovered = index === null ? null : (values[index] ?? null)
+  const shown = index === null ? now : hovered
   const reading = shown === null ? 'unknown' : show(shown, false)
   const time = index === null ? '' : minuteText(endAtMs - (values.length - 1 - index) * MINUTE_MS, zone.value)
   return (
@@ -67,7 +67,7 @@ function Lines(props: TimePlotProps & { readonly width: number; readonly now: nu
   const xOf = (atMs: number): number => ((atMs - startAtMs) / Math.max(1, endAtMs - startAtMs)) * right
   const y = (value: number): number => bottom - (value / max) * (bottom - top)
   const follow = (event: PointerEvent): void => {
-    aim.value = Math.min(1, Math.max(0, event.offsetX / right))
+    pointerPosition.value = Math.min(1, Math.max(0, event.offsetX / right))
   }
   return (
     <svg
@@ -77,7 +77,7 @@ function Lines(props: TimePlotProps & { readonly width: number; readonly now: nu
       aria-label={`${title}: ${now === null ? 'unknown' : `now ${show(now, false)}`}`}
       onPointerMove={follow}
       onPointerLeave={() => {
-        aim.value = null
+        pointerPosition.value = null
       }}
     >
       {gridValues(max, bottom - top > 100 ? 3 : 2, measure).map((value) => (
@@ -93,7 +93,9 @@ function Lines(props: TimePlotProps & { readonly width: number; readonly now: nu
         <EventLine key={`${atMs} ${label}`} x={xOf(atMs)} bottom={bottom} right={right} label={label} />
       ))}
       <path class={isBad ? 'line bad' : 'line'} d={linePath(values, x, y)} />
-      {aim.value !== null && <line class="aim" x1={aim.value * right} x2={aim.value * right} y1={top} y2={bottom} />}
+      {pointerPosition.value !== null && (
+        <line class="aim" x1={pointerPosition.value * right} x2={pointerPosition.value * right} y1={top} y2={bottom} />
+      )}
     </svg>
   )
 }
@@ -107,7 +109,7 @@ interface TimesProps {
 }
 
 function Times({ startAtMs, endAtMs, xOf, y, right }: TimesProps) {
-  const times = axisTimes(startAtMs, endAtMs, Math.max(2, right / ROOM_FOR_A_TIME), zone.value)
+  const times = axisTimes(startAtMs, endAtMs, Math.max(2, right / TIME_LABEL_WIDTH), zone.value)
   return (
     <>
       {times

@@ -20,7 +20,7 @@ export interface OddField {
 type Fields = ReadonlyMap<string, JsonField>
 
 const COLUMNS_MAX = 7
-const RECORDS_LOOKED_AT = 100
+const SAMPLE_SIZE = 100
 /** Fields with longer and nearly unique values are treated as ids, and their columns come last. */
 const ID_LENGTH = 8
 const ID_SHARE = 0.9
@@ -40,7 +40,7 @@ const KIND_NAMES: Readonly<Record<JsonKind, string>> = {
  * @returns the fields that vary, ids last; empty if plain text is more informative.
  */
 export function columnsOf(records: readonly (Fields | null)[]): Column[] {
-  const all = records.slice(0, RECORDS_LOOKED_AT)
+  const all = records.slice(0, SAMPLE_SIZE)
   const objects = all.filter((fields) => fields !== null)
   if (objects.length === 0 || objects.length < all.length * COMMON_SHARE) return []
   const paths = new Set(objects.flatMap((fields) => [...fields.keys()]))

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { bytesOfBase64, hexRows } from './bytes.ts'
 import { columnsOf, oddFields } from './columns.ts'
 import { fieldsOf, isObjectText, linesOf } from './json-text.ts'
-import { keyTerm, parseRecordPlace, parseTopicPlace, partitionOf, withPartition } from './record-place.ts'
+import { keyTerm, parseRecordPosition, parseTopicPosition, partitionOf, withPartition } from './record-position.ts'
 
 const PAYMENT =
   '{"id":"P-7EHN47NH-1","order":900719925474706325,"amount":4.10,"depot":{"city":"Porto","gates":[1,{"a":2}]},"ok":true}'
@@ -77,10 +77,10 @@ test('bytes are shown sixteen a row', () => {
 test('record positions are parsed in the formats that logs use', () => {
   const place = { topic: 'payments.settled', partition: 7, offset: 48_211_907 }
   for (const text of ['payments.settled 7@48211907', 'payments.settled-7@48,211,907', 'payments.settled/7@48211907']) {
-    assert.deepEqual(parseTopicPlace(text), place, text)
+    assert.deepEqual(parseTopicPosition(text), place, text)
   }
-  assert.equal(parseRecordPlace('7@x'), null)
-  assert.equal(parseTopicPlace('payments'), null)
+  assert.equal(parseRecordPosition('7@x'), null)
+  assert.equal(parseTopicPosition('payments'), null)
 })
 
 test('the partition is a term of the filter', () => {

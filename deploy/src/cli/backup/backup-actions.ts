@@ -10,7 +10,7 @@ import { ProgressLine } from '../output/progress.ts'
 import { counted, formatBytes, formatCount, formatRate } from '../output/quantity.ts'
 import { printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
-import { BackupFolder } from './backup-folder.ts'
+import { BackupDirectory } from './backup-directory.ts'
 import type { BackupProgress } from './backup-run.ts'
 import { countState, countsText, summarize } from './backup-summary.ts'
 import { currentFiles, recordFiles } from './manifest.ts'
@@ -41,9 +41,9 @@ export async function runBackup(path: string, options: BackupCommandOptions): Pr
   const startedMs = performance.now()
   let last: BackupProgress | null = null
   try {
-    using folder = new BackupFolder(path)
+    using directory = new BackupDirectory(path)
     const report = await withClient(options, (client) =>
-      takeBackup(client, folder, {
+      takeBackup(client, directory, {
         topics: options.topic ?? [],
         withAccess: options.access && options.topic === undefined,
         withSettings: options.settings && options.topic === undefined,

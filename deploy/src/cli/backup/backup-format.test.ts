@@ -9,14 +9,14 @@ import type { ReplaySource, SourceChunk } from '@stratalog/consumer'
 import { type BatchView, iterateBatches, RecordBatchBuilder, stampBatch } from '@stratalog/proto/records'
 import * as fc from '@stratalog/test-support/fast-check'
 import { killedAt } from '../../test/backup/failing-files.ts'
-import { TemporaryFolder } from '../../test/temporary-folder.ts'
+import { TemporaryDirectory } from '../../test/temporary-directory.ts'
+import { BackupDirectory } from './backup-directory.ts'
 import { BACKUP_FILES, type BackupFiles } from './backup-files.ts'
-import { BackupFolder } from './backup-folder.ts'
 import { type BackupManifest, newPartition } from './manifest.ts'
 import { decodeManifest, encodeManifest } from './manifest-json.ts'
 import { type CopyContext, PartitionCopy } from './partition-copy.ts'
 import { readBatches } from './record-file-reader.ts'
-import { verifyFolder } from './verify-backup.ts'
+import { verifyBackupDirectory } from './verify-backup.ts'
 
 const TOPIC_ID = '0123456789abcdef0123456789abcdef'
 const NEVER = new AbortController().signal
@@ -83,15 +83,22 @@ function newManifest(): BackupManifest {
 
 /** The steps of takeBackup for one partition. */
 async function run(log: FakeLog, path: string, files: BackupFiles): Promise<void> {
-  const folder = new BackupFolder(path, files)
+  const backupDirectory = new BackupDirectory(path, files)
   BACKUP_FILES.makeFolder(path)
-  const manifest = folder.files.exists(folder.pathOf('backup.json')) ? folder.read() : newManifest()
+  const manifest = backupDirectory.files.exists(backupDirectory.pathOf('backup.json'))
+    ? backupDirectory.read()
+    : newManifest()
   const [topic] = manifest.topics
   const partition = topic!.partitions[0]!
   partition.logStartOffset = log.startOffset
-  const quiet = { onRead: () => {}, onFile: () => folder.save(manifest), onMissed: () => {}, onLostFile: () => {} }
+  const quiet = {
+    onRead: () => {},
+    onFile: () => backupDirectory.save(manifest),
+    onMissed: () => {},
+    onLostFile: () => {},
+  }
   const context: CopyContext = {
-    folder,
+    backupDirectory: backupDirectory,
     source: log.source(),
     signal: NEVER,
     limiter: null,
@@ -99,15 +106,17 @@ async function run(log: FakeLog, path: string, files: BackupFiles): Promise<void
     ...quiet,
   }
   await new PartitionCopy(context, topic!, partition).run(log.endOffset)
-  folder.save(manifest)
-  folder.removeUnnamed(manifest)
+  backupDirectory.save(manifest)
+  backupDirectory.removeUnreferenced(manifest)
 }
 
 function savedBytes(path: string): Buffer {
-  const folder = new BackupFolder(path)
-  const files = folder.read().topics[0]!.partitions[0]!.files
+  const backupDirectory = new BackupDirectory(path)
+  const files = backupDirectory.read().topics[0]!.partitions[0]!.files
   return Buffer.concat(
-    files.flatMap((file) => [...readBatches(folder.pathOf(file.path), file.bytes, 100)].map(({ bytes }) => bytes)),
+    files.flatMap((file) =>
+      [...readBatches(backupDirectory.pathOf(file.path), file.bytes, 100)].map(({ bytes }) => bytes),
+    ),
   )
 }
 
@@ -116,21 +125,21 @@ test('property: after a kill at any point the manifest references only complete 
   const steps = fc.array(fc.tuple(entries, fc.integer({ min: 0, max: 30 })), { minLength: 1, maxLength: 5 })
   await fc.assert(
     fc.asyncProperty(steps, async (plan) => {
-      using place = new TemporaryFolder()
+      using place = new TemporaryDirectory()
       const log = new FakeLog()
       const path = place.join('backup')
       for (const [added, operation] of plan) {
         log.append(added)
         await run(log, path, killedAt(operation)).catch((error: unknown) => assert.match(String(error), /killed/))
         if (!BACKUP_FILES.exists(`${path}/backup.json`)) continue
-        const verdict = await verifyFolder(new BackupFolder(path), NEVER, () => {})
+        const verdict = await verifyBackupDirectory(new BackupDirectory(path), NEVER, () => {})
         assert.deepEqual(verdict.problems, [])
         const saved = savedBytes(path)
         assert.ok(Buffer.concat(log.batches).subarray(0, saved.length).equals(saved))
       }
       await run(log, path, BACKUP_FILES)
       assert.ok(savedBytes(path).equals(Buffer.concat(log.batches)))
-      const [partition] = new BackupFolder(path).read().topics[0]!.partitions
+      const [partition] = new BackupDirectory(path).read().topics[0]!.partitions
       assert.equal(partition!.endOffset, log.endOffset)
       // Small runs continue one file.
       assert.ok(partition!.files.length <= 1)
@@ -140,7 +149,7 @@ test('property: after a kill at any point the manifest references only complete 
 })
 
 test('records that the cluster deleted before a run are a gap between files; those of the backup stay', async () => {
-  using place = new TemporaryFolder()
+  using place = new TemporaryDirectory()
   const path = place.join('backup')
   const log = new FakeLog()
   log.append([3, 2])
@@ -149,7 +158,7 @@ test('records that the cluster deleted before a run are a gap between files; tho
   log.startOffset = 9
   log.batches.splice(0, 3)
   await run(log, path, BACKUP_FILES)
-  const [partition] = new BackupFolder(path).read().topics[0]!.partitions
+  const [partition] = new BackupDirectory(path).read().topics[0]!.partitions
   const ranges = partition!.files.map(({ startOffset, endOffset, recordCount }) => [
     startOffset,
     endOffset,
@@ -162,7 +171,7 @@ test('records that the cluster deleted before a run are a gap between files; tho
 })
 
 test('a re-created log is not mixed with the saved one', async () => {
-  using place = new TemporaryFolder()
+  using place = new TemporaryDirectory()
   const path = place.join('backup')
   const log = new FakeLog()
   log.append([3, 2])
@@ -177,14 +186,14 @@ test('a re-created log is not mixed with the saved one', async () => {
 })
 
 test('property: any change of the manifest or of a record file is noticed', async () => {
-  using place = new TemporaryFolder()
+  using place = new TemporaryDirectory()
   const path = place.join('backup')
   const log = new FakeLog()
   log.append([3, 'control', 2, 4])
   await run(log, path, BACKUP_FILES)
-  const folder = new BackupFolder(path)
-  const text = readFileSync(folder.pathOf('backup.json'), 'utf8')
-  const file = folder.pathOf(folder.read().topics[0]!.partitions[0]!.files[0]!.path)
+  const backupDirectory = new BackupDirectory(path)
+  const text = readFileSync(backupDirectory.pathOf('backup.json'), 'utf8')
+  const file = backupDirectory.pathOf(backupDirectory.read().topics[0]!.partitions[0]!.files[0]!.path)
   const bytes = readFileSync(file)
   assert.equal(encodeManifest(decodeManifest(text, 'm')), text)
   const place01 = fc.double({ min: 0, max: 0.999, noNaN: true })
@@ -196,11 +205,11 @@ test('property: any change of the manifest or of a record file is noticed', asyn
       const damaged = Buffer.from(bytes)
       damaged[Math.floor(second * bytes.length)]! ^= change
       writeFileSync(file, damaged)
-      assert.equal((await verifyFolder(folder, NEVER, () => {})).isSound, false)
+      assert.equal((await verifyBackupDirectory(backupDirectory, NEVER, () => {})).isSound, false)
     }),
     { numRuns: 100 },
   )
   writeFileSync(file, bytes)
   truncateSync(file, bytes.length - 1)
-  assert.match((await verifyFolder(folder, NEVER, () => {})).problems.join(), /were written/)
+  assert.match((await verifyBackupDirectory(backupDirectory, NEVER, () => {})).problems.join(), /were written/)
 })

@@ -60,7 +60,7 @@ export class BackupPass {
   /** State that the pass did not save, including the failures. */
   readonly omissions: Omission[] = []
   /** Whether the cluster deleted jobs before the pass could save them, so that another pass may be more consistent. */
-  isOvertaken = false
+  needsAnotherPass = false
 
   fail(error: StratalogError, topicId: string | null): void {
     this.failures.push(error)

@@ -1,10 +1,10 @@
 /** Checks that every topic of a restore can be created or continued, before anything is written. */
 import { isStratalogError, StratalogError, type TopicMetadata } from '@stratalog/client'
-import type { BackupFolder } from './backup-folder.ts'
+import type { BackupDirectory } from './backup-directory.ts'
 import { listed } from './backup-summary.ts'
-import { eachOf } from './each-of.ts'
+import { forEachConcurrently } from './for-each-concurrently.ts'
 import { effectiveConfig, firstOpenOffset } from './manifest.ts'
-import { isDamagedBackup } from './manifest-json.ts'
+import { isCorruptBackupError } from './manifest-json.ts'
 import { hasImportBegun } from './parts/delayed-jobs.ts'
 import { PartitionRestore, type RestoreContext } from './restore-partition.ts'
 import type { PlannedPartition, PlannedTopic } from './restore-plan.ts'
@@ -17,20 +17,20 @@ const RENAME_HINT = 'Restore it under another name with --rename, or delete the 
  * `run.presentEnds`.
  * Errors: TOPIC_ALREADY_EXISTS; cluster errors.
  */
-export async function checkTopics(run: RestoreRun, folder: BackupFolder): Promise<void> {
+export async function checkTopics(run: RestoreRun, directory: BackupDirectory): Promise<void> {
   const { client, plan, options } = run
   const { signal } = options
-  await eachOf(plan.topics, options.parallelism, async (planned) => {
+  await forEachConcurrently(plan.topics, options.parallelism, async (planned) => {
     const [topic] = await client.admin.describeTopics([planned.name], { signal }).catch((error: unknown) => {
       if (isStratalogError(error, 'UNKNOWN_TOPIC_OR_PARTITION')) return []
       throw error
     })
     if (topic === undefined) return await checkCreation(run, planned)
     try {
-      run.presentEnds.set(planned.name, await checkTopic(run, folder, planned, topic))
+      run.presentEnds.set(planned.name, await checkTopic(run, directory, planned, topic))
       run.targets.set(planned.name, topic)
     } catch (error) {
-      if (!isDamagedBackup(error)) throw error
+      if (!isCorruptBackupError(error)) throw error
       skipTopic(run, planned.name, error)
     }
   })
@@ -59,7 +59,7 @@ async function checkCreation(run: RestoreRun, topic: PlannedTopic): Promise<void
 /** @returns by partition, the offset up to which the topic has the backup's records. */
 async function checkTopic(
   run: RestoreRun,
-  folder: BackupFolder,
+  directory: BackupDirectory,
   planned: PlannedTopic,
   topic: TopicMetadata,
 ): Promise<number[]> {
@@ -73,7 +73,7 @@ async function checkTopic(
   }
   if (await hasImportBegun(run, planned)) return partitions.map(({ endOffset }) => endOffset)
   const queries = partitions.map(({ partition }) => ({ topic: name, partition, position: 'latest' as const }))
-  const context: RestoreContext = { client, folder, signal, limiter: null, onWritten: () => undefined }
+  const context: RestoreContext = { client, directory, signal, limiter: null, onWritten: () => undefined }
   // An earlier restore may have values that this backup lacks together with their tombstones.
   const mayHaveDeletedKeys =
     !isSaved && (effectiveConfig(planned.saved, 'cleanup.policy')?.includes('compact') ?? false)

@@ -4,12 +4,12 @@ import {
   BACKUP_VERSION,
   type BackupPartition,
   delayedJobsPath,
-  partitionFolder,
+  partitionDirectory,
   recordFileName,
   usersFileName,
 } from './manifest.ts'
 
-export type Refuse = (reason: string) => never
+export type Reject = (reason: string) => never
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -21,7 +21,7 @@ const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/
 const COMPACTED_DIRECTORY = /\/compacted-[0-9a-f]{8}(?=\/[^/]+$)/
 
 /** Paths are checked too: a manifest from an untrusted source must not name files outside the backup. */
-export function checkManifest(json: unknown, refuse: Refuse): void {
+export function checkManifest(json: unknown, refuse: Reject): void {
   const manifest = fieldsOf(json, 'the file', refuse)
   const { version } = manifest
   const check = new FieldCheck(refuse, version === BACKUP_VERSION)
@@ -71,23 +71,23 @@ function checkTopic(check: FieldCheck, topic: Fields, field: string): void {
   if (topic['missingSince'] !== null) check.matches(TIME, topic['missingSince'], `${field}.missingSince`)
   check.integer(topic['replicationFactor'], `${field}.replicationFactor`)
   check.texts(topic['configs'], `${field}.configs`)
-  const place = { name: String(topic['name']), topicId: String(topic['topicId']) }
+  const topicIdentity = { name: String(topic['name']), topicId: String(topic['topicId']) }
   if (check.isCurrent) check.texts(topic['inheritedConfigs'], `${field}.inheritedConfigs`)
   if (check.isCurrent && topic['delayedJobs'] !== null) {
     const file = check.object(topic['delayedJobs'], `${field}.delayedJobs`)
-    checkStoredFile(check, file, `${field}.delayedJobs`, (sha256) => delayedJobsPath(place, sha256))
+    checkStoredFile(check, file, `${field}.delayedJobs`, (sha256) => delayedJobsPath(topicIdentity, sha256))
     for (const name of ['delayedJobCount', 'scheduleCount']) check.integer(file[name], `${field}.delayedJobs.${name}`)
   }
   for (const [index, value] of check.list(topic['partitions'], `${field}.partitions`).entries()) {
     const partition = check.object(value, `${field}.partitions[${index}]`) as unknown as BackupPartition
-    checkPartition(check, partition, partitionFolder(place, index), index, `${field}.partitions[${index}]`)
+    checkPartition(check, partition, partitionDirectory(topicIdentity, index), index, `${field}.partitions[${index}]`)
   }
 }
 
 function checkPartition(
   check: FieldCheck,
   partition: BackupPartition,
-  folder: string,
+  directory: string,
   index: number,
   field: string,
 ): void {
@@ -99,7 +99,7 @@ function checkPartition(
     check.integer(baseOffset, `${field}.lastBatch.baseOffset`)
     check.integer(leaderEpoch, `${field}.lastBatch.leaderEpoch`)
   }
-  checkRecordFiles(check, partition, folder, field)
+  checkRecordFiles(check, partition, directory, field)
   if (!check.isCurrent) return
   for (const flag of ['hasStaleKeys', 'hasLostFiles'] as const) {
     check.that(typeof partition[flag] === 'boolean', `${field}.${flag}`, partition[flag])
@@ -108,13 +108,13 @@ function checkPartition(
   const compacted = check.object(partition.compacted, `${field}.compacted`)
   const endOffset = check.integer(compacted['endOffset'], `${field}.compacted.endOffset`)
   check.that(endOffset <= partition.endOffset, `${field}.compacted.endOffset`, endOffset)
-  checkRecordFiles(check, { endOffset, files: compacted['files'] }, folder, `${field}.compacted`)
+  checkRecordFiles(check, { endOffset, files: compacted['files'] }, directory, `${field}.compacted`)
 }
 
 function checkRecordFiles(
   check: FieldCheck,
   copy: { readonly endOffset: number; readonly files: unknown },
-  folder: string,
+  directory: string,
   field: string,
 ): void {
   let end = 0
@@ -128,7 +128,7 @@ function checkRecordFiles(
     check.that(endOffset > startOffset && endOffset <= copy.endOffset, `${name}.endOffset`, endOffset)
     check.matches(SHA256, fields['sha256'], `${name}.sha256`)
     const plainPath = String(fields['path']).replace(COMPACTED_DIRECTORY, '')
-    check.that(plainPath === `${folder}/${recordFileName(startOffset)}`, `${name}.path`, fields['path'])
+    check.that(plainPath === `${directory}/${recordFileName(startOffset)}`, `${name}.path`, fields['path'])
     end = endOffset
   }
 }
@@ -197,7 +197,7 @@ function checkOffset(check: FieldCheck, value: unknown, field: string): void {
   check.text(metadata, `${field}.metadata`)
 }
 
-export function fieldsOf(value: unknown, field: string, refuse: Refuse): Fields {
+export function fieldsOf(value: unknown, field: string, refuse: Reject): Fields {
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Fields
   return refuse(`${field} is not a JSON object`)
 }
@@ -205,9 +205,9 @@ export function fieldsOf(value: unknown, field: string, refuse: Refuse): Fields 
 class FieldCheck {
   /** False for version 1, which lacks some fields. */
   readonly isCurrent: boolean
-  readonly #refuse: Refuse
+  readonly #refuse: Reject
 
-  constructor(refuse: Refuse, isCurrent: boolean) {
+  constructor(refuse: Reject, isCurrent: boolean) {
     this.isCurrent = isCurrent
     this.#refuse = refuse
   }

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto'
 import { CommandError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { BACKUP_FORMAT, BACKUP_VERSION, type BackupManifest } from './manifest.ts'
-import { checkManifest, fieldsOf, type Refuse } from './manifest-check.ts'
+import { checkManifest, fieldsOf, type Reject } from './manifest-check.ts'
 import { upgradeManifest } from './manifest-upgrade.ts'
 
 const CHECKSUM_LINE = ' "sha256": "'
@@ -20,7 +20,7 @@ export function encodeManifest(manifest: BackupManifest): string {
 /** Errors: BACKUP_DAMAGED; UNSUPPORTED_BACKUP for a later version. @param path for errors. */
 export function decodeManifest(text: string, path: string): BackupManifest {
   const refuse = (reason: string): never => {
-    throw damagedBackup(`${path} is corrupt: ${reason}`)
+    throw corruptBackupError(`${path} is corrupt: ${reason}`)
   }
   const at = text.lastIndexOf(`\n${CHECKSUM_LINE}`) + 1
   if (at === 0 || !text.endsWith(LAST_LINES)) refuse('it has no checksum, so it is truncated or not a manifest')
@@ -38,11 +38,11 @@ export function decodeManifest(text: string, path: string): BackupManifest {
   return version === BACKUP_VERSION ? manifest : upgradeManifest(manifest)
 }
 
-export function damagedBackup(message: string, hint = 'use another copy of the backup'): CommandError {
+export function corruptBackupError(message: string, hint = 'use another copy of the backup'): CommandError {
   return new CommandError('BACKUP_DAMAGED', message, hint, EXIT_STATUS.unhealthy)
 }
 
-export function isDamagedBackup(error: unknown): error is CommandError {
+export function isCorruptBackupError(error: unknown): error is CommandError {
   return error instanceof CommandError && error.code === 'BACKUP_DAMAGED'
 }
 
@@ -50,7 +50,7 @@ function sha256Of(text: string): string {
   return createHash('sha256').update(text).digest('hex')
 }
 
-function parseJson(text: string, refuse: Refuse): unknown {
+function parseJson(text: string, refuse: Reject): unknown {
   try {
     return JSON.parse(text)
   } catch (error) {

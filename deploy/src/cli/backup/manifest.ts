@@ -11,7 +11,7 @@ export const BACKUP_FORMAT = 'stratalog-backup'
 /** Later versions are refused; version 1 is upgraded when it is read. */
 export const BACKUP_VERSION = 2
 export const MANIFEST_FILE = 'backup.json'
-export const TOPICS_FOLDER = 'topics'
+export const TOPICS_DIRECTORY = 'topics'
 
 export interface BackupManifest {
   readonly format: typeof BACKUP_FORMAT
@@ -111,7 +111,7 @@ export interface BackupPartition {
   /** End of the saved log. */
   endOffset: number
   /** The last saved batch. A later run uses it to verify that it continues the same log. */
-  lastBatch: BatchPlace | null
+  lastBatch: BatchPosition | null
   /** Sorted by offset. A gap between two files means that those offsets were deleted before they were saved. */
   readonly files: BackupFile[]
   /** Replaces `files` below its end in a restore. Invariant: no file in `files` has batches on both sides of that end. */
@@ -131,7 +131,7 @@ export interface CompactedCopy {
   readonly files: readonly BackupFile[]
 }
 
-export interface BatchPlace {
+export interface BatchPosition {
   readonly baseOffset: number
   readonly leaderEpoch: number
 }
@@ -243,12 +243,12 @@ export function recordFiles({ partitions }: BackupTopic): readonly BackupFile[] 
 }
 
 /** `topics/orders/<topic id>/3`: a topic that was deleted and re-created has two directories. */
-export function partitionFolder({ name, topicId }: TopicName, partition: number): string {
-  return `${TOPICS_FOLDER}/${name}/${topicId}/${partition}`
+export function partitionDirectory({ name, topicId }: TopicName, partition: number): string {
+  return `${TOPICS_DIRECTORY}/${name}/${topicId}/${partition}`
 }
 
 export function delayedJobsPath({ name, topicId }: TopicName, sha256: string): string {
-  return `${TOPICS_FOLDER}/${name}/${topicId}/delayed-jobs-${sha256.slice(0, 16)}.jsonl`
+  return `${TOPICS_DIRECTORY}/${name}/${topicId}/delayed-jobs-${sha256.slice(0, 16)}.jsonl`
 }
 
 /** Follows Kafka's segment naming, so that segment tools can read the file. */

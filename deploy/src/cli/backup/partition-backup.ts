@@ -15,7 +15,7 @@ import {
   type BackupTopic,
   effectiveConfig,
   newPartition,
-  partitionFolder,
+  partitionDirectory,
 } from './manifest.ts'
 import { type CopyContext, PartitionCopy } from './partition-copy.ts'
 
@@ -57,12 +57,12 @@ export async function backUpPartition(
 }
 
 /** Checks sizes only; `backup verify` reads the contents. */
-function dropLostFiles({ folder, onLostFile }: CopyContext, partition: BackupPartition): void {
+function dropLostFiles({ backupDirectory, onLostFile }: CopyContext, partition: BackupPartition): void {
   const isIntact = ({ path, bytes }: BackupFile): boolean => {
-    const whole = folder.pathOf(path)
-    if (folder.files.exists(whole) && folder.files.sizeOf(whole) >= bytes) return true
+    const fullPath = backupDirectory.pathOf(path)
+    if (backupDirectory.files.exists(fullPath) && backupDirectory.files.sizeOf(fullPath) >= bytes) return true
     partition.hasLostFiles = true
-    onLostFile(`${whole} is missing or truncated`)
+    onLostFile(`${fullPath} is missing or truncated`)
     return false
   }
   const { files, compacted } = partition
@@ -75,7 +75,7 @@ async function copyAgain(context: CopyContext, topic: BackupTopic, partition: Ba
   const { endOffset } = partition
   const copy = { ...newPartition(partition.partition), logStartOffset: Math.min(partition.logStartOffset, endOffset) }
   const options = {
-    directory: `${partitionFolder(topic, partition.partition)}/compacted-${randomBytes(4).toString('hex')}`,
+    directory: `${partitionDirectory(topic, partition.partition)}/compacted-${randomBytes(4).toString('hex')}`,
     tombstonesSafeUntilMs: tombstonesSafeUntilMs(topic),
   }
   const quiet: CopyContext = {

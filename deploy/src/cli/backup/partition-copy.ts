@@ -13,16 +13,16 @@ import { isStratalogError, StratalogError } from '@stratalog/client'
 import type { ReplaySource, SourceChunk } from '@stratalog/consumer'
 import type { RateLimiter } from '@stratalog/consumer/output'
 import { type BatchView, lacksTombstones } from '@stratalog/proto/records'
-import type { BackupFolder } from './backup-folder.ts'
+import type { BackupDirectory } from './backup-directory.ts'
 import {
   type BackupFile,
   type BackupPartition,
   type BackupTopic,
-  type BatchPlace,
-  partitionFolder,
+  type BatchPosition,
+  partitionDirectory,
   recordFileName,
 } from './manifest.ts'
-import { isDamagedBackup } from './manifest-json.ts'
+import { isCorruptBackupError } from './manifest-json.ts'
 import { CONTINUED_BYTES, RecordFileWriter } from './record-file.ts'
 import { splitOf } from './split-of.ts'
 
@@ -30,7 +30,7 @@ import { splitOf } from './split-of.ts'
 const PREFETCH_BYTES = 4 * 1024 * 1024
 
 export interface CopyContext {
-  readonly folder: BackupFolder
+  readonly backupDirectory: BackupDirectory
   readonly source: ReplaySource
   readonly signal: AbortSignal
   readonly limiter: RateLimiter | null
@@ -74,7 +74,7 @@ export class PartitionCopy {
   #writer: RecordFileWriter | null = null
   /** The end offset of all batches written so far, including the open file, and the last such batch. */
   #position: number
-  #lastBatch: BatchPlace | null
+  #lastBatch: BatchPosition | null
 
   constructor(context: CopyContext, topic: BackupTopic, partition: BackupPartition, options: CopyOptions = {}) {
     this.#options = options
@@ -188,8 +188,8 @@ export class PartitionCopy {
     const { endOffset, partition } = this.#partition
     // If the log start offset is inside the first batch, that batch begins before it.
     const startOffset = Math.min(baseOffset, endOffset)
-    const path = `${this.#options.directory ?? partitionFolder(this.#topic, partition)}/${recordFileName(startOffset)}`
-    this.#writer = this.#continueLastFile() ?? new RecordFileWriter(this.#context.folder, path, startOffset)
+    const path = `${this.#options.directory ?? partitionDirectory(this.#topic, partition)}/${recordFileName(startOffset)}`
+    this.#writer = this.#continueLastFile() ?? new RecordFileWriter(this.#context.backupDirectory, path, startOffset)
     return this.#writer
   }
 
@@ -197,9 +197,9 @@ export class PartitionCopy {
     const last = this.#extensibleFile()
     if (last === null || last.bytes >= CONTINUED_BYTES) return null
     try {
-      return RecordFileWriter.continuing(this.#context.folder, last)
+      return RecordFileWriter.continuing(this.#context.backupDirectory, last)
     } catch (error) {
-      if (!isDamagedBackup(error)) throw error
+      if (!isCorruptBackupError(error)) throw error
       this.#partition.files.pop()
       this.#partition.hasLostFiles = true
       this.#context.onLostFile(error.message)

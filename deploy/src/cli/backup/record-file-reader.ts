@@ -4,7 +4,7 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import { isStratalogError } from '@stratalog/proto'
 import { type BatchView, iterateBatches, peekBatchSize, verifyBatchCrc } from '@stratalog/proto/records'
 import type { BackupFile } from './manifest.ts'
-import { damagedBackup } from './manifest-json.ts'
+import { corruptBackupError } from './manifest-json.ts'
 
 export interface BatchPiece {
   /** Whole batches and nothing else. */
@@ -40,13 +40,14 @@ function openRecordFile(path: string, sizeBytes: number): number {
   try {
     fd = openSync(path, 'r')
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') throw damagedBackup(`${path} is missing`)
+    if (error instanceof Error && 'code' in error && error.code === 'ENOENT')
+      throw corruptBackupError(`${path} is missing`)
     throw error
   }
   const { size } = fstatSync(fd)
   if (size >= sizeBytes) return fd
   closeSync(fd)
-  throw damagedBackup(`${path} has ${size} bytes; ${sizeBytes} were written`)
+  throw corruptBackupError(`${path} has ${size} bytes; ${sizeBytes} were written`)
 }
 
 /** @param restBytes bytes left in the file from `position`. */
@@ -54,7 +55,7 @@ function readPiece(fd: number, path: string, position: number, wantedBytes: numb
   const buffer = Buffer.allocUnsafe(wantedBytes)
   for (let filled = 0; filled < wantedBytes; ) {
     const bytes = readSync(fd, buffer, filled, wantedBytes - filled, position + filled)
-    if (bytes === 0) throw damagedBackup(`${path} was truncated while it was read`)
+    if (bytes === 0) throw corruptBackupError(`${path} was truncated while it was read`)
     filled += bytes
   }
   try {
@@ -65,9 +66,9 @@ function readPiece(fd: number, path: string, position: number, wantedBytes: numb
     if (sizeBytes !== null && sizeBytes <= restBytes) return readPiece(fd, path, position, sizeBytes, restBytes)
   } catch (error) {
     if (!isStratalogError(error)) throw error
-    throw damagedBackup(`${path} is corrupt at byte ${position}: ${error.message}`)
+    throw corruptBackupError(`${path} is corrupt at byte ${position}: ${error.message}`)
   }
-  throw damagedBackup(`${path} is corrupt at byte ${position}: its last batch is incomplete`)
+  throw corruptBackupError(`${path} is corrupt at byte ${position}: its last batch is incomplete`)
 }
 
 const CHECKED_BYTES = 4 * 1024 * 1024
@@ -83,10 +84,12 @@ export function checkRecordFile(path: string, file: BackupFile): void {
     for (const { position, header } of batches) {
       const { baseOffset, lastOffset, sizeBytes } = header
       if (!verifyBatchCrc(bytes, position, sizeBytes))
-        throw damagedBackup(`${path}: the CRC of the batch at offset ${baseOffset} does not match`)
+        throw corruptBackupError(`${path}: the CRC of the batch at offset ${baseOffset} does not match`)
       if (baseOffset < nextOffset || lastOffset >= file.endOffset) {
         const range = `${nextOffset} to ${file.endOffset - 1}`
-        throw damagedBackup(`${path}: a batch has offsets ${baseOffset} to ${lastOffset}, which are not in ${range}`)
+        throw corruptBackupError(
+          `${path}: a batch has offsets ${baseOffset} to ${lastOffset}, which are not in ${range}`,
+        )
       }
       nextOffset = lastOffset + 1
       batchCount++
@@ -94,8 +97,8 @@ export function checkRecordFile(path: string, file: BackupFile): void {
     }
   }
   const found = hash.digest('hex')
-  if (found !== file.sha256) throw damagedBackup(`${path} has the SHA-256 ${found}, not ${file.sha256}`)
+  if (found !== file.sha256) throw corruptBackupError(`${path} has the SHA-256 ${found}, not ${file.sha256}`)
   if (batchCount === file.batchCount && recordCount === file.recordCount) return
   const counts = `${batchCount} batches with ${recordCount} records`
-  throw damagedBackup(`${path} has ${counts}; the manifest says ${file.batchCount} with ${file.recordCount}`)
+  throw corruptBackupError(`${path} has ${counts}; the manifest says ${file.batchCount} with ${file.recordCount}`)
 }

@@ -8,9 +8,9 @@ import { createHash } from 'node:crypto'
 import { dirname } from 'node:path'
 import { TEMPORARY_ENDING, withOutputErrors } from '@stratalog/consumer/output'
 import type { BatchView } from '@stratalog/proto/records'
-import type { BackupFolder } from './backup-folder.ts'
+import type { BackupDirectory } from './backup-directory.ts'
 import type { BackupFile } from './manifest.ts'
-import { damagedBackup } from './manifest-json.ts'
+import { corruptBackupError } from './manifest-json.ts'
 import { readBatches } from './record-file-reader.ts'
 
 /** A file is closed when it reaches this size. */
@@ -20,7 +20,7 @@ export const CONTINUED_BYTES = 8 * 1024 * 1024
 const COPY_BYTES = 1024 * 1024
 
 export class RecordFileWriter {
-  readonly #folder: BackupFolder
+  readonly #directory: BackupDirectory
   readonly #path: string
   readonly #startOffset: number
   readonly #hash = createHash('sha256')
@@ -30,25 +30,25 @@ export class RecordFileWriter {
   #bytes = 0
 
   /** @param path relative to the backup directory. */
-  constructor(folder: BackupFolder, path: string, startOffset: number) {
-    this.#folder = folder
+  constructor(directory: BackupDirectory, path: string, startOffset: number) {
+    this.#directory = directory
     this.#path = path
     this.#startOffset = startOffset
-    const whole = folder.pathOf(path)
-    this.#fd = withOutputErrors(whole, () => {
-      folder.files.makeFolder(dirname(whole))
-      return folder.files.create(whole + TEMPORARY_ENDING)
+    const fullPath = directory.pathOf(path)
+    this.#fd = withOutputErrors(fullPath, () => {
+      directory.files.makeFolder(dirname(fullPath))
+      return directory.files.create(fullPath + TEMPORARY_ENDING)
     })
   }
 
   /** Errors: BACKUP_DAMAGED if the file does not match the manifest. */
-  static continuing(folder: BackupFolder, file: BackupFile): RecordFileWriter {
-    const writer = new RecordFileWriter(folder, file.path, file.startOffset)
+  static continuing(directory: BackupDirectory, file: BackupFile): RecordFileWriter {
+    const writer = new RecordFileWriter(directory, file.path, file.startOffset)
     try {
-      const path = folder.pathOf(file.path)
+      const path = directory.pathOf(file.path)
       for (const { bytes } of readBatches(path, file.bytes, COPY_BYTES)) writer.#write(bytes)
       const sha256 = writer.#hash.copy().digest('hex')
-      if (sha256 !== file.sha256) throw damagedBackup(`${path} has the SHA-256 ${sha256}, not ${file.sha256}`)
+      if (sha256 !== file.sha256) throw corruptBackupError(`${path} has the SHA-256 ${sha256}, not ${file.sha256}`)
     } catch (error) {
       writer.discard()
       throw error
@@ -73,12 +73,12 @@ export class RecordFileWriter {
 
   /** Closes the file. On return it is complete under its final name. */
   complete(endOffset: number): BackupFile {
-    const whole = this.#folder.pathOf(this.#path)
-    const { files } = this.#folder
-    withOutputErrors(whole, () => {
+    const fullPath = this.#directory.pathOf(this.#path)
+    const { files } = this.#directory
+    withOutputErrors(fullPath, () => {
       files.sync(this.#fd)
       this.#close()
-      files.rename(whole + TEMPORARY_ENDING, whole, dirname(whole))
+      files.rename(fullPath + TEMPORARY_ENDING, fullPath, dirname(fullPath))
     })
     return {
       path: this.#path,
@@ -93,17 +93,17 @@ export class RecordFileWriter {
 
   discard(): void {
     this.#close()
-    this.#folder.files.remove(this.#folder.pathOf(this.#path) + TEMPORARY_ENDING)
+    this.#directory.files.remove(this.#directory.pathOf(this.#path) + TEMPORARY_ENDING)
   }
 
   #close(): void {
     if (this.#fd === -1) return
-    this.#folder.files.close(this.#fd)
+    this.#directory.files.close(this.#fd)
     this.#fd = -1
   }
 
   #write(bytes: Buffer): void {
-    withOutputErrors(this.#folder.pathOf(this.#path), () => this.#folder.files.write(this.#fd, bytes))
+    withOutputErrors(this.#directory.pathOf(this.#path), () => this.#directory.files.write(this.#fd, bytes))
     this.#hash.update(bytes)
     this.#bytes += bytes.length
   }

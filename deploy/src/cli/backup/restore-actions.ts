@@ -8,7 +8,7 @@ import { counted, formatBytes, formatCount, formatRate } from '../output/quantit
 import { type Column, left, renderTable, right } from '../output/table.ts'
 import { printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
-import { BackupFolder } from './backup-folder.ts'
+import { BackupDirectory } from './backup-directory.ts'
 import { countState, countsText, summarize } from './backup-summary.ts'
 import type { BackupManifest } from './manifest.ts'
 import { restorePlan } from './restore.ts'
@@ -32,8 +32,8 @@ export interface RestoreCommandOptions extends ClusterOptions {
 
 /** Errors: INCOMPLETE (status 6) if some state could not be restored; INTERRUPTED; cluster and directory errors. */
 export async function runRestore(path: string, options: RestoreCommandOptions): Promise<void> {
-  const folder = new BackupFolder(path)
-  const manifest = folder.read()
+  const directory = new BackupDirectory(path)
+  const manifest = directory.read()
   if (manifest.asOf === null) {
     const hint = 'complete it with `stratalog backup`, which continues where it was stopped'
     throw new CommandError('INCOMPLETE', `no run of the backup in ${path} has completed`, hint, EXIT_STATUS.unhealthy)
@@ -53,7 +53,7 @@ export async function runRestore(path: string, options: RestoreCommandOptions): 
       const startedMs = performance.now()
       const ofBytes = plan.topics.reduce((sum, { bytes }) => sum + bytes, 0)
       let writtenCount = 0
-      const { failures, access } = await restorePlan(client, folder, plan, {
+      const { failures, access } = await restorePlan(client, directory, plan, {
         replicationFactor: options.replicationFactor ?? null,
         isDryRun,
         parallelism: options.parallel,

@@ -19,7 +19,7 @@ import {
   recordCountOf,
   removeProducer,
 } from '@stratalog/proto/records'
-import type { BackupFolder } from './backup-folder.ts'
+import type { BackupDirectory } from './backup-directory.ts'
 import type { BackupFile } from './manifest.ts'
 import { type BatchPiece, checkRecordFile, readBatches } from './record-file-reader.ts'
 import { splitOf } from './split-of.ts'
@@ -29,7 +29,7 @@ const PIECE_BYTES = 1024 * 1024
 /** Maximum duration of consecutive failures. */
 const RETRY_MS = 120_000
 /** Errors that are retried here in addition to the generally retriable ones. */
-const PASSING: ReadonlySet<string> = new Set(['REQUEST_TIMED_OUT', 'DISK_FULL'])
+const TRANSIENT_ERRORS: ReadonlySet<string> = new Set(['REQUEST_TIMED_OUT', 'DISK_FULL'])
 
 export interface RestoreTarget {
   readonly topic: string
@@ -40,7 +40,7 @@ export interface RestoreTarget {
 
 export interface RestoreContext {
   readonly client: Client
-  readonly folder: BackupFolder
+  readonly directory: BackupDirectory
   readonly limiter: RateLimiter | null
   readonly signal: AbortSignal
   readonly onWritten: (recordCount: number, bytes: number) => void
@@ -67,7 +67,7 @@ export class PartitionRestore {
   async run(endOffset: number): Promise<void> {
     for (const file of this.#files) {
       if (file.endOffset <= this.position) continue
-      const path = this.#context.folder.pathOf(file.path)
+      const path = this.#context.directory.pathOf(file.path)
       // Verified before writing, because a batch's CRC does not cover its offset and a restore cannot be undone.
       checkRecordFile(path, file)
       for (const piece of readBatches(path, file.bytes, PIECE_BYTES)) await this.#writePiece(piece)
@@ -104,7 +104,7 @@ export class PartitionRestore {
           await this.continueAt(logEndOffset)
           continue
         }
-        if (!error.retriable && !PASSING.has(error.code)) throw error
+        if (!error.retriable && !TRANSIENT_ERRORS.has(error.code)) throw error
         if (failureCount++ === 0) failingSinceMs = performance.now()
         if (performance.now() - failingSinceMs > RETRY_MS) throw error
         await delay(leaderBackoffDelayMs(failureCount, Math.random), signal)
@@ -119,15 +119,15 @@ export class PartitionRestore {
     const { topic, partition } = this.#target
     const broker = await client.metadata.leader(topic, partition, { signal })
     const request = { ...this.#target, startOffset: this.position, endOffset, recordBatches }
-    const answer = await withinQuota(
+    const response = await withinQuota(
       () => client.call(ProduceService.restoreBatches, request, { broker, signal }),
       signal,
     )
-    return answer.endOffset
+    return response.endOffset
   }
 
   /** Whether the partition has only records from the backup. This is judged by its last batch. */
-  async hasNothingElse(): Promise<boolean> {
+  async hasOnlyBackupRecords(): Promise<boolean> {
     const { topic, partition } = this.#target
     const { client, signal } = this.#context
     const [bounds] = await clusterSource(client).bounds([{ topic, partition }], { signal })
@@ -155,7 +155,11 @@ export class PartitionRestore {
   #batchesAround(offset: number): { before: StoredBatch | null; after: StoredBatch | null } {
     let before: StoredBatch | null = null
     for (const file of this.#files) {
-      for (const { bytes, batches } of readBatches(this.#context.folder.pathOf(file.path), file.bytes, PIECE_BYTES)) {
+      for (const { bytes, batches } of readBatches(
+        this.#context.directory.pathOf(file.path),
+        file.bytes,
+        PIECE_BYTES,
+      )) {
         for (const batch of batches) {
           if (batch.header.lastOffset >= offset)
             return { before, after: { bytes: Buffer.alloc(0), header: batch.header } }
@@ -187,7 +191,7 @@ export class PartitionRestore {
 
   *#savedOffsets(): Generator<number, void, undefined> {
     for (const file of this.#files) {
-      for (const piece of readBatches(this.#context.folder.pathOf(file.path), file.bytes, PIECE_BYTES))
+      for (const piece of readBatches(this.#context.directory.pathOf(file.path), file.bytes, PIECE_BYTES))
         yield* recordOffsets(piece)
     }
   }

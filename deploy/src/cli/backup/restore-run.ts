@@ -8,7 +8,7 @@ import {
 } from '@stratalog/client'
 import type { CommandError } from '../command-error.ts'
 import type { Warning } from '../output/warning.ts'
-import { isDamagedBackup } from './manifest-json.ts'
+import { isCorruptBackupError } from './manifest-json.ts'
 import type { PlannedTopic, RestorePlan } from './restore-plan.ts'
 import type { StateStore } from './state-store.ts'
 
@@ -78,7 +78,7 @@ export async function restoreItem(run: RestoreRun, what: string, step: () => Pro
   try {
     await step()
   } catch (error) {
-    if (!isDamagedBackup(error) && (!isStratalogError(error) || error.code === 'CANCELLED')) throw error
+    if (!isCorruptBackupError(error) && (!isStratalogError(error) || error.code === 'CANCELLED')) throw error
     addFailure(run, what, error)
   }
 }

@@ -1,7 +1,7 @@
 /** Restores a plan into a cluster. Every part is idempotent, so the same command completes a restore that was stopped. */
 import type { Client } from '@stratalog/client'
 import type { BackupPart } from '@stratalog/proto'
-import type { BackupFolder } from './backup-folder.ts'
+import type { BackupDirectory } from './backup-directory.ts'
 import { checkTopics } from './check-topics.ts'
 import { restoreAccess } from './parts/access.ts'
 import { restoreDelayedJobs } from './parts/delayed-jobs.ts'
@@ -16,7 +16,7 @@ import type { RestoreOptions, RestoreRun } from './restore-run.ts'
  * delayed jobs, because a due job is appended to its queue immediately. ACLs and quotas come last because they could
  * block the restore itself.
  */
-const PARTS: Readonly<Record<BackupPart, (run: RestoreRun, folder: BackupFolder) => Promise<void>>> = {
+const PARTS: Readonly<Record<BackupPart, (run: RestoreRun, directory: BackupDirectory) => Promise<void>>> = {
   settings: restoreSettings,
   records: restoreRecords,
   groups: restoreGroups,
@@ -27,13 +27,13 @@ const PARTS: Readonly<Record<BackupPart, (run: RestoreRun, folder: BackupFolder)
 /** Errors: topic and user errors, which abort the restore. */
 export async function restorePlan(
   client: Client,
-  folder: BackupFolder,
+  directory: BackupDirectory,
   plan: RestorePlan,
   options: RestoreOptions,
 ): Promise<RestoreRun> {
   const run: RestoreRun = {
     client,
-    store: folder,
+    store: directory,
     plan,
     options,
     targets: new Map(),
@@ -42,8 +42,8 @@ export async function restorePlan(
     failures: [],
     access: null,
   }
-  await checkTopics(run, folder)
+  await checkTopics(run, directory)
   if (options.isDryRun) return run
-  for (const restore of Object.values(PARTS)) await restore(run, folder)
+  for (const restore of Object.values(PARTS)) await restore(run, directory)
   return run
 }

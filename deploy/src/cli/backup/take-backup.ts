@@ -13,7 +13,7 @@ import type { Client, StratalogError } from '@stratalog/client'
 import { type BackupPart, VERSION } from '@stratalog/proto'
 import { CommandError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
-import type { BackupFolder } from './backup-folder.ts'
+import type { BackupDirectory } from './backup-directory.ts'
 import { type BackupOptions, BackupPass, type BackupProgress, type BackupRun } from './backup-run.ts'
 import { BACKUP_FORMAT, BACKUP_VERSION, type BackupManifest, type Omission } from './manifest.ts'
 import { pruned, withPass } from './merge-manifest.ts'
@@ -34,7 +34,9 @@ export interface BackupReport extends BackupProgress {
 type ClusterIdentity = Pick<BackupManifest, 'clusterId' | 'foundingId'>
 
 /** The parts, in the order in which they run. */
-const PARTS: Readonly<Record<BackupPart, (run: BackupRun, pass: BackupPass, folder: BackupFolder) => Promise<void>>> = {
+const PARTS: Readonly<
+  Record<BackupPart, (run: BackupRun, pass: BackupPass, directory: BackupDirectory) => Promise<void>>
+> = {
   access: saveAccess,
   settings: saveSettings,
   groups: saveGroups,
@@ -55,28 +57,32 @@ const NO_PROGRESS: BackupProgress = {
 }
 
 /** Errors: BACKUP_MISMATCH for a backup of another cluster; those of the cluster and the directory. */
-export async function takeBackup(client: Client, folder: BackupFolder, options: BackupOptions): Promise<BackupReport> {
+export async function takeBackup(
+  client: Client,
+  directory: BackupDirectory,
+  options: BackupOptions,
+): Promise<BackupReport> {
   const startedAt = new Date().toISOString()
   const { clusterId, foundingId = null } = await client.admin.describeCluster({ signal: options.signal })
-  const begun = beginManifest(folder, { clusterId, foundingId }, startedAt)
+  const begun = beginManifest(directory, { clusterId, foundingId }, startedAt)
   // Saved before any other file, so that the next run recognises the directory even if this run fails.
-  folder.save(begun)
-  const run: BackupRun = { client, store: folder, options, manifest: begun, progress: NO_PROGRESS }
+  directory.save(begun)
+  const run: BackupRun = { client, store: directory, options, manifest: begun, progress: NO_PROGRESS }
   let pass: BackupPass
   let passCount = 0
   do {
     pass = new BackupPass()
-    for (const save of Object.values(PARTS)) await save(run, pass, folder)
-  } while (pass.isOvertaken && ++passCount < PASSES_MAX)
+    for (const save of Object.values(PARTS)) await save(run, pass, directory)
+  } while (pass.needsAnotherPass && ++passCount < PASSES_MAX)
   const merged = { ...withPass(run.manifest, pass, options.topics.length === 0), asOf: startedAt }
   const manifest = options.prune ? pruned(merged) : merged
-  folder.save(manifest)
-  folder.removeUnnamed(manifest)
+  directory.save(manifest)
+  directory.removeUnreferenced(manifest)
   return { ...run.progress, manifest, failures: pass.failures, omissions: pass.omissions }
 }
 
-function beginManifest(folder: BackupFolder, cluster: ClusterIdentity, createdAt: string): BackupManifest {
-  const saved = folder.openForWriting()
+function beginManifest(directory: BackupDirectory, cluster: ClusterIdentity, createdAt: string): BackupManifest {
+  const saved = directory.openForWriting()
   // A first run that failed before it saved anything does not tie the directory to its cluster.
   if (saved === null || (saved.asOf === null && saved.topics.length === 0)) {
     const nothing = { asOf: null, topics: [], groups: [], access: null, settings: null, omissions: [] }
@@ -89,6 +95,6 @@ function beginManifest(folder: BackupFolder, cluster: ClusterIdentity, createdAt
   }
   const nameOf = ({ clusterId, foundingId }: ClusterIdentity): string =>
     saved.clusterId === cluster.clusterId ? `${clusterId} with the founding id ${foundingId}` : clusterId
-  const message = `${folder.path} is a backup of the cluster ${nameOf(saved)}, and this is the cluster ${nameOf(cluster)}`
+  const message = `${directory.path} is a backup of the cluster ${nameOf(saved)}, and this is the cluster ${nameOf(cluster)}`
   throw new CommandError('BACKUP_MISMATCH', message, 'give each cluster its own directory', EXIT_STATUS.usage)
 }

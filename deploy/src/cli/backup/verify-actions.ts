@@ -8,10 +8,15 @@ import { counted, formatBytes, formatCount } from '../output/quantity.ts'
 import { type Column, left, renderTable, right } from '../output/table.ts'
 import { printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
-import { BackupFolder } from './backup-folder.ts'
+import { BackupDirectory } from './backup-directory.ts'
 import { countsText, summarize } from './backup-summary.ts'
-import { type BackupVerdict, type VerifiedTopic, verifyFolder } from './verify-backup.ts'
-import { type DataFolderVerdict, isDataFolder, type VerifiedPartition, verifyDataFolder } from './verify-data-folder.ts'
+import { type BackupVerdict, type VerifiedTopic, verifyBackupDirectory } from './verify-backup.ts'
+import {
+  type DataDirectoryVerdict,
+  isDataDirectory,
+  type VerifiedPartition,
+  verifyDataDirectory,
+} from './verify-data-directory.ts'
 
 export interface VerifyCommandOptions {
   readonly output: OutputFormat
@@ -23,11 +28,11 @@ export async function verifyBackup(path: string, options: VerifyCommandOptions):
   const shutdown = new ShutdownSignal()
   const bar = new ProgressLine(process.stderr, options.output)
   try {
-    const folder = new BackupFolder(path)
-    const isCopy = isDataFolder(folder)
+    const directory = new BackupDirectory(path)
+    const isCopy = isDataDirectory(directory)
     const problems = isCopy
-      ? await verifyCopy(folder, shutdown.signal, bar, options)
-      : await verifyFiles(folder, shutdown.signal, bar, options)
+      ? await verifyCopy(directory, shutdown.signal, bar, options)
+      : await verifyFiles(directory, shutdown.signal, bar, options)
     if (problems.length === 0) return
     const message = summarize(problems)
     const hint = isCopy
@@ -46,12 +51,12 @@ export async function verifyBackup(path: string, options: VerifyCommandOptions):
 
 /** @returns the problems found. */
 async function verifyFiles(
-  folder: BackupFolder,
+  directory: BackupDirectory,
   signal: AbortSignal,
   bar: ProgressLine,
   { output, quiet }: VerifyCommandOptions,
 ): Promise<readonly string[]> {
-  const verdict = await verifyFolder(folder, signal, (bytes, ofBytes) => {
+  const verdict = await verifyBackupDirectory(directory, signal, (bytes, ofBytes) => {
     if (quiet !== true) bar.show(`checked ${formatBytes(bytes)} of ${formatBytes(ofBytes)}`, { bytes, ofBytes })
   })
   bar.stop()
@@ -62,12 +67,12 @@ async function verifyFiles(
 
 /** @returns the problems found. */
 async function verifyCopy(
-  folder: BackupFolder,
+  directory: BackupDirectory,
   signal: AbortSignal,
   bar: ProgressLine,
   { output, quiet }: VerifyCommandOptions,
 ): Promise<readonly string[]> {
-  const verdict = await verifyDataFolder(folder, signal, ({ path }) => {
+  const verdict = await verifyDataDirectory(directory, signal, ({ path }) => {
     if (quiet !== true) bar.show(`checked ${path}`, { path })
   })
   bar.stop()
@@ -82,7 +87,7 @@ const PARTITION_COLUMNS: readonly Column<VerifiedPartition>[] = [
   left('STATE', ({ problems }) => (problems.length === 0 ? 'sound' : `damaged (${problems.length})`)),
 ]
 
-function copyText({ partitions }: DataFolderVerdict): string {
+function copyText({ partitions }: DataDirectoryVerdict): string {
   return `${renderTable(PARTITION_COLUMNS, partitions)}a copy of a broker's data directory with ${counted(partitions.length, 'partition')}\n`
 }
 

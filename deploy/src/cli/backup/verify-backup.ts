@@ -1,7 +1,7 @@
 /** Checks a backup without a cluster: every file that its manifest names. */
 import { CommandError } from '../command-error.ts'
 import type { Warning } from '../output/warning.ts'
-import type { BackupFolder } from './backup-folder.ts'
+import type { BackupDirectory } from './backup-directory.ts'
 import { countState, type StateCounts } from './backup-summary.ts'
 import { type BackupTopic, currentFiles, recordFiles } from './manifest.ts'
 import { checkRecordFile } from './record-file-reader.ts'
@@ -37,12 +37,12 @@ const NO_COMPLETE_RUN: Warning = {
 }
 
 /** Errors: BACKUP_DAMAGED for an unusable manifest; CANCELLED. Other problems are returned in the result. */
-export async function verifyFolder(
-  folder: BackupFolder,
+export async function verifyBackupDirectory(
+  directory: BackupDirectory,
   signal: AbortSignal,
   onFile: (bytes: number, ofBytes: number) => void,
 ): Promise<BackupVerdict> {
-  const manifest = folder.read()
+  const manifest = directory.read()
   const ofBytes = manifest.topics.reduce((sum, topic) => sum + totalOf(topic).bytes, 0)
   let bytes = 0
   const topics: VerifiedTopic[] = []
@@ -50,19 +50,19 @@ export async function verifyFolder(
     const problems: string[] = []
     for (const file of recordFiles(topic)) {
       signal.throwIfAborted()
-      await collect(problems, () => checkRecordFile(folder.pathOf(file.path), file))
+      await collect(problems, () => checkRecordFile(directory.pathOf(file.path), file))
       bytes += file.bytes
       onFile(bytes, ofBytes)
       // Signals are handled between files.
       await new Promise((resolve) => setImmediate(resolve))
     }
     const { name, topicId, missingSince, delayedJobs } = topic
-    if (delayedJobs !== null) await collect(problems, () => folder.verifyText(delayedJobs))
+    if (delayedJobs !== null) await collect(problems, () => directory.verifyText(delayedJobs))
     topics.push({ topic: name, topicId, missingSince, ...totalOf(topic), problems })
   }
   const problems = topics.flatMap((topic) => topic.problems)
   const { clusterId, asOf, groups, access, settings } = manifest
-  if (access !== null) await collect(problems, () => folder.verifyText(access.users))
+  if (access !== null) await collect(problems, () => directory.verifyText(access.users))
   return {
     isSound: problems.length === 0,
     clusterId,

@@ -11,7 +11,7 @@ import { isStratalogError } from '@stratalog/proto'
 import { parentEnded, sendToParent } from '../cluster/broker-messages.ts'
 import { CommandError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
-import { goOnWithoutOutput } from '../output/closed-output.ts'
+import { ignoreOutputErrors } from '../output/closed-output.ts'
 import { describeFailure, type OutputFormat } from '../output/failure.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
@@ -60,7 +60,7 @@ async function serve(options: BrokerOptions): Promise<void> {
     writeOutput(`${renderEffectiveConfig(config)}\n${DYNAMIC_SETTINGS_NOTE}\n`)
     return
   }
-  goOnWithoutOutput()
+  ignoreOutputErrors()
   tuneHeapForBroker()
   if (existsSync(join(config.settings['data.dir'], 'topics'))) {
     endSmallStart()

@@ -12,7 +12,7 @@ export function departureOf(admin: AdminClient, brokerId: number): PendingChange
     poll: async () => ((await findBroker(admin, brokerId)) === null ? { removed: true } : null),
     explain: async () => {
       const broker = await findBroker(admin, brokerId)
-      if (broker !== null && !broker.decommissioning) return keptAfterAll(brokerId)
+      if (broker !== null && !broker.decommissioning) return decommissionCancelled(brokerId)
       return whyNotEmpty(brokerId, await partitionsOn(admin, brokerId))
     },
   }
@@ -97,7 +97,7 @@ function whyNotEmpty(brokerId: number, left: readonly PartitionDescription[]): O
   }
 }
 
-function keptAfterAll(brokerId: number): Obstacle {
+function decommissionCancelled(brokerId: number): Obstacle {
   return {
     reason: `broker ${brokerId} stays: its decommission was cancelled`,
     hint: 'run the command again to decommission it',

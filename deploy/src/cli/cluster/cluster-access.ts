@@ -39,15 +39,15 @@ const FILES = [...TLS.slice(0, 3), 'STRATALOG_PASSWORD_FILE', 'STRATALOG_TOKEN_F
 
 /** Errors: `FILE_NOT_FOUND`, `USAGE`, INVALID_CONFIG. */
 export function findAccess(options: AccessOptions, environment: Variables): ClusterAccess {
-  const { STRATALOG_PROFILE: usualProfile } = environment
+  const { STRATALOG_PROFILE: defaultProfile } = environment
   const profiles = new ProfileStore(environment)
   const sources = [
     fromOptions(options),
     ...(options.profile === undefined ? [] : [readProfile(options.profile, profiles)]),
     environment,
-    ...(usualProfile ? [readProfile(usualProfile, profiles)] : []),
+    ...(defaultProfile ? [readProfile(defaultProfile, profiles)] : []),
   ]
-  const isNamed = options.profile !== undefined || usualProfile || sources.some((each) => each['STRATALOG_BOOTSTRAP'])
+  const isNamed = options.profile !== undefined || defaultProfile || sources.some((each) => each['STRATALOG_BOOTSTRAP'])
   const inUse = isNamed ? null : profiles.inUse
   // The default profile's credentials must not be sent to a different cluster.
   if (inUse !== null) sources.push(readProfile(profiles.pathOf(inUse), profiles))
@@ -56,7 +56,7 @@ export function findAccess(options: AccessOptions, environment: Variables): Clus
 
 /** Converts the options and their profile to variables, with absolute file paths. Errors: `FILE_NOT_FOUND`, `USAGE`. */
 export function variablesOf(options: AccessOptions): Variables {
-  const given = withWholePaths(fromOptions(options), process.cwd())
+  const given = withAbsolutePaths(fromOptions(options), process.cwd())
   if (options.profile === undefined) return joined([given])
   return joined([given, readProfile(options.profile, new ProfileStore(process.env))])
 }
@@ -96,13 +96,13 @@ function readProfile(given: string, profiles: ProfileStore): Variables {
   } catch (cause) {
     throw fileError(path, cause)
   }
-  return withWholePaths(parseEnv(text), dirname(path))
+  return withAbsolutePaths(parseEnv(text), dirname(path))
 }
 
-function withWholePaths(variables: Variables, folder: string): Variables {
+function withAbsolutePaths(variables: Variables, directory: string): Variables {
   const paths = FILES.flatMap((name) => {
     const value = variables[name]
-    return !value || value === 'system' || value.includes('-----BEGIN') ? [] : [[name, resolve(folder, value)]]
+    return !value || value === 'system' || value.includes('-----BEGIN') ? [] : [[name, resolve(directory, value)]]
   })
   return { ...variables, ...Object.fromEntries(paths) }
 }

@@ -16,7 +16,7 @@ import { renderPairs, renderTable } from '../output/table.ts'
 import { REPLICA_COLUMNS } from '../partition/replica-table.ts'
 import { BROKER_COLUMNS, stateOf } from './broker-table.ts'
 import { type ClusterOptions, withClient } from './connect.ts'
-import { isOfReaders, renderProblems } from './health-text.ts'
+import { isConsumerProblem, renderProblems } from './health-text.ts'
 import { problemText } from './problem-text.ts'
 
 export async function showCluster(options: ClusterOptions): Promise<void> {
@@ -32,7 +32,7 @@ export async function checkHealth(options: ClusterOptions): Promise<void> {
   const cluster = await withClient(options, ({ admin }) => admin.describeCluster())
   const { causes, problems, brokers, clusterId, partitions, notices } = cluster
   const unreachable = brokers.filter(({ state }) => state === 'unreachable').map(({ brokerId }) => brokerId)
-  const isUnhealthy = problems.length > 0 || unreachable.length > 0 || causes.some((each) => !isOfReaders(each))
+  const isUnhealthy = problems.length > 0 || unreachable.length > 0 || causes.some((each) => !isConsumerProblem(each))
   const summary = {
     healthy: !isUnhealthy,
     clusterId,
@@ -46,19 +46,21 @@ export async function checkHealth(options: ClusterOptions): Promise<void> {
     else if (causes.length > 0) writeOutput(`${renderProblems(causes, Date.now())}\n`)
     throw unhealthy(cluster, unreachable)
   }
-  const away = brokers.filter(({ state }) => state !== 'running')
-  const asides = [
-    ...(away.length === 0 ? [] : [away.map((broker) => `${broker.brokerId} is ${stateOf(broker)}`).join(', ')]),
+  const notRunning = brokers.filter(({ state }) => state !== 'running')
+  const remarks = [
+    ...(notRunning.length === 0
+      ? []
+      : [notRunning.map((broker) => `${broker.brokerId} is ${stateOf(broker)}`).join(', ')]),
     ...notices,
   ]
   const counts = `${counted(brokers.length, 'broker')} up, ${counted(partitions.total, 'partition')}`
-  printDone(`healthy: ${[counts, ...asides].join('; ')}`, summary, options.output)
+  printDone(`healthy: ${[counts, ...remarks].join('; ')}`, summary, options.output)
   if (options.output === 'table' && causes.length > 0) writeOutput(`\n${renderProblems(causes, Date.now())}`)
 }
 
 function unhealthy(cluster: ClusterDescription, unreachable: readonly number[]): CommandError {
   const { causes, problems, untoldProblemCount, partitions } = cluster
-  const ofCluster = causes.filter((each) => !isOfReaders(each)).map(({ title }) => title)
+  const ofCluster = causes.filter((each) => !isConsumerProblem(each)).map(({ title }) => title)
   const symptoms = problems.length > 0 ? problems : unreachable.map((id) => `broker ${id} cannot be reached`)
   // Brokers of release 0.1.0 do not report causes.
   const text = ofCluster.length > 0 ? problemText(ofCluster, 0) : problemText(symptoms, untoldProblemCount)

@@ -29,9 +29,9 @@ export type BrokerEvent =
   | { readonly kind: 'decommissioned'; readonly brokerId: number }
   | { readonly kind: 'back'; readonly brokerId: number; readonly address: string; readonly pid: number }
 
-/** A broker that exits within this time of starting, SHORT_LIVES_MAX times in a row, is no longer restarted. */
-const SHORT_LIFE_MS = 10_000
-const SHORT_LIVES_MAX = 3
+/** A broker that exits within this time of starting, EARLY_EXITS_MAX times in a row, is no longer restarted. */
+const EARLY_EXIT_MS = 10_000
+const EARLY_EXITS_MAX = 3
 const RESTART_DELAY_MS = 1000
 
 export class DevCluster implements AsyncDisposable {
@@ -80,14 +80,14 @@ export class DevCluster implements AsyncDisposable {
   /**
    * Restarts brokers that exit, as a service manager would. Resolves when the cluster is stopped.
    *
-   * Errors: `BROKER_EXITED` if a broker exits {@link SHORT_LIVES_MAX} times right after starting; startup errors.
+   * Errors: `BROKER_EXITED` if a broker exits {@link EARLY_EXITS_MAX} times right after starting; startup errors.
    */
   async supervise(onEvent: (event: BrokerEvent) => void): Promise<void> {
     await Promise.all(this.#brokers.map((_, index) => this.#keepRunning(index, onEvent)))
   }
 
   async #keepRunning(index: number, onEvent: (event: BrokerEvent) => void): Promise<void> {
-    let shortLives = 0
+    let earlyExits = 0
     for (;;) {
       const broker = this.#brokers[index]!
       const startedMs = performance.now()
@@ -96,8 +96,8 @@ export class DevCluster implements AsyncDisposable {
       const { brokerId, logPath } = broker
       if (broker.isDecommissioned) return onEvent({ kind: 'decommissioned', brokerId })
       onEvent({ kind: 'ended', brokerId, how })
-      shortLives = performance.now() - startedMs < SHORT_LIFE_MS ? shortLives + 1 : 0
-      if (shortLives >= SHORT_LIVES_MAX) {
+      earlyExits = performance.now() - startedMs < EARLY_EXIT_MS ? earlyExits + 1 : 0
+      if (earlyExits >= EARLY_EXITS_MAX) {
         throw new CommandError('BROKER_EXITED', `broker ${brokerId} ${how}, repeatedly`, `read its log: ${logPath}`)
       }
       await new Promise((resolve) => setTimeout(resolve, RESTART_DELAY_MS))

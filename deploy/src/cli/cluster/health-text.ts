@@ -16,6 +16,6 @@ function renderProblem({ severity, title, text, sinceAtMs, command }: ClusterPro
 }
 
 /** Whether this is a consumer problem, which does not make the cluster unhealthy. */
-export function isOfReaders({ kind }: ClusterProblem): boolean {
+export function isConsumerProblem({ kind }: ClusterProblem): boolean {
   return kind === 'stuck-group' || kind === 'lagging-group' || kind === 'group-without-members'
 }

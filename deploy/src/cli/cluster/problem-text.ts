@@ -3,9 +3,9 @@
 /** Further problems are only counted, because one broker that is down causes a problem for each of its partitions. */
 const PROBLEMS_SHOWN_MAX = 5
 
-/** @param untoldCount further problems that the broker only counted. */
-export function problemText(problems: readonly string[], untoldCount: number): string {
+/** @param omittedCount further problems that the broker only counted. */
+export function problemText(problems: readonly string[], omittedCount: number): string {
   const shown = problems.slice(0, PROBLEMS_SHOWN_MAX)
-  const more = problems.length - shown.length + untoldCount
+  const more = problems.length - shown.length + omittedCount
   return [...shown, ...(more > 0 ? [`and ${more} more`] : [])].join('; ')
 }

@@ -1,6 +1,6 @@
 /** `stratalog dev`: runs a local cluster until it receives a signal. */
 
-import { goOnWithoutOutput } from '../output/closed-output.ts'
+import { ignoreOutputErrors } from '../output/closed-output.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
@@ -14,7 +14,7 @@ interface DevOptions {
 }
 
 export async function runDev(options: DevOptions): Promise<void> {
-  goOnWithoutOutput()
+  ignoreOutputErrors()
   const shutdown = new ShutdownSignal()
   await using cluster = await DevCluster.start({
     brokerCount: options.brokers,

@@ -5,18 +5,18 @@ import type { GroupSubscription, Subscription } from '@stratalog/consumer'
 /** @param onStalled called when no broker has responded for the consumer's `stallTimeoutMs`. */
 export function printConnectionEvents(
   subscription: Pick<Subscription, 'on'> | Pick<GroupSubscription, 'on'>,
-  say: (line: string) => void,
+  log: (line: string) => void,
   onStalled: (error: StratalogError) => void,
 ): void {
   const lost = new Set<string>()
   subscription.on('disconnected', ({ broker, error }) => {
     if (lost.has(broker)) return
     lost.add(broker)
-    say(`lost ${broker}${error === null ? '' : `: ${error.message}`}; trying again\n`)
+    log(`lost ${broker}${error === null ? '' : `: ${error.message}`}; trying again\n`)
   })
   subscription.on('connected', ({ broker }) => {
     const isBack = lost.delete(broker)
-    if (isBack || lost.size > 0) say(`reading from ${broker}${isBack ? ' again' : ''}\n`)
+    if (isBack || lost.size > 0) log(`reading from ${broker}${isBack ? ' again' : ''}\n`)
   })
   subscription.on('stalled', ({ error }) => onStalled(error))
 }

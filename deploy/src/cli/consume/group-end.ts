@@ -7,7 +7,7 @@
 import type { AdminClient } from '@stratalog/client'
 import type { AssignedPartition, GroupSubscription } from '@stratalog/consumer'
 import type { TopicPartition } from '@stratalog/proto'
-import { formatPlaces } from '../group/partition-selection.ts'
+import { formatTopicPartitions } from '../group/partition-selection.ts'
 import { formatDuration } from '../output/quantity.ts'
 import { ownersOfUnread, type UnreadOwner } from './unread-owners.ts'
 
@@ -22,7 +22,7 @@ export class GroupEnd {
   leftToOthers: readonly UnreadOwner[] = []
   readonly #admin: AdminClient
   readonly #onReached: () => void
-  readonly #say: (line: string) => void
+  readonly #log: (line: string) => void
   /** Ids of silent members that were reported. */
   readonly #reported = new Set<string>()
   #startedAtMs = 0
@@ -33,11 +33,11 @@ export class GroupEnd {
   #timer: NodeJS.Timeout | null = null
   #isChecking = false
 
-  /** @param onReached called once. @param say prints the reason for waiting. */
-  constructor(admin: AdminClient, onReached: () => void, say: (line: string) => void) {
+  /** @param onReached called once. @param log prints the reason for waiting. */
+  constructor(admin: AdminClient, onReached: () => void, log: (line: string) => void) {
     this.#admin = admin
     this.#onReached = onReached
-    this.#say = say
+    this.#log = log
   }
 
   /** Records the end offsets of newly assigned partitions; the `onAssigned` hook. Errors: those of their leaders. */
@@ -108,13 +108,15 @@ export class GroupEnd {
       this.#reported.add(member.memberId)
       const silence = `${memberName(owner)} has sent no heartbeat for ${formatDuration(member.silentMs)}`
       const end = `the group reassigns them in ${formatDuration(expiresInMs)} unless it comes back`
-      this.#say(`waiting: ${silence} and holds ${formatPlaces(partitions)}; ${end}\n`)
+      this.#log(`waiting: ${silence} and holds ${formatTopicPartitions(partitions)}; ${end}\n`)
     }
     return silent.length > 0
   }
 
   #isRead(assignment: readonly AssignedPartition[]): boolean {
-    return assignment.every((place) => place.position >= (this.#ends.get(keyOf(place)) ?? Number.POSITIVE_INFINITY))
+    return assignment.every(
+      (assigned) => assigned.position >= (this.#ends.get(keyOf(assigned)) ?? Number.POSITIVE_INFINITY),
+    )
   }
 }
 

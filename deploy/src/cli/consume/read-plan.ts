@@ -33,30 +33,30 @@ export function planQueries(request: ReadRequest, partitions: readonly number[])
     throw usageError('--follow with --until needs an offset to end at', 'omit --follow, or give --until an offset')
   }
   return partitions.flatMap((partition) => [
-    { topic, partition, position: askFor(from) },
-    { topic, partition, position: until === null ? ('latest' as const) : askFor(until) },
+    { topic, partition, position: queryPositionOf(from) },
+    { topic, partition, position: until === null ? ('latest' as const) : queryPositionOf(until) },
   ])
 }
 
 /**
- * @param answers the results of the queries of `planQueries`, in order.
+ * @param results the results of the queries of `planQueries`, in order.
  * Errors: the queries' errors; `OFFSET_OUT_OF_RANGE` for an offset that does not exist.
  */
-export function planRanges(request: ReadRequest, answers: readonly OffsetAnswer[]): ReadRange[] {
+export function planRanges(request: ReadRequest, results: readonly OffsetAnswer[]): ReadRange[] {
   const ranges: ReadRange[] = []
-  for (let index = 0; index + 1 < answers.length; index += 2) {
-    const fromAnswer = answers[index]!
-    const untilAnswer = answers[index + 1]!
-    const error = fromAnswer.error ?? untilAnswer.error
+  for (let index = 0; index + 1 < results.length; index += 2) {
+    const fromResult = results[index]!
+    const untilResult = results[index + 1]!
+    const error = fromResult.error ?? untilResult.error
     if (error !== null) throw error
-    const start = startOf(request, fromAnswer)
-    const end = endOf(request, untilAnswer)
-    ranges.push({ partition: fromAnswer.partition, start, end: end === null ? null : Math.max(start, end) })
+    const start = startOf(request, fromResult)
+    const end = endOf(request, untilResult)
+    ranges.push({ partition: fromResult.partition, start, end: end === null ? null : Math.max(start, end) })
   }
   return ranges
 }
 
-function askFor(position: RecordPosition): OffsetQuery['position'] {
+function queryPositionOf(position: RecordPosition): OffsetQuery['position'] {
   return position.kind === 'timestamp'
     ? { timestamp: position.timestampMs }
     : position.kind === 'earliest'
@@ -64,11 +64,11 @@ function askFor(position: RecordPosition): OffsetQuery['position'] {
       : 'latest'
 }
 
-function startOf({ topic, from }: ReadRequest, answer: OffsetAnswer): number {
-  const { partition, logStartOffset, visibleEnd } = answer
+function startOf({ topic, from }: ReadRequest, result: OffsetAnswer): number {
+  const { partition, logStartOffset, visibleEnd } = result
   if (from.kind === 'earliest') return logStartOffset
   if (from.kind === 'latest') return visibleEnd
-  if (from.kind === 'timestamp') return answer.offset ?? visibleEnd
+  if (from.kind === 'timestamp') return result.offset ?? visibleEnd
   if (from.offset >= logStartOffset && from.offset <= visibleEnd) return from.offset
   throw new StratalogError(
     'OFFSET_OUT_OF_RANGE',
@@ -81,10 +81,10 @@ function startOf({ topic, from }: ReadRequest, answer: OffsetAnswer): number {
   )
 }
 
-function endOf({ until, follow }: ReadRequest, answer: OffsetAnswer): number | null {
-  const { logStartOffset, visibleEnd } = answer
+function endOf({ until, follow }: ReadRequest, result: OffsetAnswer): number | null {
+  const { logStartOffset, visibleEnd } = result
   if (until === null) return follow ? null : visibleEnd
   if (until.kind === 'offset') return follow ? until.offset : Math.min(until.offset, visibleEnd)
   if (until.kind === 'earliest') return logStartOffset
-  return until.kind === 'timestamp' ? Math.min(answer.offset ?? visibleEnd, visibleEnd) : visibleEnd
+  return until.kind === 'timestamp' ? Math.min(result.offset ?? visibleEnd, visibleEnd) : visibleEnd
 }

@@ -8,7 +8,7 @@ import type { Client } from '@stratalog/client'
 import { createConsumer, type StartPosition } from '@stratalog/consumer'
 import { withClient } from '../cluster/connect.ts'
 import { interruptedError } from '../command-error.ts'
-import { momentMeant, parseRecordPosition, type RecordPosition } from '../input/record-position.ts'
+import { parseRecordPosition, type RecordPosition, resolvedTimeText } from '../input/record-position.ts'
 import { ChunkWriter } from '../output/chunk-writer.ts'
 import { formatBytes, formatCount, formatDuration, formatRate } from '../output/quantity.ts'
 import { type RecordFormat, recordFormat } from '../output/record-format.ts'
@@ -41,7 +41,7 @@ async function consumeTopic(topic: string, options: ConsumeOptions): Promise<voi
     follow: options.follow === true,
   }
   const format = recordFormat(options.format ?? (options.output === 'table' ? 'raw' : 'json'))
-  printTimes([momentMeant('--from', request.from), momentMeant('--until', request.until)], options)
+  printTimes([resolvedTimeText('--from', request.from), resolvedTimeText('--until', request.until)], options)
   const shutdown = new ShutdownSignal()
   const startedAtMs = performance.now()
   const progress: ReadProgress = { recordCount: 0, bytes: 0, positions: new Map() }
@@ -62,7 +62,7 @@ async function consumeTopic(topic: string, options: ConsumeOptions): Promise<voi
   } catch (error) {
     if (!shutdown.signal.aborted) throw error
     throw interruptedError(
-      `stopped after ${formatCount(progress.recordCount)} records; next offsets: ${placesOf(topic, progress)}`,
+      `stopped after ${formatCount(progress.recordCount)} records; next offsets: ${positionsText(topic, progress)}`,
       'resume with --partition P --from OFFSET',
     )
   } finally {
@@ -114,12 +114,12 @@ async function copyRecords(
     { signal },
   )
   const stalled = new AbortController()
-  const say = (line: string): void => {
+  const log = (line: string): void => {
     if (options.quiet !== true) writeDiagnostic(line)
   }
-  printConnectionEvents(subscription, say, (error) => {
+  printConnectionEvents(subscription, log, (error) => {
     // With --follow the command waits until a broker responds; otherwise it fails.
-    if (options.follow === true) say(`${error.message}\n`)
+    if (options.follow === true) log(`${error.message}\n`)
     else stalled.abort(error)
   })
   const reading = AbortSignal.any([signal, stalled.signal])
@@ -147,7 +147,7 @@ function startPositionOf(from: RecordPosition): StartPosition | null {
   return from.kind === 'timestamp' && from.timestampMs >= 0 ? { timestamp: from.timestampMs } : null
 }
 
-function placesOf(topic: string, progress: ReadProgress): string {
+function positionsText(topic: string, progress: ReadProgress): string {
   return [...progress.positions].map(([partition, offset]) => `${topic}-${partition} at ${offset}`).join(', ')
 }
 

@@ -11,8 +11,8 @@ import type { TopicPartition } from '@stratalog/proto'
 import { shellWord } from '@stratalog/proto/terminal-text'
 import { withClient } from '../cluster/connect.ts'
 import { interruptedError } from '../command-error.ts'
-import { formatPlaces } from '../group/partition-selection.ts'
-import { momentText } from '../input/moment.ts'
+import { formatTopicPartitions } from '../group/partition-selection.ts'
+import { formatTimestamp } from '../input/timestamp.ts'
 import { ChunkWriter } from '../output/chunk-writer.ts'
 import { onOutputClosed } from '../output/closed-output.ts'
 import { formatBytes, formatCount, formatDuration, formatRate } from '../output/quantity.ts'
@@ -41,7 +41,7 @@ interface GroupProgress {
 }
 
 /** Abort signals, one for each reason to exit. */
-interface Ends {
+interface ExitSignals {
   /** The user pressed Ctrl-C. */
   readonly interrupted: AbortSignal
   /** The reader of the output has closed it. */
@@ -56,7 +56,7 @@ interface Ends {
 export async function runGroupConsume(request: GroupConsumeRequest, options: ConsumeOptions): Promise<void> {
   const format = recordFormat(options.format ?? (options.output === 'table' ? 'raw' : 'json'))
   if (typeof request.from === 'object' && 'timestamp' in request.from) {
-    printTimes([`--from is ${momentText(Number(request.from.timestamp))}`], options)
+    printTimes([`--from is ${formatTimestamp(Number(request.from.timestamp))}`], options)
   }
   const shutdown = new ShutdownSignal()
   const closed = new AbortController()
@@ -90,7 +90,7 @@ interface MemberContext {
   readonly options: ConsumeOptions
   readonly format: RecordFormat
   readonly progress: GroupProgress
-  readonly ends: Ends
+  readonly ends: ExitSignals
 }
 
 async function readAsMember(client: Client, context: MemberContext): Promise<void> {
@@ -98,10 +98,10 @@ async function readAsMember(client: Client, context: MemberContext): Promise<voi
   const { group, topics, topicPattern, instanceId, from } = request
   // The group would wait indefinitely for a mistyped topic.
   if (topics.length > 0) await client.admin.describeTopics(topics, { signal: ends.interrupted })
-  const say = (line: string): void => {
+  const log = (line: string): void => {
     if (options.quiet !== true) writeDiagnostic(line)
   }
-  const end = new GroupEnd(client.admin, () => ends.reached.abort(), say)
+  const end = new GroupEnd(client.admin, () => ends.reached.abort(), log)
   await using consumer = createConsumer(client, { isolation: isolationOf(options), rack: options.rack })
   const subscription = await consumer.subscribe(
     {
@@ -116,9 +116,9 @@ async function readAsMember(client: Client, context: MemberContext): Promise<voi
     },
     { signal: ends.interrupted },
   )
-  printGroupEvents(subscription, say, progress)
-  printConnectionEvents(subscription, say, (error) => {
-    if (options.follow === true) say(`${error.message}\n`)
+  printGroupEvents(subscription, log, progress)
+  printConnectionEvents(subscription, log, (error) => {
+    if (options.follow === true) log(`${error.message}\n`)
     else ends.stalled.abort(error)
   })
   if (options.follow !== true) end.watch(subscription)
@@ -174,29 +174,31 @@ async function copyBatch(
 
 function printGroupEvents(
   subscription: GroupSubscription,
-  say: (line: string) => unknown,
+  log: (line: string) => unknown,
   { committed }: GroupProgress,
 ): void {
   const { group } = subscription
   // Each partition is reported when its leader responds. Reports that arrive together share a line.
   let given: TopicPartition[] = []
-  subscription.on('assigned', (places) => {
+  subscription.on('assigned', (topicPartitions) => {
     if (given.length === 0) setTimeout(printGiven, ASSIGNMENT_DELAY_MS).unref()
-    given.push(...places)
+    given.push(...topicPartitions)
   })
   const printGiven = (): void => {
-    if (!subscription.closed) say(`group ${group} assigned ${formatPlaces(given)}\n`)
+    if (!subscription.closed) log(`group ${group} assigned ${formatTopicPartitions(given)}\n`)
     given = []
   }
-  subscription.on('revoked', (places) => {
-    if (!subscription.closed) say(`group ${group} revoked ${formatPlaces(places)}\n`)
+  subscription.on('revoked', (topicPartitions) => {
+    if (!subscription.closed) log(`group ${group} revoked ${formatTopicPartitions(topicPartitions)}\n`)
   })
-  subscription.on('lost', ({ partitions, reason }) => say(`lost ${formatPlaces(partitions)}: ${reason.message}\n`))
+  subscription.on('lost', ({ partitions, reason }) =>
+    log(`lost ${formatTopicPartitions(partitions)}: ${reason.message}\n`),
+  )
   subscription.on('committed', (offsets) => {
     for (const { topic, partition, offset } of offsets) committed.set(`${topic}-${partition}`, offset)
   })
   subscription.on('commitFailed', ({ topic, partition, error }) =>
-    say(`records of ${topic}-${partition} may be redelivered: ${error.code}: ${error.message}\n`),
+    log(`records of ${topic}-${partition} may be redelivered: ${error.code}: ${error.message}\n`),
   )
 }
 
@@ -213,8 +215,10 @@ function withAdvice(error: unknown, group: string): unknown {
 
 function committedText(group: string, { committed }: GroupProgress): string {
   if (committed.size === 0) return `group ${group} has no new commits`
-  const places = [...committed].sort(([a], [b]) => (a < b ? -1 : 1)).map(([place, offset]) => `${place} at ${offset}`)
-  return `group ${group} resumes from ${places.join(', ')}`
+  const topicPartitions = [...committed]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([name, offset]) => `${name} at ${offset}`)
+  return `group ${group} resumes from ${topicPartitions.join(', ')}`
 }
 
 function summary(
@@ -235,7 +239,7 @@ function summary(
   }
   const rate = formatRate(recordCount, bytes, durationMs)
   const others = leftToOthers.map(
-    (each) => `${memberName(each)} reads the remaining records of ${formatPlaces(each.partitions)}\n`,
+    (each) => `${memberName(each)} reads the remaining records of ${formatTopicPartitions(each.partitions)}\n`,
   )
   const size = `${formatBytes(bytes)} in ${formatDuration(durationMs)}`
   return `read ${formatCount(recordCount)} records, ${size} (${rate})\n${others.join('')}`

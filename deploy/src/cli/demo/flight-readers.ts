@@ -175,8 +175,8 @@ async function endsOf(admin: Client['admin'], signal: AbortSignal): Promise<Map<
   const queries = (topic?.partitions ?? []).map(({ partition }) => {
     return { topic: FLIGHTS_TOPIC, partition, position: 'latest' as const }
   })
-  const answers = await admin.listOffsets(queries, { signal })
-  const failed = answers.find(({ error }) => error !== null)
+  const results = await admin.listOffsets(queries, { signal })
+  const failed = results.find(({ error }) => error !== null)
   if (failed?.error) throw failed.error
-  return new Map(answers.map(({ partition, visibleEnd }) => [partition, visibleEnd]))
+  return new Map(results.map(({ partition, visibleEnd }) => [partition, visibleEnd]))
 }

@@ -8,7 +8,7 @@ import { DevCluster } from '../cluster/dev-cluster.ts'
 import { waitForEnd } from '../cluster/run-dev.ts'
 import { CommandError } from '../command-error.ts'
 import { formatPartitions } from '../group/partition-selection.ts'
-import { goOnWithoutOutput } from '../output/closed-output.ts'
+import { ignoreOutputErrors } from '../output/closed-output.ts'
 import { formatBytes, formatCount, formatDuration, formatRate } from '../output/quantity.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { type Column, left, renderTable, right } from '../output/table.ts'
@@ -30,25 +30,25 @@ interface DemoOptions {
  * Errors: broker startup errors (`PORT_IN_USE`, `DATA_DIRECTORY_IN_USE`, ...); `UNHEALTHY` for a wrong record count.
  */
 export async function runDemo(options: DemoOptions): Promise<void> {
-  goOnWithoutOutput()
+  ignoreOutputErrors()
   const shutdown = new ShutdownSignal()
   await using cluster = await startCluster(options)
   for (const { brokerId, address, dataDir, logPath } of cluster.brokers) {
-    say(`broker ${brokerId} serves at ${address} (data ${dataDir}, log ${logPath})`)
+    printLine(`broker ${brokerId} serves at ${address} (data ${dataDir}, log ${logPath})`)
   }
   try {
     await using client = createClient({ bootstrap: cluster.bootstrap, clientId: 'stratalog-demo' })
-    sayLoaded(await loadFlights(client, shutdown.signal))
+    printLoadResult(await loadFlights(client, shutdown.signal))
     await using readers = await FlightReaders.join(cluster.bootstrap, shutdown.signal)
-    sayRead(await readers.readAll(client.admin, shutdown.signal))
-    sayNext(cluster.bootstrap)
-    readers.failed.catch((error: Error) => say(`a member of group ${FLIGHTS_GROUP} has failed: ${error.message}`))
+    printReadResult(await readers.readAll(client.admin, shutdown.signal))
+    printNextSteps(cluster.bootstrap)
+    readers.failed.catch((error: Error) => printLine(`a member of group ${FLIGHTS_GROUP} has failed: ${error.message}`))
     await waitForEnd(cluster, shutdown, 'table')
   } catch (error) {
     if (shutdown.signal.aborted) return
     throw error
   }
-  say('stopping; the data is kept')
+  printLine('stopping; the data is kept')
 }
 
 async function startCluster(options: DemoOptions): Promise<DevCluster> {
@@ -56,25 +56,27 @@ async function startCluster(options: DemoOptions): Promise<DevCluster> {
     return await DevCluster.start({ brokerCount: BROKER_COUNT, dataDir: options.data, basePort: options.port })
   } catch (error) {
     if (!(error instanceof Error && 'code' in error && /_IN_USE$/.test(String(error.code)))) throw error
-    say('another demo or broker seems to be running; to start a second one: npm start -- --port 9500 --data ./data-2')
+    printLine(
+      'another demo or broker seems to be running; to start a second one: npm start -- --port 9500 --data ./data-2',
+    )
     throw error
   }
 }
 
-function sayLoaded(result: LoadResult): void {
+function printLoadResult(result: LoadResult): void {
   const { created, partitionCount, sentCount, bytes, durationMs, durability } = result
-  if (created) say(`created topic ${FLIGHTS_TOPIC} with ${partitionCount} partitions`)
+  if (created) printLine(`created topic ${FLIGHTS_TOPIC} with ${partitionCount} partitions`)
   if (sentCount === 0) {
-    say(`topic ${FLIGHTS_TOPIC} is loaded already: nothing was sent`)
+    printLine(`topic ${FLIGHTS_TOPIC} is loaded already: nothing was sent`)
     return
   }
   const what = sentCount === FLIGHT_COUNT ? 'flights' : 'flights that an earlier run did not load'
   const rate = formatRate(sentCount, bytes, durationMs)
-  say(`loaded ${formatCount(sentCount)} ${what} (key = origin) in ${formatDuration(durationMs)}: ${rate}`)
-  say(`every record was acknowledged as ${durability}`)
+  printLine(`loaded ${formatCount(sentCount)} ${what} (key = origin) in ${formatDuration(durationMs)}: ${rate}`)
+  printLine(`every record was acknowledged as ${durability}`)
 }
 
-function sayRead(result: ReadResult): void {
+function printReadResult(result: ReadResult): void {
   const { recordCount, bytes, durationMs, repeatedCount, resumed, shares, samples } = result
   if (repeatedCount > 0 || (!resumed && recordCount < FLIGHT_COUNT)) {
     const count = `${formatCount(recordCount)} of ${formatCount(FLIGHT_COUNT)} flights came back`
@@ -84,20 +86,20 @@ function sayRead(result: ReadResult): void {
   const group = `group ${FLIGHTS_GROUP}, two members,`
   const rate = formatRate(recordCount, bytes, durationMs)
   const amount = `${formatCount(recordCount)}${resumed ? ' more' : ''}, ${formatBytes(bytes)}`
-  if (recordCount === 0) say(`${group} resumes from its committed offsets: it has read everything already\n`)
-  else say(`${group} read ${amount}, in ${formatDuration(durationMs)}: ${rate}; no duplicates\n`)
+  if (recordCount === 0) printLine(`${group} resumes from its committed offsets: it has read everything already\n`)
+  else printLine(`${group} read ${amount}, in ${formatDuration(durationMs)}: ${rate}; no duplicates\n`)
   const columns: readonly Column<ReaderShare>[] = [
     left('MEMBER', ({ name }) => name),
     left('PARTITIONS', ({ partitions }) => formatPartitions(partitions)),
     right('RECORDS', ({ recordCount: count }) => formatCount(count)),
   ]
-  say(renderTable(columns, shares))
-  if (samples.length > 0) say(`some of them:\n${samples.map((line) => `  ${line}`).join('\n')}\n`)
+  printLine(renderTable(columns, shares))
+  if (samples.length > 0) printLine(`some of them:\n${samples.map((line) => `  ${line}`).join('\n')}\n`)
 }
 
-function sayNext(bootstrap: string): void {
+function printNextSteps(bootstrap: string): void {
   const where = bootstrap === DEFAULT_BOOTSTRAP ? '' : ` --bootstrap ${bootstrap}`
-  say(`both members keep running; see them in a browser: http://${bootstrap.split(',')[0]}/
+  printLine(`both members keep running; see them in a browser: http://${bootstrap.split(',')[0]}/
 or inspect and join the group from another terminal:
   npx stratalog group describe ${FLIGHTS_GROUP} --watch${where}
   npx stratalog consume ${FLIGHTS_TOPIC} --group ${FLIGHTS_GROUP} --follow${where}
@@ -107,6 +109,6 @@ or inspect and join the group from another terminal:
 stop with Ctrl-C; the data is kept`)
 }
 
-function say(line: string): void {
+function printLine(line: string): void {
   writeOutput(`${line}\n`)
 }

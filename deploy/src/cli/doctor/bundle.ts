@@ -6,29 +6,29 @@ import { writeFile } from 'node:fs/promises'
 import { gzipSync } from 'node:zlib'
 import { type AdminClient, type ClusterDescription, isStratalogError } from '@stratalog/client'
 import { CommandError } from '../command-error.ts'
-import type { HostsSeen } from './check-hosts.ts'
+import type { HostsReport } from './check-hosts.ts'
 import type { Finding } from './finding.ts'
 import { type ArchivedFile, tarOf } from './tar.ts'
 
 export interface BundleFacts {
   readonly cluster: ClusterDescription
-  readonly seen: HostsSeen | null
+  readonly seen: HostsReport | null
   readonly findings: readonly Finding[]
 }
 
 /** Errors: `OUTPUT_EXISTS`, `OUTPUT_FAILED`. */
 export async function writeBundle(path: string, admin: AdminClient, facts: BundleFacts, nowMs: number): Promise<void> {
   const { cluster, seen, findings } = facts
-  const folder = `stratalog-${new Date(nowMs).toISOString().replace(/[:.]/g, '-')}`
+  const directory = `stratalog-${new Date(nowMs).toISOString().replace(/[:.]/g, '-')}`
   const file = (name: string, data: unknown): ArchivedFile => {
-    return { name: `${folder}/${name}.json`, content: `${JSON.stringify(data, null, 2)}\n` }
+    return { name: `${directory}/${name}.json`, content: `${JSON.stringify(data, null, 2)}\n` }
   }
-  const answers = await Promise.all([
-    unlessRefused(admin.describeQuorum()),
-    unlessRefused(admin.describePartitions({ includeInternal: true })),
-    unlessRefused(admin.listGroups({ withProgress: true })),
+  const responses = await Promise.all([
+    resultOrError(admin.describeQuorum()),
+    resultOrError(admin.describePartitions({ includeInternal: true })),
+    resultOrError(admin.listGroups({ withProgress: true })),
   ])
-  const [quorum, partitions, groups] = answers
+  const [quorum, partitions, groups] = responses
   const files = [
     file('findings', findings),
     file('cluster', cluster),
@@ -53,9 +53,9 @@ export async function writeBundle(path: string, admin: AdminClient, facts: Bundl
 }
 
 /** Substitutes the error for a part that cannot be fetched, because a partial bundle is better than none. */
-async function unlessRefused<Answer>(answer: Promise<Answer>): Promise<Answer | { readonly error: string }> {
+async function resultOrError<Result>(response: Promise<Result>): Promise<Result | { readonly error: string }> {
   try {
-    return await answer
+    return await response
   } catch (error) {
     if (!isStratalogError(error)) throw error
     return { error: `${error.code}: ${error.message}` }

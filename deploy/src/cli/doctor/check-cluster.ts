@@ -1,18 +1,18 @@
 /** Checks based on the cluster's own description: causes of problems, disks, versions and notices. */
 import type { BrokerDescription, ClusterDescription } from '@stratalog/client'
-import { isOfReaders } from '../cluster/health-text.ts'
+import { isConsumerProblem } from '../cluster/health-text.ts'
 import { problemText } from '../cluster/problem-text.ts'
 import { counted, formatBytes } from '../output/quantity.ts'
 import { type Finding, finding } from './finding.ts'
 
 export function checkCluster(cluster: ClusterDescription): Finding[] {
-  return [...ofCauses(cluster), ...ofDisks(cluster), ...ofVersions(cluster), ...ofNotices(cluster)]
+  return [...checkCauses(cluster), ...checkDisks(cluster), ...checkVersions(cluster), ...checkNotices(cluster)]
 }
 
-function ofCauses({ causes, problems, untoldProblemCount, brokers, partitions }: ClusterDescription): Finding[] {
+function checkCauses({ causes, problems, untoldProblemCount, brokers, partitions }: ClusterDescription): Finding[] {
   const found = causes.map((cause) => {
     const text = `${cause.title}. ${cause.text}`
-    if (isOfReaders(cause)) return finding('warning', 'consumers', text, cause.command)
+    if (isConsumerProblem(cause)) return finding('warning', 'consumers', text, cause.command)
     return finding('problem', cause.kind.startsWith('disk-') ? 'disks' : 'cluster', text, cause.command)
   })
   // Brokers of release 0.1.0 do not report causes.
@@ -26,10 +26,10 @@ function ofCauses({ causes, problems, untoldProblemCount, brokers, partitions }:
   return found
 }
 
-function ofDisks({ brokers, causes, brokerId: answeringId, version }: ClusterDescription): Finding[] {
+function checkDisks({ brokers, causes, brokerId: respondingId, version }: ClusterDescription): Finding[] {
   const known = brokers.filter(({ diskBytes }) => diskBytes > 0)
   if (known.length === 0) {
-    return [finding('unknown', 'disks', `broker ${answeringId}, which handled the request, runs ${version}`)]
+    return [finding('unknown', 'disks', `broker ${respondingId}, which handled the request, runs ${version}`)]
   }
   const silent = brokers.filter(({ diskBytes, state }) => diskBytes === 0 && state !== 'unreachable')
   const found = silent.map((broker) => finding('unknown', 'disks', `the disk of ${named(broker)}`))
@@ -40,7 +40,7 @@ function ofDisks({ brokers, causes, brokerId: answeringId, version }: ClusterDes
   return [...found, finding('ok', 'disks', `the fullest disk (broker ${brokerId}) has ${free} free`)]
 }
 
-function ofVersions({ brokers, featureLevel }: ClusterDescription): Finding[] {
+function checkVersions({ brokers, featureLevel }: ClusterDescription): Finding[] {
   const byVersion = new Map<string, number[]>()
   for (const { version, brokerId } of brokers) {
     if (version !== '') byVersion.set(version, [...(byVersion.get(version) ?? []), brokerId])
@@ -61,7 +61,7 @@ function ofVersions({ brokers, featureLevel }: ClusterDescription): Finding[] {
   return [finding('ok', 'versions', `every broker runs ${version}${isAbsent}; feature level ${featureLevel}`)]
 }
 
-function ofNotices({ notices }: ClusterDescription): Finding[] {
+function checkNotices({ notices }: ClusterDescription): Finding[] {
   return notices.map((notice) => finding('note', 'security', notice))
 }
 

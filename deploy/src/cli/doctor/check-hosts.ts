@@ -3,7 +3,7 @@ import type { BrokerHost, ClusterDescription } from '@stratalog/client'
 import { formatDuration } from '../output/quantity.ts'
 import { type Finding, finding } from './finding.ts'
 
-export interface HostsSeen {
+export interface HostsReport {
   readonly hosts: readonly BrokerHost[]
   /** Clock offset of the responding broker from this host; accurate to half the round-trip time. */
   readonly clockAheadMs: number
@@ -20,21 +20,21 @@ const DAY_MS = 86_400_000
 const EXPIRY_DAYS = 30
 
 /** @param seen null if the responding broker does not report host details. @param nowMs ms since 1970. */
-export function checkHosts(seen: HostsSeen | null, cluster: ClusterDescription, nowMs: number): Finding[] {
+export function checkHosts(seen: HostsReport | null, cluster: ClusterDescription, nowMs: number): Finding[] {
   if (seen === null) {
     const text = `clocks, limits and certificates: broker ${cluster.brokerId}, which handled the request, runs ${cluster.version}`
     return [finding('unknown', 'limits', text)]
   }
   const known = seen.hosts.filter(({ error }) => error === null)
   return [
-    ...seen.hosts.flatMap((host) => ofSilent(host, cluster)),
-    ...ofClocks(known, seen),
-    ...ofLimits(known),
-    ...ofCertificates(known, nowMs),
+    ...seen.hosts.flatMap((host) => checkResponded(host, cluster)),
+    ...checkClocks(known, seen),
+    ...checkLimits(known),
+    ...checkCertificates(known, nowMs),
   ]
 }
 
-function ofSilent({ brokerId, error }: BrokerHost, { brokers }: ClusterDescription): Finding[] {
+function checkResponded({ brokerId, error }: BrokerHost, { brokers }: ClusterDescription): Finding[] {
   if (error === null) return []
   const { version = '' } = brokers.find((broker) => broker.brokerId === brokerId) ?? {}
   const why = version === '' ? `broker ${brokerId} cannot be reached` : `broker ${brokerId} runs ${version}`
@@ -42,14 +42,14 @@ function ofSilent({ brokerId, error }: BrokerHost, { brokers }: ClusterDescripti
   return [finding('unknown', 'limits', `clock, limits and certificates: ${reason}`)]
 }
 
-function ofClocks(hosts: readonly BrokerHost[], { clockAheadMs, roundTripMs }: HostsSeen): Finding[] {
+function checkClocks(hosts: readonly BrokerHost[], { clockAheadMs, roundTripMs }: HostsReport): Finding[] {
   if (hosts.length === 0) return []
   const sorted = hosts.toSorted((a, b) => a.clockAheadMs - b.clockAheadMs)
   const [last, first] = [sorted[0]!, sorted.at(-1)!]
   const command = 'timedatectl set-ntp true'
   const apartMs = first.clockAheadMs - last.clockAheadMs
-  const doubtMs = (first.roundTripMs + last.roundTripMs) / 2
-  if (apartMs - doubtMs > SKEW_MS_MAX) {
+  const uncertaintyMs = (first.roundTripMs + last.roundTripMs) / 2
+  if (apartMs - uncertaintyMs > SKEW_MS_MAX) {
     const text = `the clock of broker ${first.brokerId} is ${formatDuration(apartMs)} ahead of broker ${last.brokerId}, which affects record timestamps, retention and authentication. Run on the host with the wrong time`
     return [finding('problem', 'clocks', text, command)]
   }
@@ -62,7 +62,7 @@ function ofClocks(hosts: readonly BrokerHost[], { clockAheadMs, roundTripMs }: H
   return [finding('ok', 'clocks', `the clocks of the brokers and this host differ by less than ${SKEW_MS_MAX} ms`)]
 }
 
-function ofLimits(hosts: readonly BrokerHost[]): Finding[] {
+function checkLimits(hosts: readonly BrokerHost[]): Finding[] {
   const found = hosts.flatMap(({ brokerId, openFiles, openFilesMax, threadPoolSize }): Finding[] => {
     const raise = 'ulimit -n 65536'
     const advice = 'raise the limit where it is started, or LimitNOFILE of its systemd unit'
@@ -91,7 +91,7 @@ function ofLimits(hosts: readonly BrokerHost[]): Finding[] {
   return [finding('ok', 'limits', Number.isFinite(least) ? `every broker may open ${least} files or more` : threads)]
 }
 
-function ofCertificates(hosts: readonly BrokerHost[], nowMs: number): Finding[] {
+function checkCertificates(hosts: readonly BrokerHost[], nowMs: number): Finding[] {
   const all = hosts.flatMap(({ brokerId, certificates }) => certificates.map((each) => ({ brokerId, ...each })))
   if (all.length === 0) return [finding('ok', 'certificates', 'no broker uses a certificate')]
   // Certificates that expire soon are already among the cluster's problems.

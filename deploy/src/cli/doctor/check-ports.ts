@@ -8,11 +8,11 @@ const TIMEOUT_MS = 3000
 
 /** Brokers that the cluster cannot reach either are left out. */
 export async function checkPorts(brokers: readonly BrokerDescription[]): Promise<Finding[]> {
-  const places = brokers.flatMap(({ brokerId, address, state }) => {
+  const endpoints = brokers.flatMap(({ brokerId, address, state }) => {
     return address === null || state === 'unreachable' ? [] : [{ brokerId, address }]
   })
-  const faults = await Promise.all(places.map(({ address }) => faultOf(address.host, address.port)))
-  const found = places.flatMap(({ brokerId, address }, i) => {
+  const faults = await Promise.all(endpoints.map(({ address }) => faultOf(address.host, address.port)))
+  const found = endpoints.flatMap(({ brokerId, address }, i) => {
     const fault = faults[i] ?? null
     if (fault === null) return []
     const text = `clients on this host cannot connect to broker ${brokerId} at its advertised address ${formatAddress(address)}: ${fault}. Check its setting \`advertised\`, and firewalls`
@@ -20,7 +20,7 @@ export async function checkPorts(brokers: readonly BrokerDescription[]): Promise
   })
   return found.length > 0
     ? found
-    : [finding('ok', 'ports', `this host reaches ${counted(places.length, 'broker')} at the advertised address`)]
+    : [finding('ok', 'ports', `this host reaches ${counted(endpoints.length, 'broker')} at the advertised address`)]
 }
 
 /** Returns the reason why connecting failed, or null on success. */

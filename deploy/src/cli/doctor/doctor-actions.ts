@@ -8,7 +8,7 @@ import { printAll } from '../output/printer.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { writeBundle } from './bundle.ts'
 import { checkCluster } from './check-cluster.ts'
-import { checkHosts, type HostsSeen } from './check-hosts.ts'
+import { checkHosts, type HostsReport } from './check-hosts.ts'
 import { checkPorts } from './check-ports.ts'
 import { checkSettings } from './check-settings.ts'
 import { FINDING_STATES, type Finding } from './finding.ts'
@@ -52,7 +52,7 @@ export function renderFindings(findings: readonly Finding[]): string {
 }
 
 /** Returns null if the responding broker runs release 0.1.0, which lacks this call. */
-async function describeHosts(admin: AdminClient): Promise<HostsSeen | null> {
+async function describeHosts(admin: AdminClient): Promise<HostsReport | null> {
   const startedMs = performance.now()
   try {
     const { nowMs, hosts } = await admin.describeHosts()

@@ -7,7 +7,7 @@ import { gunzipSync } from 'node:zlib'
 import { startTestBroker } from '@stratalog/broker/testing'
 import { type BrokerHost, type ClusterDescription, StratalogError } from '@stratalog/client'
 import { runCommand } from '../../test/run-command.ts'
-import { TemporaryFolder } from '../../test/temporary-folder.ts'
+import { TemporaryDirectory } from '../../test/temporary-directory.ts'
 import { checkCluster } from './check-cluster.ts'
 import { checkHosts } from './check-hosts.ts'
 import type { Finding } from './finding.ts'
@@ -17,22 +17,56 @@ const DAY_MS = 86_400_000
 
 function hostOf(brokerId: number, more: Partial<BrokerHost> = {}): BrokerHost {
   return {
-    ...{ brokerId, error: null, clockAheadMs: 0, roundTripMs: 2 },
-    ...{ openFiles: 100, openFilesMax: 65_536, threadPoolSize: 24, nodeVersion: 'v24', platform: 'linux x64' },
-    ...{ cpuCount: 2, processMemoryBytes: 1, hostMemoryBytes: 2, certificates: [], settings: {} },
+    brokerId,
+    error: null,
+    clockAheadMs: 0,
+    roundTripMs: 2,
+    openFiles: 100,
+    openFilesMax: 65_536,
+    threadPoolSize: 24,
+    nodeVersion: 'v24',
+    platform: 'linux x64',
+    cpuCount: 2,
+    processMemoryBytes: 1,
+    hostMemoryBytes: 2,
+    certificates: [],
+    settings: {},
     ...more,
   }
 }
 
 function clusterOf(versions: readonly string[], more: Partial<ClusterDescription> = {}): ClusterDescription {
   const brokers = versions.map((version, i) => ({
-    ...{ brokerId: i + 1, address: null, rack: '', state: 'running' as const, drained: false, decommissioning: false },
-    ...{ pid: 1, leaderCount: 0, replicaCount: 0, logBytes: 0, startedAtMs: 0, version, problems: [] },
-    ...{ diskFreeBytes: 50, diskBytes: 100, featureLevelMax: 2, unreachableSinceAtMs: null },
+    brokerId: i + 1,
+    address: null,
+    rack: '',
+    state: 'running' as const,
+    drained: false,
+    decommissioning: false,
+    pid: 1,
+    leaderCount: 0,
+    replicaCount: 0,
+    logBytes: 0,
+    startedAtMs: 0,
+    version,
+    problems: [],
+    diskFreeBytes: 50,
+    diskBytes: 100,
+    featureLevelMax: 2,
+    unreachableSinceAtMs: null,
   }))
   return {
-    ...{ clusterId: 'c', controllerId: 1, brokerId: 1, version: versions[0]!, brokers, causes: [], problems: [] },
-    ...{ untoldProblemCount: 0, notices: [], metadataOffset: 1, featureLevel: 2 },
+    clusterId: 'c',
+    controllerId: 1,
+    brokerId: 1,
+    version: versions[0]!,
+    brokers,
+    causes: [],
+    problems: [],
+    untoldProblemCount: 0,
+    notices: [],
+    metadataOffset: 1,
+    featureLevel: 2,
     partitions: { total: 4, leaderless: 0, underReplicated: 0, moving: 0, fragile: 0 },
     ...more,
   }
@@ -83,7 +117,7 @@ test('releases and the feature level: mixed, to be raised, or fine', () => {
 })
 
 test('a broker is checked, and its support archive has no secrets and no records', async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   const secrets = { admin: 'correct-horse', user: 'battery-staple', record: 'in-a-record', header: 'in-a-header' }
   const passwordFile = folder.join('password')
   writeFileSync(passwordFile, secrets.admin)

@@ -75,7 +75,7 @@ async function fetchLags(admin: AdminClient, selections: readonly TopicSelection
     for (const { groupId } of waiting) {
       try {
         const { state, members, workerCount, partitions } = await admin.describeGroup(groupId)
-        const chosen = partitions.filter((place) => selections === null || isSelected(selections, place))
+        const chosen = partitions.filter((partition) => selections === null || isSelected(selections, partition))
         if (selections !== null && chosen.length === 0) continue
         lags.push({ groupId, state, memberCount: workerCount ?? members.length, total: totalLag(chosen) })
       } catch (error) {

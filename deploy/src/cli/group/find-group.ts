@@ -3,7 +3,7 @@ import { type AdminClient, isStratalogError, StratalogError } from '@stratalog/c
 import { nearestName } from '@stratalog/proto'
 
 /** Runs `action`; if the group does not exist, the error suggests a group with a similar name. */
-export async function namingNearest<Result>(
+export async function withGroupSuggestion<Result>(
   admin: AdminClient,
   groupId: string,
   action: () => Promise<Result>,

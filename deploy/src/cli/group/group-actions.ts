@@ -18,10 +18,16 @@ import { counted } from '../output/quantity.ts'
 import { left, renderTable, right } from '../output/table.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { showAllLags, throwIncomplete } from './all-lags.ts'
-import { namingNearest } from './find-group.ts'
+import { withGroupSuggestion } from './find-group.ts'
 import { excessOf, type GroupLagOptions, type LagTotal, totalLag } from './group-lag.ts'
 import { lagText, partitionColumns, renderGroup, typeOf } from './group-text.ts'
-import { byTopic, formatPlaces, isSelected, parseTopicSelections, type TopicSelection } from './partition-selection.ts'
+import {
+  byTopic,
+  formatTopicPartitions,
+  isSelected,
+  parseTopicSelections,
+  type TopicSelection,
+} from './partition-selection.ts'
 import { watchGroup } from './watch-group.ts'
 
 /** Prints the known groups, then throws the errors of coordinators that did not respond. */
@@ -67,7 +73,7 @@ export async function showLag(groupId: string | undefined, options: GroupLagOpti
   if (groupId === undefined) return await showAllLags(options)
   const selections = options.topic === undefined ? null : parseTopicSelections(options.topic)
   const group = await withClient(options, ({ admin }) => describe(admin, groupId))
-  const partitions = group.partitions.filter((place) => selections === null || isSelected(selections, place))
+  const partitions = group.partitions.filter((partition) => selections === null || isSelected(selections, partition))
   if (selections !== null && partitions.length === 0) throw nothingSelected(groupId, options.topic ?? [])
   const total = totalLag(partitions)
   printDocument({ groupId, total, partitions }, () => renderLag(group, partitions, total), options.output)
@@ -81,26 +87,26 @@ export async function deleteOffsets(
   const selections = parseTopicSelections(options.topic)
   await withClient(options, async ({ admin }) => {
     const offsets = await committedOffsets(admin, groupId, selections, options.topic)
-    const places = formatPlaces(offsets)
-    const warning = `This deletes the committed offsets of group ${groupId} for ${places}.`
+    const partitionsText = formatTopicPartitions(offsets)
+    const warning = `This deletes the committed offsets of group ${groupId} for ${partitionsText}.`
     await confirm({ warning, name: groupId, refusal: 'no offsets were deleted' }, options.yes === true)
     const outcomes = await admin.deleteOffsets(groupId, byTopic(offsets))
     const failed = outcomes.find(({ error }) => error !== null)
     if (failed?.error) throw failed.error
     const deleted = offsets.map(({ topic, partition, offset }) => ({ topic, partition, offset }))
-    printDone(`deleted the offsets of group ${groupId} for ${places}`, { groupId, deleted }, options.output)
+    printDone(`deleted the offsets of group ${groupId} for ${partitionsText}`, { groupId, deleted }, options.output)
   })
 }
 
 export async function deleteGroup(groupId: string, options: ClusterOptions & { readonly yes?: true }): Promise<void> {
   const warning = `This deletes group ${groupId} and its committed offsets.`
   await confirm({ warning, name: groupId, refusal: `group ${groupId} was not deleted` }, options.yes === true)
-  await withClient(options, ({ admin }) => namingNearest(admin, groupId, () => admin.deleteGroup(groupId)))
+  await withClient(options, ({ admin }) => withGroupSuggestion(admin, groupId, () => admin.deleteGroup(groupId)))
   printDone(`deleted group ${groupId}`, { deleted: true, groupId }, options.output)
 }
 
 function describe(admin: AdminClient, groupId: string): Promise<GroupDescription> {
-  return namingNearest(admin, groupId, () => admin.describeGroup(groupId))
+  return withGroupSuggestion(admin, groupId, () => admin.describeGroup(groupId))
 }
 
 function renderLag(group: GroupDescription, partitions: GroupDescription['partitions'], total: LagTotal): string {
@@ -132,8 +138,8 @@ async function committedOffsets(
   selections: readonly TopicSelection[],
   texts: readonly string[],
 ): Promise<CommittedOffset[]> {
-  const all = await namingNearest(admin, groupId, () => admin.fetchOffsets(groupId))
-  const chosen = all.filter((place) => place.offset !== null && isSelected(selections, place))
+  const all = await withGroupSuggestion(admin, groupId, () => admin.fetchOffsets(groupId))
+  const chosen = all.filter((partition) => partition.offset !== null && isSelected(selections, partition))
   if (chosen.length === 0) throw nothingSelected(groupId, texts)
   return chosen
 }

@@ -10,18 +10,18 @@ import { escapeLine } from '@stratalog/proto/terminal-text'
 import { counted, formatCount, formatDuration } from '../output/quantity.ts'
 import { type Column, left, renderPairs, renderTable, right } from '../output/table.ts'
 import { type LagTotal, totalLag } from './group-lag.ts'
-import { formatPlaces } from './partition-selection.ts'
+import { formatTopicPartitions } from './partition-selection.ts'
 
 export const MEMBER_COLUMNS: readonly Column<GroupMemberDescription>[] = [
   left('MEMBER', ({ instanceId, memberId }) => instanceId || memberId),
   left('CLIENT', ({ clientId }) => clientId || '-'),
   left('ADDRESS', ({ address }) => address || '-'),
   right('EPOCH', ({ memberEpoch }) => memberEpoch),
-  left('OWNS', ({ assigned }) => formatPlaces(assigned)),
-  left('GIVES UP', ({ revoking }) => formatPlaces(revoking)),
+  left('OWNS', ({ assigned }) => formatTopicPartitions(assigned)),
+  left('GIVES UP', ({ revoking }) => formatTopicPartitions(revoking)),
   left('WAITS FOR', ({ target, assigned }) => {
     const owned = new Set(assigned.map(({ topic, partition }) => `${topic}-${partition}`))
-    return formatPlaces(target.filter(({ topic, partition }) => !owned.has(`${topic}-${partition}`)))
+    return formatTopicPartitions(target.filter(({ topic, partition }) => !owned.has(`${topic}-${partition}`)))
   }),
   left('HEARD', ({ silentMs }) => `${formatDuration(silentMs)} ago`),
 ]

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { formatPlaces, isSelected, parseTopicSelections } from './partition-selection.ts'
+import { formatTopicPartitions, isSelected, parseTopicSelections } from './partition-selection.ts'
 
 test('partitions are named by topic, number and range', () => {
   const selections = parseTopicSelections(['a:0,2-4', 'b', 'a:7', 'c:1', 'c'])
@@ -19,6 +19,6 @@ test('partitions are named by topic, number and range', () => {
 
 test('partitions are shown as they are typed', () => {
   const places = [5, 1, 0, 2, 7].map((partition) => ({ topic: 'a', partition }))
-  assert.equal(formatPlaces([...places, { topic: 'b', partition: 10 }]), 'a:0-2,5,7 b:10')
-  assert.equal(formatPlaces([]), '-')
+  assert.equal(formatTopicPartitions([...places, { topic: 'b', partition: 10 }]), 'a:0-2,5,7 b:10')
+  assert.equal(formatTopicPartitions([]), '-')
 })

@@ -15,7 +15,7 @@ export function parseTopicSelections(texts: readonly string[]): TopicSelection[]
   const found = new Map<string, Set<number> | null>()
   for (const text of texts) {
     const [topic = '', list, ...rest] = text.split(':')
-    if (topic === '' || rest.length > 0) throw noSelection(text)
+    if (topic === '' || rest.length > 0) throw invalidSelection(text)
     const before = found.get(topic)
     if (list === undefined) found.set(topic, null)
     else if (before !== null) found.set(topic, new Set([...(before ?? []), ...parsePartitions(list, text)]))
@@ -23,9 +23,10 @@ export function parseTopicSelections(texts: readonly string[]): TopicSelection[]
   return [...found].map(([topic, partitions]) => ({ topic, partitions }))
 }
 
-export function isSelected(selections: readonly TopicSelection[], place: TopicPartition): boolean {
+export function isSelected(selections: readonly TopicSelection[], topicPartition: TopicPartition): boolean {
   return selections.some(
-    ({ topic, partitions }) => topic === place.topic && (partitions === null || partitions.has(place.partition)),
+    ({ topic, partitions }) =>
+      topic === topicPartition.topic && (partitions === null || partitions.has(topicPartition.partition)),
   )
 }
 
@@ -41,16 +42,16 @@ export function formatPartitions(partitions: readonly number[]): string {
   return ranges.map(([first, last]) => (first === last ? String(first) : `${first}-${last}`)).join(',')
 }
 
-export function byTopic(places: readonly TopicPartition[]): { topic: string; partitions: number[] }[] {
+export function byTopic(topicPartitions: readonly TopicPartition[]): { topic: string; partitions: number[] }[] {
   const found = new Map<string, number[]>()
-  for (const { topic, partition } of places) found.set(topic, [...(found.get(topic) ?? []), partition])
+  for (const { topic, partition } of topicPartitions) found.set(topic, [...(found.get(topic) ?? []), partition])
   return [...found].map(([topic, partitions]) => ({ topic, partitions }))
 }
 
 /** Formats partitions as `flights:0-2 access:1`, or `-` if there are none. */
-export function formatPlaces(places: readonly TopicPartition[]): string {
+export function formatTopicPartitions(topicPartitions: readonly TopicPartition[]): string {
   return (
-    byTopic(places)
+    byTopic(topicPartitions)
       .map(({ topic, partitions }) => `${topic}:${formatPartitions(partitions)}`)
       .join(' ') || '-'
   )
@@ -60,12 +61,12 @@ function parsePartitions(list: string, text: string): number[] {
   return list.split(',').flatMap((part) => {
     const [, first, last = first] = /^(\d{1,9})(?:-(\d{1,9}))?$/.exec(part) ?? []
     const count = Number(last) - Number(first) + 1
-    if (first === undefined || count < 1 || count > PARTITIONS_MAX) throw noSelection(text)
+    if (first === undefined || count < 1 || count > PARTITIONS_MAX) throw invalidSelection(text)
     return Array.from({ length: count }, (_, index) => Number(first) + index)
   })
 }
 
-function noSelection(text: string): Error {
+function invalidSelection(text: string): Error {
   return usageError(
     `invalid value ${JSON.stringify(text)} for --topic`,
     'use a topic, or a topic with some of its partitions, such as flights, flights:3 or flights:0,2-4',

@@ -11,7 +11,7 @@ import { writeOutput } from '../output/standard-streams.ts'
 import { type Column, left, renderTable, right } from '../output/table.ts'
 import { noSuchGroup } from './find-group.ts'
 import { byTopic, parseTopicSelections } from './partition-selection.ts'
-import { parseSeekTarget, seekMoment } from './seek-target.ts'
+import { parseSeekTarget, seekTimeText } from './seek-target.ts'
 
 type Selection = NonNullable<OffsetReset['partitions']>
 
@@ -44,18 +44,18 @@ export async function seekGroup(groupId: string, options: SeekOptions): Promise<
       const sentence =
         moves.length === 0
           ? `group ${groupId} is already at these offsets`
-          : `${counted(moves.length, 'offset')} would move${seekMoment(to)}`
+          : `${counted(moves.length, 'offset')} would move${seekTimeText(to)}`
       printDone(sentence, { moved: false, groupId, resets: plan.map(resetAsJson) }, output)
       return
     }
-    const warning = `This moves ${counted(moves.length, 'offset')} of group ${groupId}${seekMoment(to)}.`
+    const warning = `This moves ${counted(moves.length, 'offset')} of group ${groupId}${seekTimeText(to)}.`
     await confirm({ warning, name: groupId, refusal: 'nothing was moved' }, options.yes === true)
     const done = await admin.resetOffsets(groupId, { to, partitions: byTopic(moves) })
     refuseFailed(done, 'the others were moved')
     // The end of a partition may have grown since the offsets were shown.
     if (output === 'table' && differ(done, moves)) writeOutput(renderResets(done))
     const data = { moved: true, groupId, resets: done.map(resetAsJson) }
-    printDone(`moved ${counted(done.length, 'offset')} of group ${groupId}${seekMoment(to)}`, data, output)
+    printDone(`moved ${counted(done.length, 'offset')} of group ${groupId}${seekTimeText(to)}`, data, output)
   })
 }
 

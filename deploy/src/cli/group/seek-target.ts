@@ -2,8 +2,8 @@
 import type { ResetTarget } from '@stratalog/client'
 import { type CommandError, usageError } from '../command-error.ts'
 import { parseDuration } from '../input/duration.ts'
-import { momentText } from '../input/moment.ts'
 import { parseRecordPosition } from '../input/record-position.ts'
+import { formatTimestamp } from '../input/timestamp.ts'
 
 const GROUP_PREFIX = 'group:'
 
@@ -20,16 +20,16 @@ export function parseSeekTarget(text: string, nowMs: number): ResetTarget {
     if (position.kind === 'offset') return { offset: position.offset }
     return position.kind === 'timestamp' ? { timestamp: position.timestampMs } : position.kind
   } catch {
-    throw noPlace(text)
+    throw invalidTarget(text)
   }
 }
 
 /** Formats a timestamp target as ` to 2026-01-31T00:00:00+09:00`; returns an empty string for other targets. */
-export function seekMoment(target: ResetTarget): string {
-  return typeof target === 'object' && 'timestamp' in target ? ` to ${momentText(target.timestamp)}` : ''
+export function seekTimeText(target: ResetTarget): string {
+  return typeof target === 'object' && 'timestamp' in target ? ` to ${formatTimestamp(target.timestamp)}` : ''
 }
 
-function noPlace(text: string): CommandError {
+function invalidTarget(text: string): CommandError {
   return usageError(
     `invalid value ${JSON.stringify(text)} for --to`,
     'use earliest, latest, an offset, a time such as 2026-01-31T12:00:00Z, a duration ago such as 2h, +N, -N or group:OTHER',

@@ -5,7 +5,7 @@ import type { OutputFormat } from '../output/failure.ts'
 import { LiveScreen } from '../output/live-screen.ts'
 import { formatCount } from '../output/quantity.ts'
 import { writeOutput } from '../output/standard-streams.ts'
-import { namingNearest } from './find-group.ts'
+import { withGroupSuggestion } from './find-group.ts'
 import { renderGroup } from './group-text.ts'
 
 interface Snapshot {
@@ -25,7 +25,7 @@ export async function watchGroup(
   let last: Snapshot | null = null
   for (;;) {
     try {
-      const group = await namingNearest(admin, groupId, () => admin.describeGroup(groupId, { signal }))
+      const group = await withGroupSuggestion(admin, groupId, () => admin.describeGroup(groupId, { signal }))
       const snapshot = { group, atMs: performance.now() }
       if (output === 'table') screen.draw(pageOf(snapshot, last, null))
       else writeOutput(`${JSON.stringify(group)}\n`)

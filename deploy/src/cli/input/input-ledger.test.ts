@@ -15,10 +15,10 @@ test('a record count maps to the line of the last record, across gaps and inputs
   for (const [inputIndex, lineNumber] of lines) ledger.add(inputIndex, lineNumber)
   const places = (from: number): unknown[] =>
     lines.slice(from).map((_, index) => {
-      const place = ledger.placeOf(from + index + 1)
+      const place = ledger.positionOf(from + index + 1)
       return [place?.inputIndex, place?.lineNumber]
     })
-  assert.equal(ledger.placeOf(0), null)
+  assert.equal(ledger.positionOf(0), null)
   assert.deepEqual(places(0), lines)
   assert.equal(ledger.recordCount, 6)
   ledger.forget(4)

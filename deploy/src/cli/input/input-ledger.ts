@@ -4,14 +4,14 @@
  * Memory: one entry for each range of consecutive lines. A skipped line starts a new range; `forget` frees old ones.
  */
 
-export interface InputPlace {
+export interface InputPosition {
   /** Zero-based. */
   readonly inputIndex: number
   /** One-based. */
   readonly lineNumber: number
 }
 
-interface LineRange extends InputPlace {
+interface LineRange extends InputPosition {
   /** Number of the first record in this range, from 0. */
   readonly recordNumber: number
 }
@@ -41,7 +41,7 @@ export class InputLedger {
   }
 
   /** The line of record number `recordCount`, counted from 1; `null` for 0. */
-  placeOf(recordCount: number): InputPlace | null {
+  positionOf(recordCount: number): InputPosition | null {
     const recordNumber = recordCount - 1
     const range = this.#ranges.findLast((each) => each.recordNumber <= recordNumber)
     if (recordNumber < 0 || range === undefined) return null
@@ -49,7 +49,7 @@ export class InputLedger {
     return { inputIndex, lineNumber: lineNumber + recordNumber - range.recordNumber }
   }
 
-  /** Frees the ranges before record number `recordCount`: `placeOf` will not be called for them again. */
+  /** Frees the ranges before record number `recordCount`: `positionOf` will not be called for them again. */
   forget(recordCount: number): void {
     const kept = this.#ranges.findLastIndex((each) => each.recordNumber < recordCount)
     if (kept > 0) this.#ranges = this.#ranges.slice(kept)

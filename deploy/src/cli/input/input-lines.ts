@@ -7,7 +7,7 @@
  */
 import { isUtf8 } from 'node:buffer'
 import type { Warning } from '../output/warning.ts'
-import { invalidLine, type LinePlace, lineText } from './input-record.ts'
+import { invalidLine, type LineLocation, lineText } from './input-record.ts'
 import { LineSplitter } from './line-splitter.ts'
 import { type EncodingChoice, encodingOf, type InputEncoding, isPartOfMark } from './text-encoding.ts'
 
@@ -25,7 +25,7 @@ const RETURN = 0x0d
 const NEWLINES: Readonly<Record<string, Buffer>> = { 'utf-16le': Buffer.of(0x0a, 0), 'utf-16be': Buffer.of(0, 0x0a) }
 const KEEP = 'add --encoding binary if this is intended'
 
-export class InputLines implements LinePlace {
+export class InputLines implements LineLocation {
   readonly #options: InputLinesOptions
   #head: Buffer = Buffer.alloc(0)
   #splitter: LineSplitter | null = null
@@ -94,7 +94,7 @@ export class InputLines implements LinePlace {
     return this.#head.subarray(encoding.markBytes)
   }
 
-  get #next(): LinePlace {
+  get #next(): LineLocation {
     return { source: this.source, lineNumber: this.#lineNumber + 1 }
   }
 

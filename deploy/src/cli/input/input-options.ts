@@ -1,6 +1,6 @@
 /** The options with which `produce` and `queue put` read their input. */
 import { usageError } from '../command-error.ts'
-import { type InputHeader, type InputShape, isJsonInput, type LinePlace } from './input-record.ts'
+import { type InputHeader, type InputShape, isJsonInput, type LineLocation } from './input-record.ts'
 
 /** The longest line, and the largest record. */
 export const RECORD_BYTES_MAX: number = 48 * 1024 * 1024
@@ -51,7 +51,7 @@ export function readHeader(text: string): InputHeader {
 }
 
 /** Rejects `--skip-lines` beyond the end of the input, which indicates a different input than in the previous run. */
-export function checkSkipped(skipLines: number, { lineNumber, source }: LinePlace): void {
+export function checkSkipped(skipLines: number, { lineNumber, source }: LineLocation): void {
   if (lineNumber >= skipLines) return
   const message = `--skip-lines is ${skipLines}, and ${source ?? 'the input'} has ${lineNumber} lines`
   throw usageError(message, 'use the same input as in the interrupted run')

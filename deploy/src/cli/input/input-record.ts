@@ -36,7 +36,7 @@ export interface InputShape {
   readonly ignoredFields?: readonly string[]
 }
 
-export interface LinePlace {
+export interface LineLocation {
   /** Name of the file; `null` = standard input. */
   readonly source: string | null
   /** From 1. */
@@ -57,51 +57,53 @@ export function isJsonInput(shape: InputShape): boolean {
 }
 
 /** Returns `null` for an empty line in JSON or keyed input. Errors: `INPUT_INVALID` naming the line. */
-export function readInputRecord(line: Buffer, place: LinePlace, shape: InputShape): InputRecord | null {
-  if (shape.format === 'lines' && shape.keyField === null) return plainRecord(line, place, shape)
+export function readInputRecord(line: Buffer, location: LineLocation, shape: InputShape): InputRecord | null {
+  if (shape.format === 'lines' && shape.keyField === null) return plainRecord(line, location, shape)
   const text = line.toString()
   if (text.trim() === '') return null
-  return shape.format === 'lines' ? keyedRecord(line, text, place, shape) : jsonRecord(text, place, shape)
+  return shape.format === 'lines' ? keyedRecord(line, text, location, shape) : jsonRecord(text, location, shape)
 }
 
-function plainRecord(line: Buffer, place: LinePlace, { headers, partition, keySeparator }: InputShape) {
+function plainRecord(line: Buffer, location: LineLocation, { headers, partition, keySeparator }: InputShape) {
   if (keySeparator === null) return { key: null, value: line, headers, timestamp: undefined, partition }
   const at = line.indexOf(keySeparator)
   if (at === -1) {
     if (line.length === 0) return null
-    throw invalidLine(place, `has no key separator ${JSON.stringify(keySeparator.toString())}`)
+    throw invalidLine(location, `has no key separator ${JSON.stringify(keySeparator.toString())}`)
   }
   const value = line.subarray(at + keySeparator.length)
   return { key: line.subarray(0, at), value, headers, timestamp: undefined, partition }
 }
 
-function keyedRecord(line: Buffer, text: string, place: LinePlace, shape: InputShape): InputRecord {
-  checkJson(text, place)
-  const key = keyOf(membersOf(text, place, 'it'), shape.keyField ?? '', place)
+function keyedRecord(line: Buffer, text: string, location: LineLocation, shape: InputShape): InputRecord {
+  checkJson(text, location)
+  const key = keyOf(membersOf(text, location, 'it'), shape.keyField ?? '', location)
   return { key, value: line, headers: shape.headers, timestamp: undefined, partition: shape.partition }
 }
 
-function jsonRecord(text: string, place: LinePlace, shape: InputShape): InputRecord {
-  checkJson(text, place)
-  const fields = fieldsOf(text, place, 'it')
+function jsonRecord(text: string, location: LineLocation, shape: InputShape): InputRecord {
+  checkJson(text, location)
+  const fields = fieldsOf(text, location, 'it')
   for (const name of fields.keys()) {
     if (JSONL_FIELDS.includes(name) || shape.ignoredFields?.includes(name)) continue
     const nearest = nearestName(name, JSONL_FIELDS)
     const meant = nearest === null ? '' : `; did you mean ${JSON.stringify(nearest)}?`
-    throw invalidLine(place, `has the unknown field ${JSON.stringify(name)}${meant}`)
+    throw invalidLine(location, `has the unknown field ${JSON.stringify(name)}${meant}`)
   }
   if (!fields.has('value') && !fields.has('valueBase64')) {
-    throw invalidLine(place, 'has no field "value"; a tombstone is written as "value": null')
+    throw invalidLine(location, 'has no field "value"; a tombstone is written as "value": null')
   }
-  const value = readBytes(fields, 'value', place)
+  const value = readBytes(fields, 'value', location)
   const key =
-    shape.keyField === null ? readBytes(fields, 'key', place) : keyOf(valueMembers(value, place), shape.keyField, place)
+    shape.keyField === null
+      ? readBytes(fields, 'key', location)
+      : keyOf(valueMembers(value, location), shape.keyField, location)
   return {
     key,
     value,
-    headers: [...shape.headers, ...readHeaders(fields.get('headers') ?? 'null', place)],
-    timestamp: readInteger(fields, 'timestamp', Number.MAX_SAFE_INTEGER, place),
-    partition: readInteger(fields, 'partition', 2 ** 31 - 1, place) ?? shape.partition,
+    headers: [...shape.headers, ...readHeaders(fields.get('headers') ?? 'null', location)],
+    timestamp: readInteger(fields, 'timestamp', Number.MAX_SAFE_INTEGER, location),
+    partition: readInteger(fields, 'partition', 2 ** 31 - 1, location) ?? shape.partition,
   }
 }
 
@@ -109,66 +111,66 @@ function jsonRecord(text: string, place: LinePlace, shape: InputShape): InputRec
  * Returns the members of a value that is a JSON object, or a string that contains one, as `consume --format json`
  * prints it.
  */
-function valueMembers(value: Buffer | null, place: LinePlace): JsonMember[] {
+function valueMembers(value: Buffer | null, location: LineLocation): JsonMember[] {
   const text = String(value)
-  if (text.trimStart().startsWith('{')) checkJson(text, place)
-  return membersOf(text, place, 'the value')
+  if (text.trimStart().startsWith('{')) checkJson(text, location)
+  return membersOf(text, location, 'the value')
 }
 
 /**
  * Returns the bytes of a string field, or the JSON text of any other value; null if missing. `<name>Base64` holds
  * arbitrary bytes.
  */
-function readBytes(fields: Fields, name: string, place: LinePlace): Buffer | null {
+function readBytes(fields: Fields, name: string, location: LineLocation): Buffer | null {
   const encoded = fields.get(`${name}Base64`) ?? 'null'
-  if (encoded !== 'null') return readBase64(encoded, `${name}Base64`, place)
-  return bytesOf(fields.get(name) ?? 'null', name, place)
+  if (encoded !== 'null') return readBase64(encoded, `${name}Base64`, location)
+  return bytesOf(fields.get(name) ?? 'null', name, location)
 }
 
-function bytesOf(text: string, name: string, place: LinePlace): Buffer | null {
+function bytesOf(text: string, name: string, location: LineLocation): Buffer | null {
   if (text === 'null') return null
   if (!text.startsWith('"')) return Buffer.from(text)
   const content = textOf(text)
   if (!LONE_SURROGATE.test(content)) return Buffer.from(content)
-  throw invalidLine(place, `has a ${name} with an unpaired surrogate, which UTF-8 cannot encode`)
+  throw invalidLine(location, `has a ${name} with an unpaired surrogate, which UTF-8 cannot encode`)
 }
 
-function readBase64(text: string, name: string, place: LinePlace): Buffer {
+function readBase64(text: string, name: string, location: LineLocation): Buffer {
   const encoded = text.startsWith('"') ? textOf(text) : '?'
   if (!/^[A-Za-z0-9+/]*={0,2}$/.test(encoded) || encoded.length % 4 !== 0) {
-    throw invalidLine(place, `has a ${name} that is not base64 text`)
+    throw invalidLine(location, `has a ${name} that is not base64 text`)
   }
   return Buffer.from(encoded, 'base64')
 }
 
 /** Parses `{"name": "text"}`, where names may repeat, or `[{"key": "name", "value": "text"}]`. */
-function readHeaders(text: string, place: LinePlace): InputHeader[] {
+function readHeaders(text: string, location: LineLocation): InputHeader[] {
   if (text === 'null') return []
   if (!text.startsWith('[')) {
-    const members = membersOf(text, place, 'headers')
-    return members.map(({ name, text: value }) => ({ key: name, value: bytesOf(value, 'header', place) }))
+    const members = membersOf(text, location, 'headers')
+    return members.map(({ name, text: value }) => ({ key: name, value: bytesOf(value, 'header', location) }))
   }
   return jsonItems(text).map((item) => {
-    const header = fieldsOf(item, place, 'a header')
+    const header = fieldsOf(item, location, 'a header')
     const key = header.get('key') ?? ''
-    if (!key.startsWith('"')) throw invalidLine(place, 'has a header without a string "key"')
-    return { key: textOf(key), value: readBytes(header, 'value', place) }
+    if (!key.startsWith('"')) throw invalidLine(location, 'has a header without a string "key"')
+    return { key: textOf(key), value: readBytes(header, 'value', location) }
   })
 }
 
-function readInteger(fields: Fields, name: string, highest: number, place: LinePlace): number | undefined {
+function readInteger(fields: Fields, name: string, highest: number, location: LineLocation): number | undefined {
   const text = fields.get(name) ?? 'null'
   if (text === 'null') return undefined
   const content = text.startsWith('"') ? Number.NaN : Number(text)
   if (Number.isInteger(content) && content >= 0 && content <= highest) return content
-  throw invalidLine(place, `has a ${name} that is not an integer from 0 to ${highest}`)
+  throw invalidLine(location, `has a ${name} that is not an integer from 0 to ${highest}`)
 }
 
-function keyOf(members: readonly JsonMember[], name: string, place: LinePlace): Buffer | null {
+function keyOf(members: readonly JsonMember[], name: string, location: LineLocation): Buffer | null {
   const [first, second] = membersAt(members, name)
-  if (first === undefined) throw invalidLine(place, `has no field ${JSON.stringify(name)} to take the key from`)
-  if (second !== undefined) throw invalidLine(place, `has the field ${JSON.stringify(name)} twice`)
-  return bytesOf(first.text, 'key', place)
+  if (first === undefined) throw invalidLine(location, `has no field ${JSON.stringify(name)} to take the key from`)
+  if (second !== undefined) throw invalidLine(location, `has the field ${JSON.stringify(name)} twice`)
+  return bytesOf(first.text, 'key', location)
 }
 
 /** Returns the members with exactly this name; otherwise treats the name as a path, such as `user.id` or `items.0`. */
@@ -187,38 +189,38 @@ function childrenOf(text: string): readonly JsonMember[] {
 }
 
 /** Errors: `INPUT_INVALID` if the text is not an object, or has a field twice. */
-function fieldsOf(text: string, place: LinePlace, what: string): Fields {
+function fieldsOf(text: string, location: LineLocation, what: string): Fields {
   const fields = new Map<string, string>()
-  for (const member of membersOf(text, place, what)) {
-    if (fields.has(member.name)) throw invalidLine(place, `has the field ${JSON.stringify(member.name)} twice`)
+  for (const member of membersOf(text, location, what)) {
+    if (fields.has(member.name)) throw invalidLine(location, `has the field ${JSON.stringify(member.name)} twice`)
     fields.set(member.name, member.text)
   }
   return fields
 }
 
-function membersOf(text: string, place: LinePlace, what: string): JsonMember[] {
+function membersOf(text: string, location: LineLocation, what: string): JsonMember[] {
   if (text.trimStart().startsWith('{')) return jsonMembers(text)
-  throw invalidLine(place, `is refused because ${what} is not a JSON object`)
+  throw invalidLine(location, `is refused because ${what} is not a JSON object`)
 }
 
 function textOf(text: string): string {
   return text.includes('\\') ? String(JSON.parse(text)) : text.slice(1, -1)
 }
 
-function checkJson(text: string, place: LinePlace): void {
+function checkJson(text: string, location: LineLocation): void {
   try {
     JSON.parse(text)
   } catch (error) {
-    throw invalidLine(place, `is not JSON: ${error instanceof Error ? error.message : String(error)}`)
+    throw invalidLine(location, `is not JSON: ${error instanceof Error ? error.message : String(error)}`)
   }
 }
 
 /** `INPUT_INVALID` for a line. @param complaint follows the line number. */
-export function invalidLine(place: LinePlace, complaint: string, hint = 'fix the line'): CommandError {
-  return new CommandError('INPUT_INVALID', `${lineText(place)} ${complaint}`, hint)
+export function invalidLine(location: LineLocation, complaint: string, hint = 'fix the line'): CommandError {
+  return new CommandError('INPUT_INVALID', `${lineText(location)} ${complaint}`, hint)
 }
 
 /** `line 3`, or `line 3 of export.txt`. */
-export function lineText({ source, lineNumber }: LinePlace): string {
+export function lineText({ source, lineNumber }: LineLocation): string {
   return source === null ? `line ${lineNumber}` : `line ${lineNumber} of ${source}`
 }

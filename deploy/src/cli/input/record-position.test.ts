@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { momentMeant, parseRecordPosition } from './record-position.ts'
+import { parseRecordPosition, resolvedTimeText } from './record-position.ts'
 
 test('reads every form', () => {
   assert.deepEqual(parseRecordPosition('--from', 'earliest'), { kind: 'earliest' })
@@ -16,8 +16,8 @@ test('reads every form', () => {
 test('a date needs no @, and the resolved time is printed with its zone', () => {
   const position = parseRecordPosition('--from', '2026-01-31T12:00:00+02:00')
   assert.deepEqual(position, { kind: 'timestamp', timestampMs: Date.parse('2026-01-31T10:00:00Z') })
-  assert.match(momentMeant('--from', position) ?? '', /^--from is 2026-\d\d-\d\dT\d\d:\d\d:00(Z|[+-]\d\d:\d\d)$/)
-  assert.equal(momentMeant('--from', { kind: 'earliest' }), null)
+  assert.match(resolvedTimeText('--from', position) ?? '', /^--from is 2026-\d\d-\d\dT\d\d:\d\d:00(Z|[+-]\d\d:\d\d)$/)
+  assert.equal(resolvedTimeText('--from', { kind: 'earliest' }), null)
 })
 
 test('an invalid position is rejected with the option and the value', () => {

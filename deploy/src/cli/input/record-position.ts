@@ -3,7 +3,7 @@
  * dates.
  */
 import { usageError } from '../command-error.ts'
-import { momentText, parseMoment } from './moment.ts'
+import { formatTimestamp, parseTimestamp } from './timestamp.ts'
 
 /** A position that every partition resolves to an offset of its own. */
 export type RecordPosition =
@@ -24,7 +24,7 @@ export function parseRecordPosition(option: string, text: string): RecordPositio
   if (text === 'earliest' || text === 'latest') return { kind: text }
   if (/^\d+$/.test(text) && Number.isSafeInteger(Number(text))) return { kind: 'offset', offset: Number(text) }
   if (text.startsWith('@') || /^\d{4}-/.test(text)) {
-    const timestampMs = parseMoment(text.replace('@', ''))
+    const timestampMs = parseTimestamp(text.replace('@', ''))
     if (timestampMs !== null) return { kind: 'timestamp', timestampMs }
   }
   throw usageError(
@@ -34,6 +34,6 @@ export function parseRecordPosition(option: string, text: string): RecordPositio
 }
 
 /** Such as `--from is 2026-01-31T00:00:00+09:00`; `null` if the position is not a time. */
-export function momentMeant(option: string, position: RecordPosition | null): string | null {
-  return position?.kind === 'timestamp' ? `${option} is ${momentText(position.timestampMs)}` : null
+export function resolvedTimeText(option: string, position: RecordPosition | null): string | null {
+  return position?.kind === 'timestamp' ? `${option} is ${formatTimestamp(position.timestampMs)}` : null
 }

@@ -81,11 +81,11 @@ export class ChunkWriter {
 
   #write(chunk: Buffer): void {
     this.#pendingCount += 1
-    const hasRoom = this.#stream.write(chunk, (error) => {
+    const acceptsMore = this.#stream.write(chunk, (error) => {
       this.#pendingCount -= 1
       this.#error ??= error ?? null
       if (this.#pendingCount === 0) this.#onWritten()
     })
-    if (!hasRoom) this.#full = true
+    if (!acceptsMore) this.#full = true
   }
 }

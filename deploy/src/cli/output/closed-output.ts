@@ -8,7 +8,7 @@ let end: () => void = () => process.exit()
 let isServer = false
 
 /** Called by the CLI's entry point. @param fail reports the write error and exits. */
-export function endWithOutput(fail: (error: NodeJS.ErrnoException) => void): void {
+export function exitOnOutputError(fail: (error: NodeJS.ErrnoException) => void): void {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (isServer) return
     if (error.code === 'EPIPE') end()
@@ -19,7 +19,7 @@ export function endWithOutput(fail: (error: NodeJS.ErrnoException) => void): voi
 }
 
 /** Keeps the process running when its output is lost. Used by commands that run a server. */
-export function goOnWithoutOutput(): void {
+export function ignoreOutputErrors(): void {
   isServer = true
 }
 

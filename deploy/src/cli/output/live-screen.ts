@@ -48,6 +48,6 @@ function fit(page: string, { rows, columns }: Screen): string[] {
   const lines = page.trimEnd().split('\n')
   const cut = columns === undefined ? lines : lines.map((line) => line.slice(0, columns))
   if (rows === undefined || cut.length < rows) return cut
-  const room = Math.max(1, rows - 2)
-  return [...cut.slice(0, room), `... ${cut.length - room} more lines`.slice(0, columns)]
+  const rowsMax = Math.max(1, rows - 2)
+  return [...cut.slice(0, rowsMax), `... ${cut.length - rowsMax} more lines`.slice(0, columns)]
 }

@@ -4,9 +4,9 @@ import { StratalogError } from '@stratalog/client'
 import { CommandError } from '../command-error.ts'
 import { listed, type Obstacle, type PendingChange, waitUntilDone } from './waiting.ts'
 
-const TIMES = { pollMs: 1, explainMs: 5, patienceMs: 60 }
+const TIMES = { pollMs: 1, explainMs: 5, blockedTimeoutMs: 60 }
 /** For waits that must succeed, also on a busy machine. */
-const PATIENT = { ...TIMES, patienceMs: 60_000 }
+const PATIENT = { ...TIMES, blockedTimeoutMs: 60_000 }
 const DONE = { done: true }
 
 /** Returns a change that completes after `polls` polls. */

@@ -33,10 +33,10 @@ export interface WaitTimes {
    * The command fails after this long without a response, or with an obstacle that needs an operator. Longer than an
    * election.
    */
-  readonly patienceMs: number
+  readonly blockedTimeoutMs: number
 }
 
-const TIMES: WaitTimes = { pollMs: 200, explainMs: 2_000, patienceMs: 15_000 }
+const TIMES: WaitTimes = { pollMs: 200, explainMs: 2_000, blockedTimeoutMs: 15_000 }
 
 /**
  * Errors: `BLOCKED` if an obstacle needs an operator; errors of `poll` and `explain`, retriable ones only if they
@@ -44,22 +44,22 @@ const TIMES: WaitTimes = { pollMs: 200, explainMs: 2_000, patienceMs: 15_000 }
  */
 export async function waitUntilDone<Result extends object>(
   change: PendingChange<Result>,
-  say: (line: string) => void = (line) => writeDiagnostic(`${line}\n`),
+  log: (line: string) => void = (line) => writeDiagnostic(`${line}\n`),
   times: WaitTimes = TIMES,
 ): Promise<Result> {
   let explainAtMs = performance.now() + times.explainMs
   let stuckSinceMs: number | null = null
   let lastReason = ''
   for (;;) {
-    const seen = await change.poll().catch(noAnswer)
-    if (seen !== null && !(seen instanceof NoAnswer)) return seen
+    const seen = await change.poll().catch(asNoResponse)
+    if (seen !== null && !(seen instanceof NoResponse)) return seen
     const nowMs = performance.now()
     if (nowMs >= explainAtMs || seen !== null) {
-      const obstacle = seen ?? (await change.explain().catch(noAnswer))
+      const obstacle = seen ?? (await change.explain().catch(asNoResponse))
       if (obstacle.hint === null) stuckSinceMs = null
       else stuckSinceMs ??= nowMs
-      if (stuckSinceMs !== null && nowMs - stuckSinceMs >= times.patienceMs) throw outcomeOf(obstacle)
-      if (nowMs >= explainAtMs && obstacle.reason !== lastReason) say(`waiting: ${obstacle.reason}`)
+      if (stuckSinceMs !== null && nowMs - stuckSinceMs >= times.blockedTimeoutMs) throw outcomeOf(obstacle)
+      if (nowMs >= explainAtMs && obstacle.reason !== lastReason) log(`waiting: ${obstacle.reason}`)
       if (nowMs >= explainAtMs) {
         lastReason = obstacle.reason
         explainAtMs = nowMs + times.explainMs
@@ -70,7 +70,7 @@ export async function waitUntilDone<Result extends object>(
 }
 
 /** The obstacle when no broker responds. */
-class NoAnswer implements Obstacle {
+class NoResponse implements Obstacle {
   readonly reason: string
   readonly hint = 'check that a broker is up; the change continues without this command'
   readonly error: StratalogError
@@ -81,13 +81,13 @@ class NoAnswer implements Obstacle {
   }
 }
 
-function noAnswer(error: unknown): NoAnswer {
-  if (isStratalogError(error) && error.retriable) return new NoAnswer(error)
+function asNoResponse(error: unknown): NoResponse {
+  if (isStratalogError(error) && error.retriable) return new NoResponse(error)
   throw error
 }
 
 function outcomeOf(obstacle: Obstacle): Error {
-  if (obstacle instanceof NoAnswer) return obstacle.error
+  if (obstacle instanceof NoResponse) return obstacle.error
   return new CommandError('BLOCKED', obstacle.reason, obstacle.hint ?? '', EXIT_STATUS.unhealthy)
 }
 

@@ -1,34 +1,34 @@
 /** Reports how to continue after a command that stopped in the middle of its input. */
 import { isStratalogError, StratalogError } from '@stratalog/client'
 import { CommandError } from '../command-error.ts'
-import type { InputPlace } from '../input/input-ledger.ts'
+import type { InputPosition } from '../input/input-ledger.ts'
 import { formatCount } from '../output/quantity.ts'
 import { type InputSource, STANDARD_INPUT } from './input-source.ts'
 
 /** Adds to an error the last line before which every record is acknowledged, and the options that continue after it. */
 export function withResumeHint(
   error: unknown,
-  acknowledgedPlace: InputPlace | null,
+  acknowledgedPosition: InputPosition | null,
   inputs: readonly InputSource[],
   { acks, skipLines = 0 }: { readonly acks?: string; readonly skipLines?: number },
 ): unknown {
   if (!(error instanceof CommandError) && !isStratalogError(error)) return error
   const { code, message, metadata } = error
-  const { inputIndex, lineNumber } = acknowledgedPlace ?? { inputIndex: 0, lineNumber: skipLines }
+  const { inputIndex, lineNumber } = acknowledgedPosition ?? { inputIndex: 0, lineNumber: skipLines }
   const file = inputs[inputIndex]?.name ?? null
   const line = `line ${formatCount(lineNumber)}${inputs.length > 1 ? ` of ${file ?? 'standard input'}` : ''}`
   const done = acks === 'none' ? 'sent' : 'acknowledged'
-  const isNothing = acknowledgedPlace === null
+  const isNothing = acknowledgedPosition === null
   const reached = isNothing ? `nothing is ${done}` : `everything up to ${line} is ${done}`
   const rest = inputs.slice(inputIndex).map(({ name }) => `--file ${name ?? STANDARD_INPUT} `)
   const same = inputs.length > 1 ? rest.join('') : 'the same input and '
-  const goOn = lineNumber === 0 ? 'start again' : `resume with ${same}--skip-lines ${lineNumber}`
-  const hint = error.hint === '' ? goOn : `${error.hint.replace(/\.$/, '')}; ${goOn}`
-  const place = { ...metadata, acknowledgedLine: String(lineNumber), ...(file === null ? {} : { file }) }
+  const resume = lineNumber === 0 ? 'start again' : `resume with ${same}--skip-lines ${lineNumber}`
+  const hint = error.hint === '' ? resume : `${error.hint.replace(/\.$/, '')}; ${resume}`
+  const details = { ...metadata, acknowledgedLine: String(lineNumber), ...(file === null ? {} : { file }) }
   const text =
     code === 'INTERRUPTED'
       ? `${message} after ${line}: ${isNothing ? reached : `everything up to there is ${done}`}`
       : `${message}; ${reached}`
-  if (error instanceof CommandError) return new CommandError(error.code, text, hint, error.exitStatus, place)
-  return new StratalogError(error.code, text, { cause: error, hint, metadata: place })
+  if (error instanceof CommandError) return new CommandError(error.code, text, hint, error.exitStatus, details)
+  return new StratalogError(error.code, text, { cause: error, hint, metadata: details })
 }

@@ -37,7 +37,7 @@ export async function runProduce(topic: string, options: ProduceOptions): Promis
         await sender.run()
       } catch (error) {
         const cause = signal.aborted ? interruptedError('stopped', '') : error
-        throw withResumeHint(cause, sender.acknowledgedPlace, inputs, options)
+        throw withResumeHint(cause, sender.acknowledgedPosition, inputs, options)
       } finally {
         stopProgress()
         if (options.quiet !== true) writeDiagnostic(summary(topic, sender, performance.now() - startedAtMs, options))

@@ -8,7 +8,7 @@
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
 import { createProducer, type Producer, type ProducerRecord } from '@stratalog/producer'
 import type { ClusterOptions } from '../cluster/connect.ts'
-import { InputLedger, type InputPlace } from '../input/input-ledger.ts'
+import { InputLedger, type InputPosition } from '../input/input-ledger.ts'
 import { InputLines } from '../input/input-lines.ts'
 import { checkSkipped, type InputOptions, RECORD_BYTES_MAX } from '../input/input-options.ts'
 import { type InputShape, isJsonInput, lineText, readInputRecord } from '../input/input-record.ts'
@@ -71,8 +71,8 @@ export class InputSender {
   }
 
   /** The line up to which every record is acknowledged (inclusive); `null` = none is. */
-  get acknowledgedPlace(): InputPlace | null {
-    return this.#ledger.placeOf(this.#producer.stats().enqueuedAcknowledgedEnd)
+  get acknowledgedPosition(): InputPosition | null {
+    return this.#ledger.positionOf(this.#producer.stats().enqueuedAcknowledgedEnd)
   }
 
   /** Errors: `INPUT_INVALID` naming the line, the first error of a record, and the reason of the signal. */

@@ -24,16 +24,16 @@ export class ProfileStore {
   }
 
   /** Errors: `USAGE` if the user has no home directory, as is common in containers. */
-  get #folder(): string {
+  get #directory(): string {
     const { XDG_CONFIG_HOME, APPDATA, HOME } = this.#environment
-    const usual = process.platform === 'win32' && APPDATA ? APPDATA : join(HOME || homeFolder(), '.config')
+    const usual = process.platform === 'win32' && APPDATA ? APPDATA : join(HOME || homeDirectory(), '.config')
     return join(XDG_CONFIG_HOME || usual, 'stratalog')
   }
 
   /** Returns the profile names, sorted. */
   names(): readonly string[] {
     try {
-      return readdirSync(join(this.#folder, 'profiles'))
+      return readdirSync(join(this.#directory, 'profiles'))
         .filter((file) => file.endsWith(EXTENSION))
         .map((file) => file.slice(0, -EXTENSION.length))
         .sort()
@@ -51,13 +51,13 @@ export class ProfileStore {
   }
 
   pathOf(name: string): string {
-    return join(this.#folder, 'profiles', name + EXTENSION)
+    return join(this.#directory, 'profiles', name + EXTENSION)
   }
 
   /** The default profile, or null. */
   get inUse(): string | null {
     try {
-      const name = readFileSync(join(this.#folder, 'in-use'), 'utf8').trim()
+      const name = readFileSync(join(this.#directory, 'in-use'), 'utf8').trim()
       return this.has(name) ? name : null
     } catch {
       return null
@@ -66,8 +66,8 @@ export class ProfileStore {
 
   /** @param name null for none. */
   use(name: string | null): void {
-    if (name === null) rmSync(join(this.#folder, 'in-use'), { force: true })
-    else this.#write(join(this.#folder, 'in-use'), `${name}\n`)
+    if (name === null) rmSync(join(this.#directory, 'in-use'), { force: true })
+    else this.#write(join(this.#directory, 'in-use'), `${name}\n`)
   }
 
   write(name: string, variables: Environment): void {
@@ -81,7 +81,7 @@ export class ProfileStore {
   }
 
   #write(path: string, text: string): void {
-    mkdirSync(join(this.#folder, 'profiles'), { recursive: true, mode: 0o700 })
+    mkdirSync(join(this.#directory, 'profiles'), { recursive: true, mode: 0o700 })
     // An existing file would keep its mode.
     rmSync(path, { force: true })
     writeFileSync(path, text, { mode: 0o600, flag: 'wx' })
@@ -94,7 +94,7 @@ function quoted(value: string): string {
   return quote + value + quote
 }
 
-function homeFolder(): string {
+function homeDirectory(): string {
   try {
     return homedir()
   } catch {

@@ -1,6 +1,6 @@
 /** Reads the jobs of `queue put` from files or standard input, by the rules of `produce`. */
 import { isUtf8 } from 'node:buffer'
-import type { InputPlace } from '../input/input-ledger.ts'
+import type { InputPosition } from '../input/input-ledger.ts'
 import { InputLines } from '../input/input-lines.ts'
 import { checkSkipped, type InputOptions, RECORD_BYTES_MAX } from '../input/input-options.ts'
 import {
@@ -9,7 +9,7 @@ import {
   type InputShape,
   invalidLine,
   isJsonInput,
-  type LinePlace,
+  type LineLocation,
   lineText,
   readInputRecord,
 } from '../input/input-record.ts'
@@ -22,7 +22,7 @@ export interface InputJob {
   /** Their names are unique, and their values are not null. */
   readonly headers: readonly InputHeader[]
   /** Null for a job that was an argument. */
-  readonly place: InputPlace | null
+  readonly place: InputPosition | null
 }
 
 export interface JobInputOptions {
@@ -89,7 +89,7 @@ export class JobInput {
   }
 
   /** Rejects content that is valid for a record but not for a job. */
-  #contentOf({ key, value, headers, timestamp, partition }: InputRecord, place: LinePlace): Omit<InputJob, 'place'> {
+  #contentOf({ key, value, headers, timestamp, partition }: InputRecord, place: LineLocation): Omit<InputJob, 'place'> {
     if (value === null) throw invalidLine(place, 'has the value null', 'a job needs a value, which may be empty')
     if (key !== null && !isUtf8(key))
       throw invalidLine(place, 'has a key that is not UTF-8', 'the key of a job is text')

@@ -2,14 +2,14 @@
 import { isStratalogError } from '@stratalog/client'
 import type { PutOptions, Queue } from '@stratalog/consumer'
 import { SendBatchError } from '@stratalog/producer'
-import type { InputPlace } from '../input/input-ledger.ts'
+import type { InputPosition } from '../input/input-ledger.ts'
 import type { InputJob } from './job-input.ts'
 
 export class JobSender {
   /** Jobs acknowledged before the first failure. */
   count = 0
   /** The input line of the last acknowledged job; null if there is none. */
-  acknowledgedPlace: InputPlace | null = null
+  acknowledgedPosition: InputPosition | null = null
   readonly #queue: Queue<Buffer>
   readonly #options: PutOptions
   readonly #onIds: (ids: readonly string[]) => void
@@ -62,7 +62,7 @@ export class JobSender {
 
   #acknowledge(jobs: readonly InputJob[]): void {
     this.count += jobs.length
-    this.acknowledgedPlace = jobs.at(-1)?.place ?? this.acknowledgedPlace
+    this.acknowledgedPosition = jobs.at(-1)?.place ?? this.acknowledgedPosition
   }
 }
 

@@ -61,7 +61,7 @@ export async function putJobs(name: string, values: readonly string[], options: 
         if (report.hasIds) report.end(sender.count)
         await queue.close({ timeoutMs: 0 })
         const cause = signal.aborted ? interruptedError('stopped', '') : error
-        throw values.length > 0 ? cause : withResumeHint(cause, sender.acknowledgedPlace, inputs, options)
+        throw values.length > 0 ? cause : withResumeHint(cause, sender.acknowledgedPosition, inputs, options)
       }
       report.end(sender.count)
     })

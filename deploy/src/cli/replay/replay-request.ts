@@ -10,8 +10,8 @@ import {
 import type { ClusterOptions } from '../cluster/connect.ts'
 import { usageError } from '../command-error.ts'
 import { parseDuration } from '../input/duration.ts'
-import { parseMoment } from '../input/moment.ts'
 import { parseRecordPosition } from '../input/record-position.ts'
+import { parseTimestamp } from '../input/timestamp.ts'
 
 export interface ReplayCommandOptions extends ClusterOptions {
   readonly from?: string
@@ -180,7 +180,7 @@ function headerCondition(text: string): { name: string; value?: string } {
 }
 
 function timeOf(option: string, text: string): number {
-  const timestampMs = parseMoment(text.replace(/^@/, ''))
+  const timestampMs = parseTimestamp(text.replace(/^@/, ''))
   if (timestampMs !== null) return timestampMs
   const forms = 'use a time such as 2026-01-31T12:00:00Z, a day (local time), or ms since 1970'
   throw usageError(`${option} ${JSON.stringify(text)} is not a time`, forms)

@@ -23,7 +23,7 @@ import {
 import { withClient } from '../cluster/connect.ts'
 import { CommandError, interruptedError, usageError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
-import { momentText } from '../input/moment.ts'
+import { formatTimestamp } from '../input/timestamp.ts'
 import { printAll, printDocument } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
 import { formatCount } from '../output/quantity.ts'
@@ -38,14 +38,14 @@ import { unreadTailWarning } from './unread-tail.ts'
 /** Errors: `INTERRUPTED` (status 130) after Ctrl-C; planning and read errors. */
 export async function runReplay(topics: readonly string[], options: ReplayCommandOptions): Promise<void> {
   const request = planReplayRequest(topics, options)
-  printTimes(momentsMeant(request), options)
+  printTimes(resolvedTimes(request), options)
   const shutdown = new ShutdownSignal()
   try {
     if (options.data !== undefined && request.target.kind !== 'topic') {
       await run(request, options, null, shutdown.signal)
     } else await withClient(options, async (client) => await run(request, options, client, shutdown.signal))
   } catch (error) {
-    throw inCommandWords(error)
+    throw withCliFlags(error)
   } finally {
     shutdown.release()
   }
@@ -78,7 +78,7 @@ async function run(
       ...(await sinkOf(request, manifest, client, options, signal)),
       source,
       manifest,
-      request: plan.asked,
+      request: plan.planOptions,
       signal,
       onProgress: (progress) => {
         last = progress
@@ -97,9 +97,9 @@ async function run(
 }
 
 /** Formats the resolved times, because a time without a zone is local. */
-function momentsMeant({ from, to, filter }: ReplayRequest): (string | null)[] {
+function resolvedTimes({ from, to, filter }: ReplayRequest): (string | null)[] {
   const text = (option: string, timestamp: number | Date | undefined): string | null =>
-    timestamp === undefined ? null : `${option} is ${momentText(Number(timestamp))}`
+    timestamp === undefined ? null : `${option} is ${formatTimestamp(Number(timestamp))}`
   const timeOf = (bound: ReplayBound): number | Date | undefined =>
     typeof bound === 'object' && 'timestamp' in bound ? bound.timestamp : undefined
   return [
@@ -120,7 +120,7 @@ function openSource(options: ReplayCommandOptions, client: Client | null): Repla
 /** A plan and the options that it was made from, which a resumed replay must match. */
 interface FoundPlan {
   readonly manifest: ReplayManifest
-  readonly asked: Readonly<Record<string, unknown>>
+  readonly planOptions: Readonly<Record<string, unknown>>
 }
 
 /** From `--plan`, from the checkpoint of the replay to resume, or a new plan. */
@@ -134,17 +134,17 @@ async function findPlan(
   const dir = checkpointDirOf(request)
   const begun = resume === true && dir !== null ? readCheckpoint(dir) : null
   // A plan contains all options of the first run, so any replay with the same plan may continue it.
-  if (plan !== undefined) return { manifest: await readPlan(plan), asked: begun?.request ?? {} }
+  if (plan !== undefined) return { manifest: await readPlan(plan), planOptions: begun?.request ?? {} }
   if (begun !== null) {
     checkTopics(dir ?? '', request.topics, begun.manifest)
     // Omitted options keep their previous values.
-    const said = { from, to, partition }
-    const given = Object.entries(said).filter(([, value]) => value !== undefined)
+    const specified = { from, to, partition }
+    const given = Object.entries(specified).filter(([, value]) => value !== undefined)
     const [unknown] = given.filter(([name]) => !(name in begun.request))
     if (unknown !== undefined) {
       throw usageError(`--${unknown[0]} is fixed by the plan of the replay in ${dir}`, 'omit it')
     }
-    return { manifest: begun.manifest, asked: { ...begun.request, ...Object.fromEntries(given) } }
+    return { manifest: begun.manifest, planOptions: { ...begun.request, ...Object.fromEntries(given) } }
   }
   if (request.topics.length === 0) throw usageError('there is no replay to resume', 'name the topics to read')
   const manifest = await planReplay(source, {
@@ -158,7 +158,7 @@ async function findPlan(
     skipCorrupt: options.skipCorrupt === true,
     signal,
   })
-  return { manifest, asked: { from: from ?? 'earliest', to: to ?? 'latest', partition: partition ?? null } }
+  return { manifest, planOptions: { from: from ?? 'earliest', to: to ?? 'latest', partition: partition ?? null } }
 }
 
 function checkTopics(dir: string, named: readonly string[], { topics }: ReplayManifest): void {
@@ -206,9 +206,10 @@ function incomplete({ gaps, rejectedCount }: ReplaySummary, { target }: ReplayRe
   const lost = gaps.filter(({ cause }) => cause === 'corrupt' || cause === 'deleted')
   const missingCount = lost.reduce((sum, gap) => sum + gap.missingCount, 0)
   const [first] = lost
-  const place = first === undefined ? '' : `, from offset ${first.startOffset} of ${first.topic}-${first.partition} on`
+  const location =
+    first === undefined ? '' : `, from offset ${first.startOffset} of ${first.topic}-${first.partition} on`
   const parts = [
-    ...(missingCount === 0 ? [] : [`${formatCount(missingCount)} records were skipped${place}`]),
+    ...(missingCount === 0 ? [] : [`${formatCount(missingCount)} records were skipped${location}`]),
     ...(rejectedCount === 0 ? [] : [`${formatCount(rejectedCount)} records do not fit the columns`]),
   ]
   const where = target.kind === 'files' ? `${target.dir}/_INCOMPLETE lists them` : 'without --quiet each gap is listed'
@@ -235,7 +236,7 @@ const OPTIONS: readonly (readonly [RegExp, string])[] = [
   [/\bunsafeToLogEnd\b/g, '--unsafe-to-log-end'],
 ]
 
-function inCommandWords(error: unknown): unknown {
+function withCliFlags(error: unknown): unknown {
   if (!isStratalogError(error)) return error
   const hint = OPTIONS.reduce((text, [pattern, option]) => text.replace(pattern, option), error.hint)
   if (hint === error.hint) return error

@@ -4,21 +4,35 @@ import { aclFilters, newAcls } from './acl-plan.ts'
 
 test('every combination of users, resources, operations and addresses becomes an ACL', () => {
   const acls = newAcls({
-    ...{ allow: ['alice', 'User:bob'], topic: ['a', 'b'], host: ['10.0.0.1', '10.0.0.2'] },
+    allow: ['alice', 'User:bob'],
+    topic: ['a', 'b'],
+    host: ['10.0.0.1', '10.0.0.2'],
     operation: ['read', 'write'],
   })
   assert.equal(acls.length, 16)
   assert.deepEqual([...new Set(acls.map(({ principal }) => principal))], ['User:alice', 'User:bob'])
   assert.deepEqual(acls[0], {
-    ...{ resourceType: 'topic', name: 'a', pattern: 'literal', principal: 'User:alice', permission: 'allow' },
-    ...{ host: '10.0.0.1', operation: 'read' },
+    resourceType: 'topic',
+    name: 'a',
+    pattern: 'literal',
+    principal: 'User:alice',
+    permission: 'allow',
+    host: '10.0.0.1',
+    operation: 'read',
   })
 })
 
 test('--producer with --consumer grants the permissions of both, without duplicates', () => {
   const acls = newAcls({
-    ...{ allow: ['etl'], producer: true, consumer: true, prefix: true, cluster: true },
-    ...{ topic: ['in-'], group: ['etl'], transactionalId: ['etl-'], operation: ['describe'] },
+    allow: ['etl'],
+    producer: true,
+    consumer: true,
+    prefix: true,
+    cluster: true,
+    topic: ['in-'],
+    group: ['etl'],
+    transactionalId: ['etl-'],
+    operation: ['describe'],
   })
   const texts = acls.map(
     ({ resourceType, name, pattern, operation }) => `${resourceType} ${pattern} ${name} ${operation}`,

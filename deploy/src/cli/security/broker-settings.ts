@@ -1,7 +1,7 @@
 /** The settings file of a secured broker. */
 import { isIPv6 } from 'node:net'
 import { type BrokerHost, peerPort } from './broker-host.ts'
-import type { ClusterRecord } from './security-folder.ts'
+import type { ClusterRecord } from './security-directory.ts'
 
 /**
  * Controller quorum sizes, largest first. An even size would need one more broker up without tolerating more failures.

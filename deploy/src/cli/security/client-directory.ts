@@ -3,7 +3,7 @@ import { issueClientCertificate, type KeyedCertificate } from '@stratalog/broker
 import { formatAddress } from '@stratalog/client'
 import { usageError } from '../command-error.ts'
 import { renderJavaProperties, renderProfile } from './client-files.ts'
-import { allBrokers, type ClusterRecord, type SecurityFolder } from './security-folder.ts'
+import { allBrokers, type ClusterRecord, type SecurityDirectory } from './security-directory.ts'
 
 export interface NewClient {
   readonly name: string
@@ -15,7 +15,7 @@ export interface NewClient {
 const PROFILES = ['client.env', 'client.properties'] as const
 
 export async function writeClient(
-  folder: SecurityFolder,
+  directory: SecurityDirectory,
   authority: KeyedCertificate,
   cluster: ClusterRecord,
   { name, days, password }: NewClient,
@@ -23,7 +23,7 @@ export async function writeClient(
   const certificate = issueClientCertificate(authority, { name, days })
   const proof = password === null ? certificate : { user: name, password }
   const file = { bootstrap: bootstrapOf(cluster), ca: authority.certificate, proof }
-  await folder.write(name, {
+  await directory.write(name, {
     'client.key': certificate.key,
     'client.pem': certificate.certificate,
     'ca.pem': authority.certificate,
@@ -34,34 +34,34 @@ export async function writeClient(
 
 /** Issues a new certificate. Profiles that authenticate with a password, as the administrator's do, stay as they are. */
 export async function renewClient(
-  folder: SecurityFolder,
+  directory: SecurityDirectory,
   authority: KeyedCertificate,
   cluster: ClusterRecord,
   { name, days }: Omit<NewClient, 'password'>,
 ): Promise<void> {
-  const profile = await folder.readIfPresent(`${name}/client.env`)
+  const profile = await directory.readIfPresent(`${name}/client.env`)
   if (profile?.includes('STRATALOG_TLS_CERT=')) {
-    return await writeClient(folder, authority, cluster, { name, days, password: null })
+    return await writeClient(directory, authority, cluster, { name, days, password: null })
   }
   const { key, certificate } = issueClientCertificate(authority, { name, days })
-  await folder.write(name, { 'client.key': key, 'client.pem': certificate })
+  await directory.write(name, { 'client.key': key, 'client.pem': certificate })
 }
 
 /** Updates the bootstrap addresses in a client's profiles, unless they were edited. @returns the paths that changed. */
 export async function updateBootstrap(
-  folder: SecurityFolder,
+  directory: SecurityDirectory,
   name: string,
   before: ClusterRecord,
   after: ClusterRecord,
 ): Promise<string[]> {
   const changed: string[] = []
   for (const file of PROFILES) {
-    const text = await folder.readIfPresent(`${name}/${file}`)
+    const text = await directory.readIfPresent(`${name}/${file}`)
     const updated = text?.replace(/^(STRATALOG_BOOTSTRAP="|bootstrap\.servers=)([^"\r\n]*)/m, (line, start, value) =>
       value === bootstrapOf(before) ? `${start}${bootstrapOf(after)}` : line,
     )
     if (updated === undefined || updated === text) continue
-    await folder.write(name, { [file]: updated })
+    await directory.write(name, { [file]: updated })
     changed.push(`${name}/${file}`)
   }
   return changed

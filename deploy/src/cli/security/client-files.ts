@@ -5,14 +5,14 @@
 import type { KeyedCertificate } from '@stratalog/broker'
 
 /** A client's credentials. */
-export type ClientProof = { readonly user: string; readonly password: string } | KeyedCertificate
+export type ClientCredentials = { readonly user: string; readonly password: string } | KeyedCertificate
 
 export interface ClientFile {
   /** `HOST:PORT[,...]` */
   readonly bootstrap: string
   /** The CA certificate, PEM. */
   readonly ca: string
-  readonly proof: ClientProof
+  readonly proof: ClientCredentials
 }
 
 /** Environment variables. */

@@ -7,7 +7,7 @@ import { updateAddresses } from './address-update.ts'
 import { type BrokerHost, parseBrokerHosts } from './broker-host.ts'
 import { addressSettings, renderBrokerSettings } from './broker-settings.ts'
 import { checkClientName, renewClient, updateBootstrap, writeClient } from './client-directory.ts'
-import { allBrokers, type ClusterRecord, renderCluster, SecurityFolder } from './security-folder.ts'
+import { allBrokers, type ClusterRecord, renderCluster, SecurityDirectory } from './security-directory.ts'
 import { reportWritten } from './written-files.ts'
 
 interface IssueOptions {
@@ -25,8 +25,8 @@ export async function issueCertificates(options: IssueOptions): Promise<void> {
     throw usageError('nothing to issue', 'name brokers with --broker and clients with --client, or use --renew')
   }
   for (const name of newClients) checkClientName(name)
-  const folder = new SecurityFolder(dir)
-  const [authority, before] = [await folder.authority(), await folder.cluster()]
+  const directory = new SecurityDirectory(dir)
+  const [authority, before] = [await directory.authority(), await directory.cluster()]
   const named = parseBrokerHosts(broker)
   const cluster = withBrokers(before, named)
   const { clusterId } = cluster
@@ -37,19 +37,19 @@ export async function issueCertificates(options: IssueOptions): Promise<void> {
   }))
   for (const { each, key, certificate } of issued) {
     const owner = `broker-${each.brokerId}`
-    await folder.write(owner, { 'broker.key': key, 'broker.pem': certificate })
+    await directory.write(owner, { 'broker.key': key, 'broker.pem': certificate })
     // During a CA rotation the existing file holds both CAs.
-    if (!(await folder.has(`${owner}/ca.pem`))) await folder.write(owner, { 'ca.pem': authority.certificate })
-    if (await folder.has(`${owner}/broker.toml`)) continue
-    await folder.write(owner, { 'broker.toml': renderBrokerSettings(each, cluster) })
+    if (!(await directory.has(`${owner}/ca.pem`))) await directory.write(owner, { 'ca.pem': authority.certificate })
+    if (await directory.has(`${owner}/broker.toml`)) continue
+    await directory.write(owner, { 'broker.toml': renderBrokerSettings(each, cluster) })
   }
-  const existing = (await folder.clients()).filter((name) => !newClients.includes(name))
-  const settings = broker.length === 0 && !renew ? [] : await updateBrokerSettings(folder, before, cluster, output)
-  const profiles = await Promise.all(existing.map((name) => updateBootstrap(folder, name, before, cluster)))
-  await folder.write('.', { 'cluster.json': renderCluster(cluster) })
+  const existing = (await directory.clients()).filter((name) => !newClients.includes(name))
+  const settings = broker.length === 0 && !renew ? [] : await updateBrokerSettings(directory, before, cluster, output)
+  const profiles = await Promise.all(existing.map((name) => updateBootstrap(directory, name, before, cluster)))
+  await directory.write('.', { 'cluster.json': renderCluster(cluster) })
   const renewed = renew ? existing : []
-  for (const name of renewed) await renewClient(folder, authority, cluster, { name, days })
-  for (const name of newClients) await writeClient(folder, authority, cluster, { name, days, password: null })
+  for (const name of renewed) await renewClient(directory, authority, cluster, { name, days })
+  for (const name of newClients) await writeClient(directory, authority, cluster, { name, days, password: null })
 
   const brokers = issued.map(({ each }) => `broker-${each.brokerId}`)
   const updated = [...settings, ...profiles.flat()]
@@ -63,7 +63,7 @@ export async function issueCertificates(options: IssueOptions): Promise<void> {
 
 /** Updates every broker's file, because a controller's address is in the others' too. @returns the paths that changed. */
 async function updateBrokerSettings(
-  folder: SecurityFolder,
+  directory: SecurityDirectory,
   before: ClusterRecord,
   after: ClusterRecord,
   output: OutputFormat,
@@ -73,7 +73,7 @@ async function updateBrokerSettings(
     const broker = allBrokers(after).find(({ brokerId }) => brokerId === previous.brokerId)!
     const owner = `broker-${broker.brokerId}`
     const path = `${owner}/broker.toml`
-    const original = await folder.readIfPresent(path)
+    const original = await directory.readIfPresent(path)
     if (original === null) continue
     const { text, skipped } = updateAddresses(original, {
       before: addressSettings(previous, before),
@@ -81,11 +81,11 @@ async function updateBrokerSettings(
       names: broker.names,
     })
     if (skipped.length > 0) {
-      const message = `${folder.path}/${path} has addresses that were edited by hand, and they were not updated`
+      const message = `${directory.path}/${path} has addresses that were edited by hand, and they were not updated`
       printWarning({ code: 'SETTINGS_NOT_UPDATED', message, hint: `check them against ${skipped.join(', ')}` }, output)
     }
     if (text === original) continue
-    await folder.write(owner, { 'broker.toml': text })
+    await directory.write(owner, { 'broker.toml': text })
     changed.push(path)
   }
   return changed

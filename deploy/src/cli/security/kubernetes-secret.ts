@@ -1,21 +1,21 @@
 /** `stratalog security kubernetes-secret`: the brokers' files as the Secret that deploy/kubernetes/secured mounts. */
 import { writeOutput } from '../output/standard-streams.ts'
-import { allBrokers, SecurityFolder } from './security-folder.ts'
+import { allBrokers, SecurityDirectory } from './security-directory.ts'
 
 /** Prints a manifest with the keys `broker-ID.FILE`. It has neither the CA's key nor any client's. */
 export async function printKubernetesSecret({ dir }: { readonly dir: string }): Promise<void> {
-  const folder = new SecurityFolder(dir)
+  const directory = new SecurityDirectory(dir)
   const data: Record<string, string> = {}
-  for (const { brokerId } of allBrokers(await folder.cluster())) {
+  for (const { brokerId } of allBrokers(await directory.cluster())) {
     const owner = `broker-${brokerId}`
     // The directory of a decommissioned broker may have been deleted.
-    if (!(await folder.has(owner))) continue
+    if (!(await directory.has(owner))) continue
     const add = (file: string, text: string): void => {
       data[`${owner}.${file}`] = Buffer.from(text).toString('base64')
     }
-    for (const file of ['broker.pem', 'broker.key', 'ca.pem']) add(file, await folder.read(`${owner}/${file}`))
+    for (const file of ['broker.pem', 'broker.key', 'ca.pem']) add(file, await directory.read(`${owner}/${file}`))
     // Every pod mounts this file, but only the founders need the password, and only at their first start.
-    add('admin.password', (await folder.readIfPresent(`${owner}/admin.password`)) ?? '')
+    add('admin.password', (await directory.readIfPresent(`${owner}/admin.password`)) ?? '')
   }
   const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'stratalog-brokers' }, type: 'Opaque', data }
   writeOutput(`${JSON.stringify(secret, null, 2)}\n`)

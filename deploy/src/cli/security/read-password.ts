@@ -8,16 +8,16 @@ import { writeDiagnostic } from '../output/standard-streams.ts'
 
 /** Errors: USAGE, INPUT_INVALID, INTERRUPTED. */
 export async function readPassword(user: string): Promise<string> {
-  const password = process.stdin.isTTY ? await askTwice(user) : decode(await buffer(process.stdin))
+  const password = process.stdin.isTTY ? await promptTwice(user) : decode(await buffer(process.stdin))
   if (password === '') throw usageError('the password is empty', 'type one, or give it on standard input')
   return password
 }
 
-async function askTwice(user: string): Promise<string> {
+async function promptTwice(user: string): Promise<string> {
   const hidden = new Writable({ write: (_chunk, _encoding, done) => done() })
   const terminal = createInterface({ input: process.stdin, output: hidden, terminal: true, historySize: 0 })
   const lines = terminal[Symbol.asyncIterator]()
-  const ask = async (question: string): Promise<string> => {
+  const prompt = async (question: string): Promise<string> => {
     writeDiagnostic(question)
     const { value, done } = await lines.next()
     writeDiagnostic('\n')
@@ -25,8 +25,8 @@ async function askTwice(user: string): Promise<string> {
     return value
   }
   try {
-    const password = await ask(`Password for ${user}: `)
-    if ((await ask('Repeat the password: ')) === password) return password
+    const password = await prompt(`Password for ${user}: `)
+    if ((await prompt('Repeat the password: ')) === password) return password
   } finally {
     terminal.close()
   }

@@ -6,7 +6,7 @@ import type { OutputFormat } from '../output/failure.ts'
 import { parseBrokerHosts } from './broker-host.ts'
 import { renderBrokerSettings } from './broker-settings.ts'
 import { writeClient } from './client-directory.ts'
-import { type ClusterRecord, renderCluster, SecurityFolder } from './security-folder.ts'
+import { type ClusterRecord, renderCluster, SecurityDirectory } from './security-directory.ts'
 import { reportWritten } from './written-files.ts'
 
 export { issueCertificates } from './issue-certificates.ts'
@@ -41,12 +41,12 @@ export async function initSecurity({
     each,
     certificate: issueBrokerCertificate(authority, { ...each, clusterId, hosts: each.names, days }),
   }))
-  const folder = new SecurityFolder(dir)
-  await folder.mustBeNew()
-  await folder.hideFromGit()
+  const directory = new SecurityDirectory(dir)
+  await directory.mustBeNew()
+  await directory.hideFromGit()
   const password = randomBytes(PASSWORD_BYTES).toString('base64url')
   for (const { each, certificate } of brokers) {
-    await folder.write(`broker-${each.brokerId}`, {
+    await directory.write(`broker-${each.brokerId}`, {
       'broker.key': certificate.key,
       'broker.pem': certificate.certificate,
       'ca.pem': authority.certificate,
@@ -54,10 +54,10 @@ export async function initSecurity({
       'broker.toml': renderBrokerSettings(each, cluster),
     })
   }
-  await writeClient(folder, authority, cluster, { name: ADMIN, days, password })
-  await folder.write('.', { 'cluster.json': renderCluster(cluster), 'ca.pem': authority.certificate })
+  await writeClient(directory, authority, cluster, { name: ADMIN, days, password })
+  await directory.write('.', { 'cluster.json': renderCluster(cluster), 'ca.pem': authority.certificate })
   // Last, so that the command can be repeated if it is interrupted.
-  await folder.write('.', { 'ca.key': authority.key })
+  await directory.write('.', { 'ca.key': authority.key })
   const owners = brokers.map(({ each }) => `broker-${each.brokerId}`)
   reportWritten({ dir, clusterId, brokers: owners, clients: [ADMIN], updated: [] }, output, [
     `Copy each broker's directory to its host, and start it there: stratalog broker --config broker.toml --data DIR`,

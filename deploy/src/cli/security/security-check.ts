@@ -75,23 +75,23 @@ async function checkBroker(
     attempt({ ...(tls === undefined ? {} : { tls }), ...(auth === undefined ? {} : { auth }) }),
     attempt({}),
   ])
-  const validUntil = await certificateEnd(address, timeoutMs)
-  const isPlainTaken = plain === null || plain.code === 'SASL_AUTHENTICATION_FAILED'
+  const validUntil = await certificateExpiry(address, timeoutMs)
+  const acceptsPlaintext = plain === null || plain.code === 'SASL_AUTHENTICATION_FAILED'
   const ca = typeof tls === 'object' && tls.ca !== undefined ? { ca: tls.ca } : {}
-  const stranger = isPlainTaken ? plain : await attempt({ tls: ca })
-  const isLoginNeeded = stranger?.code === 'SASL_AUTHENTICATION_FAILED'
+  const unauthenticated = acceptsPlaintext ? plain : await attempt({ tls: ca })
+  const requiresAuthentication = unauthenticated?.code === 'SASL_AUTHENTICATION_FAILED'
   const isExpiring = validUntil !== null && validUntil.getTime() < Date.now() + RENEWAL_DAYS * DAY_MS
   const problems = [
     ...(own === null ? [] : [own.message]),
-    ...(isPlainTaken ? ['connections without TLS are accepted'] : []),
-    ...(stranger === null ? ['authentication is not required'] : []),
+    ...(acceptsPlaintext ? ['connections without TLS are accepted'] : []),
+    ...(unauthenticated === null ? ['authentication is not required'] : []),
     ...(isExpiring ? ['the certificate expires soon'] : []),
   ]
   return {
     brokerId,
     address: formatAddress(address),
-    tls: validUntil !== null ? (isPlainTaken ? 'optional' : 'required') : isPlainTaken ? 'off' : 'unknown',
-    login: isLoginNeeded ? 'required' : stranger === null ? 'not needed' : 'unknown',
+    tls: validUntil !== null ? (acceptsPlaintext ? 'optional' : 'required') : acceptsPlaintext ? 'off' : 'unknown',
+    login: requiresAuthentication ? 'required' : unauthenticated === null ? 'not needed' : 'unknown',
     validUntil,
     problems,
   }
@@ -114,7 +114,7 @@ async function tryToCall(
 }
 
 /** Returns the certificate's expiry, or null if the broker does not use TLS. */
-function certificateEnd({ host, port }: BrokerAddress, timeoutMs: number): Promise<Date | null> {
+function certificateExpiry({ host, port }: BrokerAddress, timeoutMs: number): Promise<Date | null> {
   const servername = isIP(host) === 0 ? { servername: host } : {}
   return new Promise((resolve) => {
     // Trust is checked by the connection attempt with the CLI's own options.

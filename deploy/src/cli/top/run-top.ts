@@ -7,7 +7,7 @@ import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { LiveScreen } from '../output/live-screen.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
-import { type Look, snapshotOf } from './snapshot.ts'
+import { type ClusterSample, snapshotOf } from './snapshot.ts'
 import { renderTop } from './top-page.ts'
 
 interface TopOptions extends ClusterOptions {
@@ -22,37 +22,37 @@ interface TopOptions extends ClusterOptions {
 export async function runTop(options: TopOptions): Promise<void> {
   const shutdown = new ShutdownSignal()
   try {
-    await withClient(options, ({ admin }) => showAgainAndAgain(admin, options, shutdown.signal))
+    await withClient(options, ({ admin }) => refreshLoop(admin, options, shutdown.signal))
   } finally {
     shutdown.release()
   }
 }
 
 /** Shows retriable errors on the page and continues. Throws other errors. */
-async function showAgainAndAgain(admin: AdminClient, options: TopOptions, signal: AbortSignal): Promise<void> {
+async function refreshLoop(admin: AdminClient, options: TopOptions, signal: AbortSignal): Promise<void> {
   const { interval, rows, count = Number.POSITIVE_INFINITY, output } = options
-  const isForPeople = output === 'table' && process.stdout.isTTY === true
+  const isInteractive = output === 'table' && process.stdout.isTTY === true
   using screen = new LiveScreen(process.stdout)
-  let before: Look | null = null
+  let before: ClusterSample | null = null
   for (let page = 1; !signal.aborted; page++) {
     try {
-      const look = await lookAt(admin, signal)
-      const snapshot = snapshotOf(look, before, rows)
-      if (isForPeople) screen.draw(renderTop(snapshot, new Date(), null))
+      const sample = await sampleCluster(admin, signal)
+      const snapshot = snapshotOf(sample, before, rows)
+      if (isInteractive) screen.draw(renderTop(snapshot, new Date(), null))
       else writeOutput(`${JSON.stringify({ atMs: Date.now(), ...snapshot })}\n`)
-      before = look
+      before = sample
     } catch (error) {
       if (signal.aborted) return
       if (!isStratalogError(error) || !error.retriable || before === null) throw error
       const remark = `retrying: ${error.code}: ${error.message}`
-      if (isForPeople) screen.draw(renderTop(snapshotOf(before, null, rows), new Date(), remark))
+      if (isInteractive) screen.draw(renderTop(snapshotOf(before, null, rows), new Date(), remark))
     }
     if (page >= count) return
     await delay(interval, signal).catch(() => undefined)
   }
 }
 
-async function lookAt(admin: AdminClient, signal: AbortSignal): Promise<Look> {
+async function sampleCluster(admin: AdminClient, signal: AbortSignal): Promise<ClusterSample> {
   const [cluster, partitions, { groups }] = await Promise.all([
     admin.describeCluster({ signal }),
     admin.describePartitions({}, { signal }),

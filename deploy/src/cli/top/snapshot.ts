@@ -1,7 +1,7 @@
 /** Computes the data of `stratalog top` from two consecutive samples of the cluster. */
 import type { ClusterDescription, GroupListing, PartitionDescription } from '@stratalog/client'
 
-export interface Look {
+export interface ClusterSample {
   /** Monotonic, ms. */
   readonly atMs: number
   readonly cluster: ClusterDescription
@@ -51,9 +51,9 @@ export interface Snapshot {
 }
 
 /** @param before null for the first sample. @param rowsMax maximum number of topics, and of groups. */
-export function snapshotOf(look: Look, before: Look | null, rowsMax: number): Snapshot {
-  const { cluster, partitions } = look
-  const rateOf = rates(look, before)
+export function snapshotOf(sample: ClusterSample, before: ClusterSample | null, rowsMax: number): Snapshot {
+  const { cluster, partitions } = sample
+  const rateOf = rates(sample, before)
   const sumOf = (chosen: readonly PartitionDescription[]): number | null =>
     before === null ? null : chosen.reduce((sum, partition) => sum + rateOf(partition), 0)
   return {
@@ -65,12 +65,12 @@ export function snapshotOf(look: Look, before: Look | null, rowsMax: number): Sn
       return { brokerId, state, leaderCount, recordsPerSecond: sumOf(led), logBytes, diskFreeBytes, diskBytes }
     }),
     topics: topicsOf(partitions, sumOf).slice(0, rowsMax),
-    groups: look.groups.map(activityOf).sort(byLag).slice(0, rowsMax),
+    groups: sample.groups.map(activityOf).sort(byLag).slice(0, rowsMax),
   }
 }
 
 /** Computes a partition's records per second: 0 if it is new or its leader did not respond in both samples. */
-function rates({ atMs }: Look, before: Look | null): (partition: PartitionDescription) => number {
+function rates({ atMs }: ClusterSample, before: ClusterSample | null): (partition: PartitionDescription) => number {
   const ends = new Map(before?.partitions.map((each) => [`${each.topic}-${each.partition}`, each.visibleEnd]))
   const seconds = Math.max(1, atMs - (before?.atMs ?? 0)) / 1000
   return ({ topic, partition, visibleEnd }) => {

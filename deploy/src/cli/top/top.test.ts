@@ -40,7 +40,9 @@ test('the page names problems, and the record that a group is stuck on', () => {
   const broker = { brokerId: 1, state: 'running', leaderCount: 3, recordsPerSecond: 1234.5, logBytes: 2048 }
   const page = renderTop(
     {
-      ...{ clusterId: 'c', recordsPerSecond: 1234.5, problems: ['Broker 2 is unreachable', 'b', 'c', 'd', 'e'] },
+      clusterId: 'c',
+      recordsPerSecond: 1234.5,
+      problems: ['Broker 2 is unreachable', 'b', 'c', 'd', 'e'],
       brokers: [{ ...broker, diskFreeBytes: 0, diskBytes: 0 }],
       topics: [{ topic: 'orders', partitionCount: 3, recordsPerSecond: null, logBytes: 0 }],
       groups: [

@@ -7,8 +7,8 @@ import { type Obstacle, type PendingChange, waitUntilDone } from '../output/wait
  * Waits for leaders without a time limit, and reports progress every two seconds. Errors: those of waitUntilDone, once
  * elections stop making progress.
  */
-export async function whenLed(admin: AdminClient, topic: TopicMetadata): Promise<TopicMetadata> {
-  return isLed(topic) ? topic : await waitUntilDone(new FirstLeaders(admin, topic))
+export async function waitForLeaders(admin: AdminClient, topic: TopicMetadata): Promise<TopicMetadata> {
+  return hasLeaders(topic) ? topic : await waitUntilDone(new FirstLeaders(admin, topic))
 }
 
 class FirstLeaders implements PendingChange<TopicMetadata> {
@@ -24,7 +24,7 @@ class FirstLeaders implements PendingChange<TopicMetadata> {
   async poll(): Promise<TopicMetadata | null> {
     const [topic] = await this.#admin.describeTopics([this.#topic.name])
     this.#topic = topic!
-    return isLed(this.#topic) ? this.#topic : null
+    return hasLeaders(this.#topic) ? this.#topic : null
   }
 
   async explain(): Promise<Obstacle> {
@@ -37,6 +37,6 @@ class FirstLeaders implements PendingChange<TopicMetadata> {
   }
 }
 
-function isLed({ partitions }: TopicMetadata): boolean {
+function hasLeaders({ partitions }: TopicMetadata): boolean {
   return partitions.every(({ leader }) => leader !== null)
 }

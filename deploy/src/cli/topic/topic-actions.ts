@@ -3,12 +3,12 @@ import { type AdminClient, isStratalogError, type PartitionDescription, type Top
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { usageError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
-import { momentText } from '../input/moment.ts'
 import type { DeletionEnd } from '../input/record-position.ts'
+import { formatTimestamp } from '../input/timestamp.ts'
 import { printDone, printListing } from '../output/printer.ts'
 import { counted, formatBytes, formatCount } from '../output/quantity.ts'
 import { left, right } from '../output/table.ts'
-import { whenLed } from './new-partitions.ts'
+import { waitForLeaders } from './new-partitions.ts'
 import { printTopicDescriptions, topicAsJson, withStatus } from './topic-description.ts'
 
 interface CreateOptions extends ClusterOptions {
@@ -37,7 +37,7 @@ export async function createTopic(name: string, options: CreateOptions): Promise
     const { partitions: partitionCount, replicationFactor, config: configs, dryRun: validateOnly } = options
     try {
       const created = await admin.createTopic({ name, partitionCount, replicationFactor, configs, validateOnly })
-      const topic = validateOnly ? created : await whenLed(admin, created)
+      const topic = validateOnly ? created : await waitForLeaders(admin, created)
       const count = counted(topic.partitions.length, 'partition')
       const sentence = validateOnly
         ? `topic ${name} can be created with ${count}`
@@ -100,7 +100,7 @@ export async function addPartitions(
   options: ClusterOptions & { readonly partitions: number },
 ): Promise<void> {
   const topic = await withClient(options, async ({ admin }) => {
-    return await whenLed(admin, await admin.addPartitions(name, options.partitions))
+    return await waitForLeaders(admin, await admin.addPartitions(name, options.partitions))
   })
   printDone(`topic ${name} has ${counted(topic.partitions.length, 'partition')}`, topicAsJson(topic), options.output)
 }
@@ -127,7 +127,7 @@ export async function deleteRecords(topic: string, options: DeleteRecordsOptions
       printDone(`${name} begins at offset ${logStartOffset} already`, { deleted: false, ...result }, output)
       return
     }
-    const older = typeof before === 'object' ? `, before ${momentText(before.timestampMs)}` : ''
+    const older = typeof before === 'object' ? `, before ${formatTimestamp(before.timestampMs)}` : ''
     const range = `offsets ${previousLogStartOffset} to ${logStartOffset} (exclusive) of ${name}${older}`
     if (dryRun) {
       printDone(`${range} would be deleted; ${left}`, { deleted: false, ...result }, output)
@@ -147,14 +147,14 @@ export async function deleteRecords(topic: string, options: DeleteRecordsOptions
 /** The first offset that stays; `null` = the end of what is committed, also if no record is at or after the time. */
 async function deletionEnd(
   admin: AdminClient,
-  place: { readonly topic: string; readonly partition: number },
+  topicPartition: { readonly topic: string; readonly partition: number },
   before: DeletionEnd,
 ): Promise<number | null> {
   if (typeof before !== 'object') return before === 'end' ? null : before
   const { timestampMs: timestamp } = before
-  const [answer] = await admin.listOffsets([{ ...place, position: { timestamp } }])
-  if (answer?.error) throw answer.error
-  return answer?.offset ?? answer?.visibleEnd ?? null
+  const [result] = await admin.listOffsets([{ ...topicPartition, position: { timestamp } }])
+  if (result?.error) throw result.error
+  return result?.offset ?? result?.visibleEnd ?? null
 }
 
 function sum(topic: TopicMetadata, measure: (partition: TopicMetadata['partitions'][number]) => number): number {

@@ -3,7 +3,7 @@ import type { TransactionDescription, TransactionId } from '@stratalog/client'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { confirm } from '../confirm.ts'
 import { throwIncomplete } from '../group/all-lags.ts'
-import { formatPlaces } from '../group/partition-selection.ts'
+import { formatTopicPartitions } from '../group/partition-selection.ts'
 import { printDone, printListing } from '../output/printer.ts'
 import { formatDuration } from '../output/quantity.ts'
 import { left, right } from '../output/table.ts'
@@ -17,7 +17,7 @@ export async function listTransactions(options: ClusterOptions): Promise<void> {
       left('TRANSACTION', nameOf),
       left('STATE', ({ state }) => state),
       right('AGE', ({ ageMs }) => formatDuration(ageMs)),
-      left('PARTITIONS', ({ partitions }) => formatPlaces(partitions)),
+      left('PARTITIONS', ({ partitions }) => formatTopicPartitions(partitions)),
       left('GROUPS', ({ groupIds }) => groupIds.join(' ') || '-'),
     ],
     options.output,

@@ -14,7 +14,7 @@ export interface Fault {
 }
 
 const DEADLINE_MS = 180_000
-const LOOK_MS = 500
+const POLL_MS = 500
 
 /** Errors: AssertionError with the alerts that fired. */
 export async function watchFault(prometheus: PrometheusProcess, fault: Fault): Promise<void> {
@@ -35,7 +35,7 @@ export async function watchFault(prometheus: PrometheusProcess, fault: Fault): P
       `${name}: further alerts`,
     )
     assert.ok(performance.now() - startMs < lastsMs + DEADLINE_MS, `${name}: ${alert} does not fire`)
-    await sleep(LOOK_MS)
+    await sleep(POLL_MS)
   }
   await end()
   const endedMs = performance.now()
@@ -46,7 +46,7 @@ export async function watchFault(prometheus: PrometheusProcess, fault: Fault): P
       `${name}: alerts after its end`,
     )
     assert.ok(performance.now() - endedMs < DEADLINE_MS, `${name}: ${firing} still fires after the fault`)
-    await sleep(LOOK_MS)
+    await sleep(POLL_MS)
   }
   console.log(`${name}: ${alert ?? 'no alert'}, as it should be (${elapsed()})`)
 }

@@ -14,7 +14,7 @@ import { createClient } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'
 import { DevCluster } from '../../cli/cluster/dev-cluster.ts'
-import { TemporaryFolder } from '../temporary-folder.ts'
+import { TemporaryDirectory } from '../temporary-directory.ts'
 import { type Fault, watchFault } from './alert-watch.ts'
 import { fastRules } from './fast-rules.ts'
 import { hasPrometheus, PrometheusProcess } from './prometheus-process.ts'
@@ -116,13 +116,15 @@ async function checkDashboard(prometheus: PrometheusProcess): Promise<void> {
 }
 
 async function runAll(): Promise<void> {
-  using folder = new TemporaryFolder()
-  using data = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
+  using data = new TemporaryDirectory()
   const disks = BROKER_IDS.map((id) => folder.join(`broker-${id}`))
   for (const disk of disks) await mountSmallDisk(disk, DISK_BYTES)
   try {
     await using brokers = await DevCluster.start({
-      ...{ brokerCount: BROKER_IDS.length, dataDir: folder.path, basePort: 0 },
+      brokerCount: BROKER_IDS.length,
+      dataDir: folder.path,
+      basePort: 0,
       settings: { 'metrics.open': 'true' },
     })
     await using traffic = await startTraffic(brokers.bootstrap)

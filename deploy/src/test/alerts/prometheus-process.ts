@@ -19,7 +19,7 @@ interface Alert {
   readonly labels: Readonly<Record<string, string>>
 }
 
-interface Answer<Data> {
+interface ApiResponse<Data> {
   readonly status: string
   readonly error?: string
   readonly data: Data
@@ -71,14 +71,14 @@ export class PrometheusProcess implements AsyncDisposable {
 
   /** Names of the alerts that fire, each once, in order. */
   async firing(): Promise<readonly string[]> {
-    const { alerts } = await this.#ask<{ readonly alerts: readonly Alert[] }>('/api/v1/alerts')
+    const { alerts } = await this.#get<{ readonly alerts: readonly Alert[] }>('/api/v1/alerts')
     const names = alerts.filter(({ state }) => state === 'firing').map(({ labels }) => labels['alertname'] ?? '')
     return [...new Set(names)].sort()
   }
 
   /** @returns how many series a query finds. Errors: those that Prometheus finds in the query. */
   async count(query: string): Promise<number> {
-    const { result } = await this.#ask<{ readonly result: readonly unknown[] }>(
+    const { result } = await this.#get<{ readonly result: readonly unknown[] }>(
       `/api/v1/query?query=${encodeURIComponent(query)}`,
     )
     return result.length
@@ -99,10 +99,10 @@ export class PrometheusProcess implements AsyncDisposable {
     }
   }
 
-  async #ask<Data>(path: string): Promise<Data> {
-    const answer = (await (await fetch(`${this.#url}${path}`)).json()) as Answer<Data>
-    if (answer.status !== 'success') throw new Error(`${path}: ${answer.error}`)
-    return answer.data
+  async #get<Data>(path: string): Promise<Data> {
+    const response = (await (await fetch(`${this.#url}${path}`)).json()) as ApiResponse<Data>
+    if (response.status !== 'success') throw new Error(`${path}: ${response.error}`)
+    return response.data
   }
 }
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { DescribeConfigs, IncrementalAlterConfigs, OffsetCommit, OffsetFetch } from '@stratalog/kafka'
-import { TemporaryFolder } from '../temporary-folder.ts'
+import { TemporaryDirectory } from '../temporary-directory.ts'
 import { eventually, Site } from './site.ts'
 
 const TOPIC = 'orders'
@@ -11,7 +11,7 @@ const RESOURCE = { resourceType: 32, resourceName: 'a\0b' }
 const SETTING = { name: 'consumer.session.timeout.ms', value: '55000' }
 
 test('negative offsets, unusual group ids and group settings are restored', async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   await using source = await Site.start()
   await source.client.admin.createTopic({ name: TOPIC, partitionCount: 2 })
   await source.producer.send({ topic: TOPIC, partition: 1, value: 'read' })

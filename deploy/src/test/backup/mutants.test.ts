@@ -31,8 +31,8 @@ const MUTANTS: readonly PlantedBug<object>[] = [
     name: 'refuses-the-directory-of-a-failed-first-run',
     source: RELEASED,
     edits: [
-      { file: 'take-backup.ts', find: '  folder.save(begun)\n', replace: '' },
-      { file: 'backup-folder.ts', find: '!TOP_FILE.test(name) &&', replace: "name !== 'backup.json.tmp' &&" },
+      { file: 'take-backup.ts', find: '  directory.save(begun)\n', replace: '' },
+      { file: 'backup-directory.ts', find: '!TOP_FILE.test(name) &&', replace: "name !== 'backup.json.tmp' &&" },
     ],
   },
   plant(

@@ -7,7 +7,7 @@ import { createQueue } from '@stratalog/consumer'
 import { AlterShareGroupOffsets, DescribeShareGroupOffsets } from '@stratalog/kafka'
 import { BackupService, QueuesService, type stratalog } from '@stratalog/proto'
 import { runCommand } from '../run-command.ts'
-import { TemporaryFolder } from '../temporary-folder.ts'
+import { TemporaryDirectory } from '../temporary-directory.ts'
 import { HOUR_MS } from './history.ts'
 import { eventually, Site, textOf } from './site.ts'
 
@@ -31,7 +31,7 @@ async function waiting({ client }: Site, queue: string): Promise<(string | null)
 }
 
 test('a renamed queue keeps its progress, its delayed jobs and its dead letters', async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   await using mail = createQueue<number>(source.client, 'mail')
   await mail.putMany([1, 2, 3])
   await mail.put(4, { delayMs: 1000 * HOUR_MS })
@@ -49,7 +49,7 @@ test('a renamed queue keeps its progress, its delayed jobs and its dead letters'
 })
 
 test('the start offset of a share group that has had no member is restored', async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   await source.client.admin.createTopic({ name: 'started', partitionCount: 1 })
   await source.producer.send({ topic: 'started', value: 'skipped' })
   const { offset } = await source.producer.send({ topic: 'started', value: 'first' })
@@ -68,7 +68,7 @@ test('the start offset of a share group that has had no member is restored', asy
 })
 
 test('a topic that became a queue keeps its unfinished jobs beyond its retention after a restore', async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   await source.client.admin.createTopic({
     name: 'adopted',
     partitionCount: 1,
@@ -92,7 +92,7 @@ test('a topic that became a queue keeps its unfinished jobs beyond its retention
 })
 
 test('the schedule of the backup replaces one that the deleted queue has left', async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   const schedule = (text: string): Promise<void> =>
     delay('cron', [{ id: 'c', cron: '17 3 29 2 *', value: Buffer.from(text) }])
   await schedule('good')
@@ -108,7 +108,7 @@ test('the schedule of the backup replaces one that the deleted queue has left', 
 })
 
 test('a queue that is restored without its groups shows the jobs from its log start', async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   await delay(
     'trimmed',
     ['a', 'b', 'c'].map((text) => ({ value: Buffer.from(text) })),
@@ -121,7 +121,7 @@ test('a queue that is restored without its groups shows the jobs from its log st
 })
 
 test('many delayed jobs, and large ones, take several pages', async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   const job = (value: Buffer): stratalog.v1.DelayedJob.$Properties => ({ value, delayMs: 1000 * HOUR_MS })
   for (let page = 0; page < 3; page++)
     await delay(
@@ -136,7 +136,7 @@ test('many delayed jobs, and large ones, take several pages', async () => {
 })
 
 test('a repeated restore neither fails on jobs that have become due nor enqueues them again', async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   const values = ['due', 'cancelled'].map((text) => Buffer.from(text))
   await delay('late', [
     { value: values[0]!, delayMs: HOUR_MS },
@@ -153,7 +153,7 @@ test('a repeated restore neither fails on jobs that have become due nor enqueues
 })
 
 test('a corrupt file of delayed jobs fails verify and restore, and none of its jobs is written', async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   await delay('corrupt', [{ value: Buffer.from('job'), delayMs: HOUR_MS }])
   await source.run('backup', directory.path, '--topic', 'corrupt')
   const names = readdirSync(directory.path, { recursive: true, encoding: 'utf8' })
@@ -168,7 +168,7 @@ test('a corrupt file of delayed jobs fails verify and restore, and none of its j
 })
 
 test('no job is lost from a backup that is taken while workers finish, fail and delay jobs', async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   await using busy = createQueue<number>(source.client, 'busy')
   await source.client.admin.createTopic({ name: 'results', partitionCount: 1 })
   const jobs = Array.from({ length: 300 }, (_, index) => index)
@@ -203,7 +203,7 @@ test('no job is lost from a backup that is taken while workers finish, fail and 
 })
 
 test('a user sees the state of groups that it may describe, across pages, and is warned of the settings that it may not', async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   const password = 'a long enough password'
   writeFileSync(directory.join('password'), password)
   await using site = await Site.start(1, { 'super.users': 'User:ANONYMOUS', auth: 'optional', rights: 'on' })

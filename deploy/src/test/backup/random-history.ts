@@ -4,9 +4,9 @@
  */
 import assert from 'node:assert/strict'
 import { QueuesService, type StateKind } from '@stratalog/proto'
-import { BackupFolder } from '../../cli/backup/backup-folder.ts'
+import { BackupDirectory } from '../../cli/backup/backup-directory.ts'
 import { takeBackup } from '../../cli/backup/take-backup.ts'
-import { TemporaryFolder } from '../temporary-folder.ts'
+import { TemporaryDirectory } from '../temporary-directory.ts'
 import { killedAt } from './failing-files.ts'
 import { History, HOUR_MS, JOB_IDS, QUEUES } from './history.ts'
 import { observe, observeJobs } from './observations.ts'
@@ -20,7 +20,7 @@ const REPLICATED_EVERY = 8
 
 export async function runRandomHistory(seed: number): Promise<void> {
   const brokerCount = seed % REPLICATED_EVERY === 0 ? 3 : 1
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   const path = directory.join('backup')
   await using source = await Site.start(brokerCount, {
     'topic.defaults.retention.ms': seed % 2 === 0 ? -1 : 1000 * HOUR_MS,
@@ -74,7 +74,7 @@ async function endTransaction(history: History): Promise<void> {
 
 /** A run that ends at one of its file operations, unless it has fewer. */
 async function killedBackup({ site }: History, path: string, operation: number): Promise<void> {
-  using folder = new BackupFolder(path, killedAt(operation))
+  using folder = new BackupDirectory(path, killedAt(operation))
   const options = {
     topics: [],
     withAccess: true,

@@ -4,10 +4,10 @@ import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { clusterSource } from '@stratalog/consumer'
-import { BackupFolder } from '../../cli/backup/backup-folder.ts'
+import { BackupDirectory } from '../../cli/backup/backup-directory.ts'
 import { backUpPartition } from '../../cli/backup/partition-backup.ts'
 import { type CommandResult, runCommand } from '../run-command.ts'
-import { TemporaryFolder } from '../temporary-folder.ts'
+import { TemporaryDirectory } from '../temporary-directory.ts'
 import { History } from './history.ts'
 import { eventually, Site } from './site.ts'
 import { COMPACTED, openTransaction } from './topic-steps.ts'
@@ -42,7 +42,7 @@ async function configOf({ client }: Site, topic: string, key: string): Promise<s
 }
 
 test('a deleted key comes back only with --with-deleted, and not after --prune', async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   await source.client.admin.createTopic({ name: 'people', partitionCount: 1, configs: COMPACTED })
   await put('people', 'ann', 'secret address')
   await put('people', 'bob', '1')
@@ -70,28 +70,35 @@ test('a deleted key comes back only with --with-deleted, and not after --prune',
 })
 
 test('a key is saved although compaction replaces it with a record beyond the planned end', async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   await source.client.admin.createTopic({ name: 'hot', partitionCount: 1, configs: COMPACTED })
   await source.run('backup', directory.path, '--topic', 'hot')
   await put('hot', 'tea', 'old')
   const plannedEnd = 1
   await put('hot', 'tea', 'new')
   await compactTo('hot', ['tea=new'])
-  const folder = new BackupFolder(directory.path)
-  const manifest = folder.read()
+  const backupDirectory = new BackupDirectory(directory.path)
+  const manifest = backupDirectory.read()
   const topic = manifest.topics[0]!
   const ignore = (): void => undefined
   const events = { onRead: ignore, onFile: ignore, onMissed: ignore, onLostFile: ignore }
   const { signal } = new AbortController()
-  const context = { folder, source: clusterSource(source.client), signal, limiter: null, skipCorrupt: false, ...events }
+  const context = {
+    backupDirectory,
+    source: clusterSource(source.client),
+    signal,
+    limiter: null,
+    skipCorrupt: false,
+    ...events,
+  }
   assert.equal(await backUpPartition(context, topic, topic.partitions[0]!, plannedEnd), true)
-  folder.save(manifest)
+  backupDirectory.save(manifest)
   await target.run('restore', directory.path)
   assert.deepEqual(await contents(target, 'hot'), ['tea=new'])
 })
 
 test('a backup waits for an open transaction that hides acknowledged records, or reports it', async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   const { name } = await source.client.admin.createTopic({ name: 'ledger', partitionCount: 1 })
   const end = await openTransaction(new History(source, 1), name)
   await put(name, 'acknowledged', '1')
@@ -107,7 +114,7 @@ test('a backup waits for an open transaction that hides acknowledged records, or
 })
 
 test('a restore can be repeated when a partition ends with a transaction', async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   const { name: topic } = await source.client.admin.createTopic({ name: 'invoices', partitionCount: 1 })
   await source.producer.transaction((tx) => tx.send({ topic, key: 'a', value: '1' }))
   await source.run('backup', directory.path, '--topic', topic)
@@ -117,7 +124,7 @@ test('a restore can be repeated when a partition ends with a transaction', async
 })
 
 test('a topic that was created before the restore gets the saved settings, except those that it has itself', async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   const configs = { 'segment.ms': '60000', 'max.message.bytes': '2000' }
   await source.client.admin.createTopic({ name: 'early', partitionCount: 1, configs })
   await target.client.admin.createTopic({ name: 'early', partitionCount: 1, configs: { 'segment.ms': '70000' } })
@@ -130,7 +137,7 @@ test('a topic that was created before the restore gets the saved settings, excep
 })
 
 test("Kafka's settings are restored, also those without an effect and into a topic that exists", async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   const configs = { 'retention.ms': '9223372036854775807', 'cleanup.policy': '', 'min.insync.replicas': '3' }
   const names = ['mirrored', 'prepared']
   for (const name of names) await source.client.admin.createTopic({ name, partitionCount: 1, configs })
@@ -143,7 +150,7 @@ test("Kafka's settings are restored, also those without an effect and into a top
 })
 
 test('a restored default does not change the retention of topics that are not in the backup', async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   await using other = await Site.start()
   await other.client.admin.alterBrokerConfig(null, { set: { 'topic.defaults.retention.ms': '60000' } })
   await other.client.admin.createTopic({ name: 'brief', partitionCount: 1 })
@@ -155,7 +162,7 @@ test('a restored default does not change the retention of topics that are not in
 })
 
 test('a restore that conflicts with one partition writes to none, and creates no other topic', async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   for (const name of ['a-free', 'taken']) await source.client.admin.createTopic({ name, partitionCount: 2 })
   await put('taken', 'saved', '1')
   await source.run('backup', directory.path, '--topic', 'a-free', '--topic', 'taken')
@@ -168,7 +175,7 @@ test('a restore that conflicts with one partition writes to none, and creates no
 })
 
 test('deleted records are restored under another name and kept, and not reported as restored in place', async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   const { admin } = source.client
   const { name: topic } = await admin.createTopic({ name: 'trimmed', partitionCount: 1 })
   for (const key of ['a', 'b', 'c']) await put(topic, key, '1')
@@ -188,7 +195,7 @@ test('deleted records are restored under another name and kept, and not reported
 
 for (const fault of ['missing', 'corrupt']) {
   test(`a ${fault} file keeps only its topic from being restored, and the next run copies it again`, async () => {
-    using directory = new TemporaryFolder()
+    using directory = new TemporaryDirectory()
     const [broken, intact] = [`${fault}-broken`, `${fault}-intact`]
     for (const topic of [broken, intact]) {
       await source.client.admin.createTopic({ name: topic, partitionCount: 1 })
@@ -198,7 +205,7 @@ for (const fault of ['missing', 'corrupt']) {
     const backUp = (): Promise<CommandResult> =>
       source.run('backup', directory.path, '--topic', broken, '--topic', intact)
     await backUp()
-    const file = directory.join(new BackupFolder(directory.path).read().topics[0]!.partitions[0]!.files[0]!.path)
+    const file = directory.join(new BackupDirectory(directory.path).read().topics[0]!.partitions[0]!.files[0]!.path)
     if (fault === 'missing') rmSync(file)
     else writeFileSync(file, readFileSync(file).fill(1, 7, 8))
     const { status, stderr } = await runCommand(['restore', directory.path], { bootstrap: target.bootstrap })
@@ -217,7 +224,7 @@ for (const fault of ['missing', 'corrupt']) {
 }
 
 test('a replay of a data directory warns of records beyond the checkpoint of committed offsets', async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   await using site = await Site.start()
   const [broker] = site.brokers
   await site.client.admin.createTopic({ name: 'tail', partitionCount: 1 })
@@ -237,7 +244,7 @@ test('a replay of a data directory warns of records beyond the checkpoint of com
 })
 
 test('a restore into the original topic brings back deleted groups, and leaves the others where they are', async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   const { admin } = source.client
   const { name: topic } = await admin.createTopic({ name: 'original', partitionCount: 1 })
   await put(topic, 'a', '1')
@@ -251,7 +258,7 @@ test('a restore into the original topic brings back deleted groups, and leaves t
 })
 
 test('topics that cannot be created fail a dry run, and a restore before it creates any', async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   for (const name of ['first', 'second']) await source.client.admin.createTopic({ name, partitionCount: 1 })
   await source.run('backup', directory.path, '--topic', 'first', '--topic', 'second')
   const cases = [
@@ -268,7 +275,7 @@ test('topics that cannot be created fail a dry run, and a restore before it crea
 })
 
 test('a first run accepts what a failed run of release 0.2.0 has left, and lost+found', async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   writeFileSync(directory.join('users-0123456789abcdef.json'), '[]\n')
   mkdirSync(directory.join('lost+found'))
   await source.run('backup', directory.path, '--no-access')
@@ -281,7 +288,7 @@ test('a first run accepts what a failed run of release 0.2.0 has left, and lost+
 })
 
 test('a cluster that was founded again with the same id does not continue the backup', async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   await using first = await Site.start(1, { 'cluster.id': 'production' })
   await using second = await Site.start(1, { 'cluster.id': 'production' })
   await first.client.admin.createTopic({ name: 'precious', partitionCount: 1 })
@@ -292,7 +299,7 @@ test('a cluster that was founded again with the same id does not continue the ba
 })
 
 test('records that only a follower has deleted are saved from the leader', async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   await using site = await Site.start(3)
   const { admin } = site.client
   const partitionCount = 6

@@ -9,10 +9,10 @@ import { connect, type TLSSocket } from 'node:tls'
 import { Broker, loadConfig } from '@stratalog/broker'
 import { freePorts } from '../../cli/cluster/dev-topology.ts'
 import { runCommand } from '../run-command.ts'
-import { TemporaryFolder } from '../temporary-folder.ts'
+import { TemporaryDirectory } from '../temporary-directory.ts'
 
 const LIMIT = { timeout: 120_000 }
-const folder = new TemporaryFolder()
+const folder = new TemporaryDirectory()
 const dir = folder.join('security')
 const brokers = new Map<number, Broker>()
 
@@ -208,7 +208,7 @@ test('bad input, a lockout and the loss of a quorum are refused', LIMIT, async (
   await fails(/your own connection/, ...revoke('--client', 'admin', ...tls))
   await fails(/controllers would lose their quorum/, ...revoke('--broker', '1', '--broker', '2'))
   await succeeds('topic', 'create', 'single', '--partitions', '3', '--replication-factor', '1')
-  await fails(/no quorum is left of single-\d[\s\S]*drain 2 --force/, ...revoke('--broker', '2'))
+  await fails(/quorum would be lost for single-\d[\s\S]*drain 2 --force/, ...revoke('--broker', '2'))
   await succeeds('topic', 'delete', 'single', '--yes')
   assert.match(await succeeds(...revoke('--broker', '2', '--dry-run')), /can be revoked/)
   assert.equal(await succeeds('security', 'revocations'), listing)

@@ -8,9 +8,9 @@ import { completes, NEVER_MS } from '@stratalog/test-support'
 import { freePorts } from '../../cli/cluster/dev-topology.ts'
 import { startCommand, waitForOutput } from '../command-process.ts'
 import { runCommand } from '../run-command.ts'
-import { TemporaryFolder } from '../temporary-folder.ts'
+import { TemporaryDirectory } from '../temporary-directory.ts'
 
-const folder = new TemporaryFolder()
+const folder = new TemporaryDirectory()
 const dir = folder.join('security')
 const brokers: ChildProcess[] = []
 

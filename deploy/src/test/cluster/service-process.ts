@@ -15,7 +15,7 @@ const client = createClient({ bootstrap, closeTimeoutMs: NEVER_MS })
 const producer = createProducer(client)
 const consumer = createConsumer(client)
 
-function tell(what: string, value = ''): void {
+function report(what: string, value = ''): void {
   writeSync(1, `${what} ${value}\n`)
 }
 
@@ -23,7 +23,7 @@ process.once('SIGTERM', async () => {
   await consumer.close()
   await producer.close()
   await client.close()
-  tell('closed')
+  report('closed')
 })
 
 const subscription = await consumer.subscribe({ group: 'service', topics: [input], from: 'earliest' })
@@ -31,15 +31,15 @@ const running = subscription.run({
   concurrency: 50,
   handler: async ({ value }) => {
     const text = String(value)
-    tell('taken', text)
+    report('taken', text)
     try {
       await producer.send({ topic: output, value: text })
-      tell('acknowledged', text)
+      report('acknowledged', text)
     } catch (error) {
-      tell('failed', text)
+      report('failed', text)
       throw error
     }
   },
 })
-await running.catch((error: Error) => tell('stopped', error.message))
-tell('ended')
+await running.catch((error: Error) => report('stopped', error.message))
+report('ended')

@@ -7,14 +7,14 @@ import { basicLogin, KafkaWireClient, requestHttp, startTestCluster, WireClient 
 import { SaslHandshake } from '@stratalog/kafka'
 import { HealthService, MetadataService, ProduceService, type StratalogError } from '@stratalog/proto'
 import { runCommand } from '../run-command.ts'
-import { TemporaryFolder } from '../temporary-folder.ts'
+import { TemporaryDirectory } from '../temporary-directory.ts'
 
 const PASSWORD = 'password-of-admin'
 const ADMIN = basicLogin('admin', PASSWORD)
 const NOT_SERVING = 2
 
 test('a stale broker serves only diagnostics until it has caught up', { timeout: 120_000 }, async (t) => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   writeFileSync(folder.join('password'), PASSWORD)
   const settings = { auth: 'required', 'super.users': 'User:admin', 'super.password.file': folder.join('password') }
   await using cluster = await startTestCluster({ settings, topics: ['orders'] })

@@ -11,7 +11,7 @@ import { type Client, createClient } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer, type Producer } from '@stratalog/producer'
 import { DevCluster } from '../../cli/cluster/dev-cluster.ts'
-import { TemporaryFolder } from '../temporary-folder.ts'
+import { TemporaryDirectory } from '../temporary-directory.ts'
 
 const DEADLINE_MS = 120_000
 /** Poll interval for conditions; each cluster query costs all brokers some work. */
@@ -30,18 +30,18 @@ interface Acknowledged {
 export class TestCluster implements AsyncDisposable {
   readonly brokers: DevCluster
   readonly client: Client
-  readonly #folder: TemporaryFolder
+  readonly #folder: TemporaryDirectory
   readonly #acknowledged = new Map<string, Acknowledged>()
   #sent = 0
 
-  private constructor(brokers: DevCluster, folder: TemporaryFolder) {
+  private constructor(brokers: DevCluster, folder: TemporaryDirectory) {
     this.brokers = brokers
     this.#folder = folder
     this.client = createClient({ bootstrap: brokers.bootstrap })
   }
 
   static async start(brokerCount = 3, settings: Readonly<Record<string, string>> = {}): Promise<TestCluster> {
-    const folder = new TemporaryFolder()
+    const folder = new TemporaryDirectory()
     const brokers = await DevCluster.start({
       brokerCount,
       dataDir: folder.path,

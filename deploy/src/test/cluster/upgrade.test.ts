@@ -5,10 +5,10 @@ import { createClient } from '@stratalog/client'
 import { BrokerProcess } from '../../cli/cluster/broker-process.ts'
 import { planDevCluster } from '../../cli/cluster/dev-topology.ts'
 import { runCommand } from '../run-command.ts'
-import { TemporaryFolder } from '../temporary-folder.ts'
+import { TemporaryDirectory } from '../temporary-directory.ts'
 
 test('a cluster starts at level 1 while its third controller is unknown, and can be upgraded once it joins', async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   const plan = await planDevCluster({ brokerCount: 3, basePort: 0, host: '127.0.0.1' })
   const start = (index: number): Promise<BrokerProcess> => {
     const { brokerId, port, settings } = plan[index]!
@@ -24,7 +24,10 @@ test('a cluster starts at level 1 while its third controller is unknown, and can
     const early = await upgrade('--dry-run')
     const { code, message } = JSON.parse(early.stderr).error
     assert.equal(code, 'FEATURE_UPDATE_FAILED')
-    assert.match(message, /^feature level 3 has to wait: broker 3, a controller, has never been up: start it$/)
+    assert.match(
+      message,
+      /^feature level 3 cannot be enabled yet: broker 3, a controller, has never been up: start it$/,
+    )
 
     brokers = [...brokers, await start(2)]
     const change = { featureLevel: 3, previousFeatureLevel: 1 }

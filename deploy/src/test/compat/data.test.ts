@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { extract } from 'tar'
 import { DevCluster } from '../../cli/cluster/dev-cluster.ts'
-import { TemporaryFolder } from '../temporary-folder.ts'
+import { TemporaryDirectory } from '../temporary-directory.ts'
 import { Cli, linesOf } from './cli.ts'
 import { OBSERVATIONS } from './observations.ts'
 
@@ -21,7 +21,7 @@ const HOUR_MS = 3_600_000
  * Node flags that set a broker's clock to an hour after the archive was written. With the real clock its offsets and records would
  * expire one day, and its schedules would fire.
  */
-function clockFlags(directory: TemporaryFolder): string[] {
+function clockFlags(directory: TemporaryDirectory): string[] {
   const { createdAtMs } = JSON.parse(readFileSync(directory.join('plan.json'), 'utf8')) as { createdAtMs: number }
   const script = `const now = Date.now; Date.now = () => now() + ${createdAtMs + HOUR_MS - Date.now()}`
   return [`--import=data:text/javascript,${encodeURIComponent(script)}`]
@@ -47,7 +47,7 @@ async function compare(cli: Cli, expectedDir: string): Promise<void> {
 
 for (const archive of readdirSync(ARCHIVES)) {
   test(archive, async (t) => {
-    using directory = new TemporaryFolder()
+    using directory = new TemporaryDirectory()
     await extract({ file: join(ARCHIVES, archive), cwd: directory.path, strict: true })
     const flags = clockFlags(directory)
 

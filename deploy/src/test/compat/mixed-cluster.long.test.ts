@@ -16,7 +16,7 @@ import { missingTool } from '@stratalog/test-support'
 import { BrokerProcess, type BrokerProcessOptions } from '../../cli/cluster/broker-process.ts'
 import { freePorts, planDevCluster } from '../../cli/cluster/dev-topology.ts'
 import { ROOT } from '../docs/examples.ts'
-import { TemporaryFolder } from '../temporary-folder.ts'
+import { TemporaryDirectory } from '../temporary-directory.ts'
 import { Cli, linesOf } from './cli.ts'
 
 const PREVIOUS = { version: '0.2.0', commit: 'ed07c119' }
@@ -126,7 +126,7 @@ const hasHistory = spawnSync('git', ['cat-file', '-e', PREVIOUS.commit], { cwd: 
 const skip = !hasHistory && missingTool(`git with the commit ${PREVIOUS.commit}`)
 
 test(`a cluster is upgraded from ${PREVIOUS.version} and rolled back without losing a record`, { skip }, async () => {
-  using directory = new TemporaryFolder()
+  using directory = new TemporaryDirectory()
   const previous = await buildPreviousRelease(directory.join('previous'))
   await using cluster = await MixedCluster.plan(directory.path)
   await Promise.all([1, 2, 3].map((brokerId) => cluster.deploy(brokerId, previous)))

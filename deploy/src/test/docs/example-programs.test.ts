@@ -4,7 +4,7 @@ import { cpSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
-import { TemporaryFolder } from '../temporary-folder.ts'
+import { TemporaryDirectory } from '../temporary-directory.ts'
 import { ExampleProgram, typeErrorsIn } from './example-program.ts'
 import { installInto, ROOT } from './examples.ts'
 
@@ -20,7 +20,7 @@ const PROGRAMS: Readonly<Record<string, { readonly output: string; readonly runs
 test('every example is listed here, and compiles under strict', async () => {
   const names = readdirSync(DIRECTORY).filter((name) => name.endsWith('.ts'))
   assert.deepEqual(names.sort(), Object.keys(PROGRAMS))
-  using project = new TemporaryFolder()
+  using project = new TemporaryDirectory()
   cpSync(DIRECTORY, project.path, { recursive: true })
   installInto(project.path)
   assert.equal(await typeErrorsIn(project.path, names), '')
@@ -29,7 +29,7 @@ test('every example is listed here, and compiles under strict', async () => {
 for (const [name, { output, runsUntilStopped }] of Object.entries(PROGRAMS)) {
   test(`${name} runs`, async () => {
     await using broker = await startTestBroker()
-    using project = new TemporaryFolder()
+    using project = new TemporaryDirectory()
     installInto(project.path)
     const setup = `process.env.STRATALOG_BOOTSTRAP = '${broker.bootstrap}'`
     const program = new ExampleProgram(

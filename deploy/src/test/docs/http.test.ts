@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
-import { TemporaryFolder } from '../temporary-folder.ts'
+import { TemporaryDirectory } from '../temporary-directory.ts'
 import { examplesOf } from './examples.ts'
 
 const PAGE = 'docs/http.md'
@@ -24,7 +24,7 @@ function run(command: string, args: readonly string[], cwd = '.'): Promise<strin
 }
 
 test('each command of the page succeeds, and the program prints the record', async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   const password = folder.join('password')
   writeFileSync(password, 'secret')
   const settings = { auth: 'optional', 'super.users': 'User:admin', 'super.password.file': password }

@@ -14,7 +14,7 @@ import { delimiter, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { IS_DEEP, missingTool } from '@stratalog/test-support'
 import { TestCluster } from '../cluster/test-cluster.ts'
-import { TemporaryFolder } from '../temporary-folder.ts'
+import { TemporaryDirectory } from '../temporary-directory.ts'
 import { ROOT } from './examples.ts'
 
 const EXAMPLES = join(ROOT, 'examples')
@@ -149,7 +149,7 @@ async function check(start: (addresses: readonly string[]) => Worker): Promise<v
 }
 
 test('the Python program writes, reads in a group and commits', async (t) => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   const env = await prepared(t, async () => {
     const environment = await installPython()
     const out = [`--python_out=${folder.path}`, `--grpc_python_out=${folder.path}`]
@@ -165,7 +165,7 @@ test('the Python program writes, reads in a group and commits', async (t) => {
 const skipGo = !IS_DEEP && 'compiling its packages takes minutes: npm run test:long -- languages'
 
 test('the Go program writes, reads in a group and commits', { skip: skipGo }, async (t) => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   const options = { cwd: folder.path }
   const isReady = await prepared(t, async () => {
     const env = await installGo()

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { promisify } from 'node:util'
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
-import { TemporaryFolder } from '../temporary-folder.ts'
+import { TemporaryDirectory } from '../temporary-directory.ts'
 import { ExampleProgram, typeErrorsIn } from './example-program.ts'
 import { examplesOf, installInto, ROOT } from './examples.ts'
 
@@ -50,7 +50,7 @@ function programOf(place: number): string {
 
 test('they compile under strict', async () => {
   assert.deepEqual(headings, Object.keys(PRINTED))
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   writeFileSync(folder.join('package.json'), '{ "type": "module" }\n')
   writeFileSync(folder.join('given.d.ts'), GIVEN_TYPES)
   const files = examples.map((_, place) => `example-${place}.ts`)
@@ -60,7 +60,7 @@ test('they compile under strict', async () => {
 
 for (const [place, [heading, printed]] of Object.entries(PRINTED).entries()) {
   test(`${heading}: the example does what it says`, async () => {
-    using folder = new TemporaryFolder()
+    using folder = new TemporaryDirectory()
     installInto(folder.path)
     const program = new ExampleProgram(folder.path, programOf(place), broker.bootstrap, GIVEN)
     try {
@@ -77,7 +77,7 @@ async function run(command: string, args: readonly string[], cwd: string): Promi
 }
 
 test('the commands and the Python program receive the jobs that they put', async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   const [commands] = examplesOf(PAGE, 'sh')
   const [program] = examplesOf(PAGE, 'python')
   const local = (text: string): string => text.replaceAll('127.0.0.1:9400', broker.bootstrap)

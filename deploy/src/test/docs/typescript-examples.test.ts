@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
-import { TemporaryFolder } from '../temporary-folder.ts'
+import { TemporaryDirectory } from '../temporary-directory.ts'
 import { ExampleProgram, typeErrorsIn } from './example-program.ts'
 import { examplesOf, installInto } from './examples.ts'
 
@@ -48,7 +48,7 @@ globalThis.charge = async ({ id, cents }) => console.log('charged', id, cents)
 `
 
 test('they compile under strict', async () => {
-  using folder = new TemporaryFolder()
+  using folder = new TemporaryDirectory()
   const files = ['given.d.ts']
   writeFileSync(folder.join('given.d.ts'), GIVEN_TYPES)
   writeFileSync(folder.join('package.json'), '{ "type": "module" }\n')
@@ -87,7 +87,7 @@ test('they run against a broker', async () => {
     ['broker/README.md', 0, '127.0.0.1'],
   ]
   for (const [page, place, says] of runs) {
-    using folder = new TemporaryFolder()
+    using folder = new TemporaryDirectory()
     installInto(folder.path)
     if (page === 'proto/client/README.md') await client.admin.deleteTopic('flights')
     const program = new ExampleProgram(folder.path, examplesOf(page, 'ts')[place]!.text, broker.bootstrap, GIVEN)

@@ -45,17 +45,17 @@ import { expectTopic, type TopicMetadata, toTopicMetadata } from '../topic-metad
 import { configTexts } from './admin-config-values.ts'
 import {
   configSource,
-  failedOffsetAnswer,
-  failedSplitAnswer,
+  failedOffsetResult,
+  failedSplitResult,
   toBroker,
   toBrokerConfig,
   toLeader,
-  toOffsetAnswer,
+  toOffsetResult,
   toPartition,
   toQuery,
   toQuorum,
-  toSplitAnswer,
   toSplitQuery,
+  toSplitResult,
 } from './admin-messages.ts'
 import { checkRequest, checkRequests } from './admin-option-names.ts'
 import type {
@@ -203,12 +203,12 @@ export class AdminClient {
       if (typeof position === 'object') checkRequest('position of listOffsets', position)
     }
     return await leaderCall(this.#client, queries, options, {
-      ask: async (broker, asked, callOptions) => {
-        const request = { queries: asked.map(toQuery) }
+      send: async (broker, leaderQueries, callOptions) => {
+        const request = { queries: leaderQueries.map(toQuery) }
         const response = await this.#client.call(FetchService.listOffsets, request, { ...callOptions, broker })
-        return response.answers.map(toOffsetAnswer)
+        return response.answers.map(toOffsetResult)
       },
-      failed: failedOffsetAnswer,
+      failed: failedOffsetResult,
     })
   }
 
@@ -219,12 +219,12 @@ export class AdminClient {
   async planSplits(queries: readonly SplitQuery[], options: CallOptions = {}): Promise<SplitAnswer[]> {
     checkRequests('planSplits', queries)
     return await leaderCall(this.#client, queries, options, {
-      ask: async (broker, asked, callOptions) => {
-        const request = { queries: asked.map(toSplitQuery) }
+      send: async (broker, leaderQueries, callOptions) => {
+        const request = { queries: leaderQueries.map(toSplitQuery) }
         const response = await this.#client.call(FetchService.planSplits, request, { ...callOptions, broker })
-        return response.answers.map(toSplitAnswer)
+        return response.answers.map(toSplitResult)
       },
-      failed: failedSplitAnswer,
+      failed: failedSplitResult,
     })
   }
 

@@ -39,17 +39,17 @@ function anchorOf(position: Extract<OffsetPosition, string>): stratalog.v1.Offse
   return OffsetAnchor.OFFSET_ANCHOR_MAX_TIMESTAMP
 }
 
-export function toOffsetAnswer(answer: stratalog.v1.OffsetAnswer.$Properties): OffsetAnswer {
+export function toOffsetResult(result: stratalog.v1.OffsetAnswer.$Properties): OffsetAnswer {
   return {
-    ...toLeaderAnswer(answer),
-    offset: nullIfNegative(answer.offset ?? 0),
-    timestamp: nullIfNegative(answer.timestampMs),
-    ...(typeof answer.lastStableOffset === 'number' && { lastStableOffset: answer.lastStableOffset }),
+    ...toLeaderResult(result),
+    offset: nullIfNegative(result.offset ?? 0),
+    timestamp: nullIfNegative(result.timestampMs),
+    ...(typeof result.lastStableOffset === 'number' && { lastStableOffset: result.lastStableOffset }),
   }
 }
 
-export function failedOffsetAnswer(query: OffsetQuery, error: StratalogError): OffsetAnswer {
-  return { ...toLeaderAnswer(query), error, offset: null, timestamp: null }
+export function failedOffsetResult(query: OffsetQuery, error: StratalogError): OffsetAnswer {
+  return { ...toLeaderResult(query), error, offset: null, timestamp: null }
 }
 
 export function toSplitQuery(query: SplitQuery): stratalog.v1.SplitQuery.$Properties {
@@ -58,33 +58,33 @@ export function toSplitQuery(query: SplitQuery): stratalog.v1.SplitQuery.$Proper
   return { topic, partition, ...id, startOffset, endOffset, targetBytes }
 }
 
-export function toSplitAnswer(answer: stratalog.v1.SplitAnswer.$Properties): SplitAnswer {
-  const splits = (answer.splits ?? []).map((split) => ({
+export function toSplitResult(result: stratalog.v1.SplitAnswer.$Properties): SplitAnswer {
+  const splits = (result.splits ?? []).map((split) => ({
     startOffset: split.startOffset ?? 0,
     endOffset: split.endOffset ?? 0,
     bytes: split.bytes ?? 0,
     leaderEpoch: split.leaderEpoch ?? 0,
   }))
-  return { ...toLeaderAnswer(answer), topicId: Buffer.from(answer.topicId ?? []).toString('hex'), splits }
+  return { ...toLeaderResult(result), topicId: Buffer.from(result.topicId ?? []).toString('hex'), splits }
 }
 
-export function failedSplitAnswer({ topic, partition }: SplitQuery, error: StratalogError): SplitAnswer {
-  return { ...toLeaderAnswer({ topic, partition }), error, topicId: '', splits: [] }
+export function failedSplitResult({ topic, partition }: SplitQuery, error: StratalogError): SplitAnswer {
+  return { ...toLeaderResult({ topic, partition }), error, topicId: '', splits: [] }
 }
 
-type LeaderAnswer = Omit<OffsetAnswer, 'offset' | 'timestamp'>
+type LeaderResult = Omit<OffsetAnswer, 'offset' | 'timestamp'>
 
-function toLeaderAnswer(
-  answer: stratalog.v1.SplitAnswer.$Properties | stratalog.v1.OffsetAnswer.$Properties,
-): LeaderAnswer {
+function toLeaderResult(
+  result: stratalog.v1.SplitAnswer.$Properties | stratalog.v1.OffsetAnswer.$Properties,
+): LeaderResult {
   return {
-    topic: answer.topic ?? '',
-    partition: answer.partition ?? 0,
-    error: answer.error ? fromErrorDetail(answer.error) : null,
-    leaderEpoch: answer.leaderEpoch ?? 0,
-    logStartOffset: answer.logStartOffset ?? 0,
-    visibleEnd: answer.visibleEnd ?? 0,
-    highWatermark: answer.highWatermark ?? 0,
+    topic: result.topic ?? '',
+    partition: result.partition ?? 0,
+    error: result.error ? fromErrorDetail(result.error) : null,
+    leaderEpoch: result.leaderEpoch ?? 0,
+    logStartOffset: result.logStartOffset ?? 0,
+    visibleEnd: result.visibleEnd ?? 0,
+    highWatermark: result.highWatermark ?? 0,
   }
 }
 

@@ -26,7 +26,7 @@ interface Requests {
   readonly 'a selection of partitions': groups.TopicPartitionsSelection
 }
 
-const NAMES: { readonly [Taker in keyof Requests]: OptionNames<Requests[Taker]> } = {
+const NAMES: { readonly [RequestName in keyof Requests]: OptionNames<Requests[RequestName]> } = {
   createTopic: { name: true, partitionCount: true, replicationFactor: true, configs: true, validateOnly: true },
   alterTopicConfig: { set: true, unset: 'list', validateOnly: true },
   alterBrokerConfig: { set: true, unset: 'list', validateOnly: true },
@@ -58,14 +58,17 @@ const NAMES: { readonly [Taker in keyof Requests]: OptionNames<Requests[Taker]> 
   'a selection of partitions': { topic: true, partitions: 'list', topicId: true },
 }
 
-export function checkRequest<Taker extends keyof Requests>(taker: Taker, given: Requests[Taker] & object): void {
-  checkOptions(taker, given, NAMES[taker])
+export function checkRequest<RequestName extends keyof Requests>(
+  requestName: RequestName,
+  given: Requests[RequestName] & object,
+): void {
+  checkOptions(requestName, given, NAMES[requestName])
 }
 
 /** Like {@link checkRequest}, for each request of a list. */
-export function checkRequests<Taker extends keyof Requests>(
-  taker: Taker,
-  given: readonly (Requests[Taker] & object)[],
+export function checkRequests<RequestName extends keyof Requests>(
+  requestName: RequestName,
+  given: readonly (Requests[RequestName] & object)[],
 ): void {
-  for (const one of given) checkOptions(taker, one, NAMES[taker])
+  for (const one of given) checkOptions(requestName, one, NAMES[requestName])
 }

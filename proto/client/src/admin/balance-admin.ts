@@ -85,8 +85,8 @@ export class BalanceAdmin {
   async describe(how: BalanceOptions = {}, options: CallOptions = {}): Promise<BalanceDescription> {
     checkOptions('describe', how, OPTION_NAMES)
     const { withPlan = false } = how
-    const answer = await this.#client.call(AdminService.describeBalance, { withPlan }, options)
-    const { state, obstacle, brokers, movingCount, steps, stepCount, bytes } = answer
+    const response = await this.#client.call(AdminService.describeBalance, { withPlan }, options)
+    const { state, obstacle, brokers, movingCount, steps, stepCount, bytes } = response
     return {
       state: STATES.get(state) ?? 'idle',
       obstacle: obstacle || null,

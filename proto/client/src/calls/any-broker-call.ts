@@ -40,8 +40,8 @@ export function callAnyBroker<T>(
   options: AnyBrokerOptions,
 ): Promise<CallOutcome<T> & { readonly broker?: BrokerAddress }> {
   const { repeatable, mayTryAnother, signal } = options
-  const losing = new AbortController()
-  const stopListening = onAbort(signal, (error) => losing.abort(error))
+  const otherAttempts = new AbortController()
+  const stopListening = onAbort(signal, (error) => otherAttempts.abort(error))
   return new Promise((resolve) => {
     let nextIndex = 0
     let runningCount = 0
@@ -55,7 +55,7 @@ export function callAnyBroker<T>(
       clearTimeout(timer)
       stopListening()
       // Abort only if needed, because creating an error is expensive and most calls use a single broker.
-      if (runningCount > 0) losing.abort(new StratalogError('CANCELLED', 'another broker has responded'))
+      if (runningCount > 0) otherAttempts.abort(new StratalogError('CANCELLED', 'another broker has responded'))
       resolve(broker === undefined ? outcome : { ...outcome, broker })
     }
     const mayBegin = (): boolean => {
@@ -73,7 +73,7 @@ export function callAnyBroker<T>(
       void run(broker)
     }
     const run = async (broker: BrokerAddress): Promise<void> => {
-      const outcome = await attempt(broker, losing.signal, mayBegin)
+      const outcome = await attempt(broker, otherAttempts.signal, mayBegin)
       runningCount--
       if (isDone) return
       if ('response' in outcome) {
@@ -111,9 +111,9 @@ function noneReached(errors: ReadonlyMap<BrokerAddress, StratalogError>, last: C
   })
   const text = `none of ${errors.size} brokers can be reached: ${reasons.join(', ')}`
   // A retry is worthwhile if any of the brokers may merely be down.
-  const isTrustMissing = [...errors.values()].every(({ code }) => code === 'BROKER_NOT_TRUSTED')
+  const areAllUntrusted = [...errors.values()].every(({ code }) => code === 'BROKER_NOT_TRUSTED')
   const hint = unreachableHint(Array.from(errors.values(), ({ cause }) => cause))
-  const error = isTrustMissing
+  const error = areAllUntrusted
     ? new StratalogError('BROKER_NOT_TRUSTED', text, { cause: last.error, hint: last.error.hint })
     : new StratalogError('BROKER_NOT_AVAILABLE', text, { cause: last.error, hint })
   return { error, sent: false }

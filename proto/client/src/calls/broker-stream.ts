@@ -50,7 +50,7 @@ export interface WriteListeners {
 
 const NO_LISTENERS: WriteListeners = {}
 
-interface GivenMessage<RequestIn> {
+interface OutgoingMessage<RequestIn> {
   readonly message: RequestIn
   readonly bytes: number
   readonly listeners: WriteListeners
@@ -64,16 +64,16 @@ export class BrokerStream<RequestIn, ResponseOut> {
   readonly #handlers: StreamHandlers<ResponseOut>
   readonly #writeBufferBytesMax: number
   readonly #onClose: () => void
-  #call: CallStream<GivenMessage<RequestIn>, ResponseOut> | null = null
+  #call: CallStream<OutgoingMessage<RequestIn>, ResponseOut> | null = null
   #channel: CallChannel | null = null
   /** Messages written before the connection was ready. Bounded as long as callers respect the result of `write`. */
-  #early: GivenMessage<RequestIn>[] = []
+  #early: OutgoingMessage<RequestIn>[] = []
   #stopRenewing: (() => void) | null = null
   #unwrittenBytes = 0
   #full = false
   #halfClosed = false
   #paused = false
-  #over = false
+  #isEnded = false
   #drainWaiters: (() => void)[] = []
 
   constructor(
@@ -105,7 +105,7 @@ export class BrokerStream<RequestIn, ResponseOut> {
   }
 
   get ended(): boolean {
-    return this.#over
+    return this.#isEnded
   }
 
   /**
@@ -116,18 +116,18 @@ export class BrokerStream<RequestIn, ResponseOut> {
    * regardless.
    */
   write(message: RequestIn, bytes: number, listeners: WriteListeners = NO_LISTENERS): boolean {
-    if (this.#over || this.#halfClosed) return false
+    if (this.#isEnded || this.#halfClosed) return false
     this.#unwrittenBytes += bytes
-    const given = { message, bytes, listeners }
-    if (this.#call === null) this.#early.push(given)
-    else this.#send(this.#call, given)
+    const outgoing = { message, bytes, listeners }
+    if (this.#call === null) this.#early.push(outgoing)
+    else this.#send(this.#call, outgoing)
     if (this.#unwrittenBytes >= this.#writeBufferBytesMax) this.#full = true
     return !this.#full
   }
 
   /** Resolves when the write buffer has space, or when the stream has ended. */
   drained(): Promise<void> {
-    if (!this.#full || this.#over) return Promise.resolve()
+    if (!this.#full || this.#isEnded) return Promise.resolve()
     return new Promise((resolve) => this.#drainWaiters.push(resolve))
   }
 
@@ -164,10 +164,10 @@ export class BrokerStream<RequestIn, ResponseOut> {
 
   /** Ends the stream immediately with `onEnd(error)`. Used when the client closes. */
   fail(error: StratalogError): void {
-    const wasOver = this.#over
+    const wasEnded = this.#isEnded
     this.#end()
     this.#call?.cancel()
-    if (!wasOver) this.#handlers.onEnd(error)
+    if (!wasEnded) this.#handlers.onEnd(error)
   }
 
   async #connect(): ReturnType<BrokerConnection['forCall']> {
@@ -176,10 +176,10 @@ export class BrokerStream<RequestIn, ResponseOut> {
   }
 
   #open(channel: CallChannel, metadata: Metadata): void {
-    if (this.#over) return
+    if (this.#isEnded) return
     this.#channel = channel
     const { path, requestSerialize, responseDeserialize } = this.#method
-    const serialize = ({ message, listeners: { onFramed } }: GivenMessage<RequestIn>): Buffer => {
+    const serialize = ({ message, listeners: { onFramed } }: OutgoingMessage<RequestIn>): Buffer => {
       const serialised = requestSerialize(message)
       return onFramed === undefined ? serialised : observeFrame(serialised, onFramed)
     }
@@ -187,7 +187,7 @@ export class BrokerStream<RequestIn, ResponseOut> {
     this.#call = call
     this.#stopRenewing = this.#connection.keepAuthenticated(metadata)
     call.on('data', (message: ResponseOut) => {
-      if (!this.#over) this.#handlers.onMessage(message)
+      if (!this.#isEnded) this.#handlers.onMessage(message)
     })
     call.on('error', (error: ServiceError) =>
       this.#finish(this.#connection.judge(metadata, fromCallError(error, this.address))),
@@ -197,15 +197,15 @@ export class BrokerStream<RequestIn, ResponseOut> {
     const early = this.#early
     this.#early = []
     this.#handlers.onOpen?.()
-    for (const given of early) this.#send(call, given)
+    for (const outgoing of early) this.#send(call, outgoing)
     if (this.#halfClosed) call.end()
   }
 
-  #send(call: CallStream<GivenMessage<RequestIn>, ResponseOut>, given: GivenMessage<RequestIn>): void {
-    call.write(given, (error?: Error | null) => {
-      this.#unwrittenBytes -= given.bytes
-      if (!error && !this.#over) given.listeners.onWritten?.()
-      if (!this.#full || this.#over || this.#unwrittenBytes >= this.#writeBufferBytesMax / 2) return
+  #send(call: CallStream<OutgoingMessage<RequestIn>, ResponseOut>, outgoing: OutgoingMessage<RequestIn>): void {
+    call.write(outgoing, (error?: Error | null) => {
+      this.#unwrittenBytes -= outgoing.bytes
+      if (!error && !this.#isEnded) outgoing.listeners.onWritten?.()
+      if (!this.#full || this.#isEnded || this.#unwrittenBytes >= this.#writeBufferBytesMax / 2) return
       this.#full = false
       this.#wakeWaiters()
       this.#handlers.onDrain?.()
@@ -219,7 +219,7 @@ export class BrokerStream<RequestIn, ResponseOut> {
   }
 
   #end(): void {
-    this.#over = true
+    this.#isEnded = true
     this.#reservation.release()
     this.#stopRenewing?.()
     this.#stopRenewing = null
@@ -228,7 +228,7 @@ export class BrokerStream<RequestIn, ResponseOut> {
   }
 
   #finish(error: StratalogError | null): void {
-    if (this.#over) return
+    if (this.#isEnded) return
     this.#end()
     this.#handlers.onEnd(error)
   }

@@ -27,18 +27,18 @@ import type { RpcCaller } from './rpc-caller.ts'
 const GROUPS_MAX = 1_000
 
 /** Errors after which the coordinator must be looked up; the call did nothing. */
-const ELSEWHERE: ReadonlySet<ErrorName> = new Set([
+const COORDINATOR_MOVED_ERRORS: ReadonlySet<ErrorName> = new Set([
   'BROKER_NOT_AVAILABLE',
   'COORDINATOR_NOT_AVAILABLE',
   'NOT_COORDINATOR',
 ] as const)
 /** Errors after which the same broker may succeed shortly; the call did nothing. */
-const LATER: ReadonlySet<ErrorName> = new Set(['COORDINATOR_LOAD_IN_PROGRESS', 'OVERLOADED'] as const)
+const RETRY_LATER_ERRORS: ReadonlySet<ErrorName> = new Set(['COORDINATOR_LOAD_IN_PROGRESS', 'OVERLOADED'] as const)
 /** Errors after which the broker may have acted on the call. */
-const UNCERTAIN: ReadonlySet<ErrorName> = new Set(['NETWORK_EXCEPTION', 'SHUTTING_DOWN'] as const)
+const UNCERTAIN_ERRORS: ReadonlySet<ErrorName> = new Set(['NETWORK_EXCEPTION', 'SHUTTING_DOWN'] as const)
 
 /** Idempotent calls: repeating a heartbeat or an offset commit changes nothing. */
-const REPEATABLE: ReadonlySet<string> = new Set([
+const IDEMPOTENT_CALLS: ReadonlySet<string> = new Set([
   GroupsService.heartbeat.path,
   GroupsService.commitOffsets.path,
   GroupsService.fetchOffsets.path,
@@ -97,11 +97,12 @@ export class GroupCaller {
     options: GroupCallOptions<ResponseOut> = {},
   ): Promise<ResponseOut> {
     const { signal, errorOf } = options
-    return await this.#repeat(groupId, REPEATABLE.has(method.path), options, async ({ broker }, leftMs) => {
+    return await this.#retry(groupId, IDEMPOTENT_CALLS.has(method.path), options, async ({ broker }, remainingMs) => {
       const response = await callWithRole({
         broker,
-        attempt: (ending) => this.#client.call(method, request, { signal: ending, timeoutMs: leftMs, broker }),
-        findHolder: (ending) => this.findCoordinator(groupId, { signal: ending, timeoutMs: leftMs }),
+        attempt: (attemptSignal) =>
+          this.#client.call(method, request, { signal: attemptSignal, timeoutMs: remainingMs, broker }),
+        findHolder: (attemptSignal) => this.findCoordinator(groupId, { signal: attemptSignal, timeoutMs: remainingMs }),
         silentMs: (each) => this.#client.silentMs(each),
         signal,
       })
@@ -112,26 +113,28 @@ export class GroupCaller {
   }
 
   /** @param isRepeatable whether to retry even if the broker may have acted on the failed call. */
-  async #repeat<Answer>(
+  async #retry<Result>(
     groupId: string,
     isRepeatable: boolean,
     options: Pick<GroupCallOptions<never>, 'signal' | 'timeoutMs' | 'onRetry'>,
-    attempt: (coordinator: Coordinator, leftMs: number) => Promise<Answer>,
-  ): Promise<Answer> {
+    attempt: (coordinator: Coordinator, remainingMs: number) => Promise<Result>,
+  ): Promise<Result> {
     const { signal, timeoutMs = this.#client.options.requestTimeoutMs } = options
     const deadlineMs = performance.now() + timeoutMs
     for (let failureCount = 1; ; failureCount++) {
-      const leftMs = Math.max(1, Math.ceil(deadlineMs - performance.now()))
+      const remainingMs = Math.max(1, Math.ceil(deadlineMs - performance.now()))
       try {
-        return await attempt(await this.#coordinator(groupId, { signal, timeoutMs: leftMs }), leftMs)
+        return await attempt(await this.#coordinator(groupId, { signal, timeoutMs: remainingMs }), remainingMs)
       } catch (error) {
         if (!isStratalogError(error)) throw error
-        const isUncertain = UNCERTAIN.has(error.code)
-        const next = isUncertain || ELSEWHERE.has(error.code) ? this.#forget(groupId, error) : null
-        const mayRepeat = isUncertain ? isRepeatable : ELSEWHERE.has(error.code) || LATER.has(error.code)
+        const isUncertain = UNCERTAIN_ERRORS.has(error.code)
+        const next = isUncertain || COORDINATOR_MOVED_ERRORS.has(error.code) ? this.#forget(groupId, error) : null
+        const mayRetry = isUncertain
+          ? isRepeatable
+          : COORDINATOR_MOVED_ERRORS.has(error.code) || RETRY_LATER_ERRORS.has(error.code)
         // Follow the first redirect immediately. Later ones back off, because the coordinator may be changing.
         const waitMs = next !== null && failureCount === 1 ? 0 : leaderBackoffDelayMs(failureCount, this.#random)
-        if (!mayRepeat || performance.now() + waitMs >= deadlineMs) throw error
+        if (!mayRetry || performance.now() + waitMs >= deadlineMs) throw error
         options.onRetry?.(error)
         await delay(waitMs, signal)
       }
@@ -164,8 +167,8 @@ export class GroupCaller {
   ): Promise<CommittedOffset[]> {
     const caller = member ?? { memberId: '', memberEpoch: -1 }
     const request = { groupId, offsets: offsets.map(fromOffset), ...caller, ...(transaction && { transaction }) }
-    const committed = await this.#repeat(groupId, true, options, (coordinator, leftMs) =>
-      COMMITS.commit(this.#committer, coordinator, request, leftMs, options.signal),
+    const committed = await this.#retry(groupId, true, options, (coordinator, remainingMs) =>
+      COMMITS.commit(this.#committer, coordinator, request, remainingMs, options.signal),
     )
     return committed.map(toCommitted)
   }

@@ -49,7 +49,7 @@ interface PendingCommit {
   /** Idempotent. */
   readonly settle: (outcome: Offsets | StratalogError) => void
   /** Whether the caller has its result or has stopped waiting. */
-  isOver: boolean
+  isSettled: boolean
   /** Called if the caller stops waiting while the call is in flight. */
   onAbandoned: (() => void) | null
 }
@@ -61,7 +61,7 @@ interface Lane {
   callCount: number
   isFlushDue: boolean
   /** The timer that runs while commits wait for a call in flight. */
-  patience: NodeJS.Timeout | null
+  waitTimer: NodeJS.Timeout | null
 }
 
 /** Maximum estimated size of the commits in one call. A larger commit is sent alone. */
@@ -69,11 +69,11 @@ const CALL_BYTES_MAX = 256 * 1024
 /** Estimated size of an offset, excluding its strings. */
 const OFFSET_BYTES = 64
 /** If a call takes longer than this, the commits that wait for it are sent concurrently. */
-const PATIENCE_MS = 100
+const WAIT_MS_MAX = 100
 /** How long a broker that rejects CommitGroups receives individual commits. It may be upgraded in the meantime. */
 const ONE_BY_ONE_MS = 60_000
 /** The errors for an unknown or oversized call. The broker has done nothing. */
-const REFUSALS: ReadonlySet<ErrorName> = new Set(['INVALID_REQUEST', 'MESSAGE_TOO_LARGE'] as const)
+const REJECTION_ERRORS: ReadonlySet<ErrorName> = new Set(['INVALID_REQUEST', 'MESSAGE_TOO_LARGE'] as const)
 
 export class GroupCommitCalls {
   readonly #lanes = new Map<string, Lane>()
@@ -91,8 +91,8 @@ export class GroupCommitCalls {
     return new Promise((resolve, reject) => {
       const stops: (() => void)[] = []
       const settle = (outcome: Offsets | StratalogError): void => {
-        if (pending.isOver) return
-        pending.isOver = true
+        if (pending.isSettled) return
+        pending.isSettled = true
         for (const stop of stops) stop()
         pending.onAbandoned?.()
         if (outcome instanceof StratalogError) reject(outcome)
@@ -103,21 +103,26 @@ export class GroupCommitCalls {
         settle(new StratalogError('REQUEST_TIMED_OUT', text))
       }
       const pending: PendingCommit = {
-        ...{ committer, request, sizeBytes: sizeOf(request), deadlineMs: performance.now() + timeoutMs },
-        ...{ settle, isOver: false, onAbandoned: null },
+        committer,
+        request,
+        sizeBytes: sizeOf(request),
+        deadlineMs: performance.now() + timeoutMs,
+        settle,
+        isSettled: false,
+        onAbandoned: null,
       }
       stops.push(
         startDeadline(timeoutMs, onTimeOut),
         onAbort(signal, settle),
         onAbort(committer.client.closing, settle),
       )
-      if (pending.isOver) {
+      if (pending.isSettled) {
         for (const stop of stops) stop()
         return
       }
       const lane = this.#laneOf(committer, coordinator)
       lane.waiting.push(pending)
-      this.#plan(lane)
+      this.#scheduleFlush(lane)
     })
   }
 
@@ -125,17 +130,17 @@ export class GroupCommitCalls {
     const key = `${formatAddress(broker)} ${partition} ${accessKey}`
     let lane = this.#lanes.get(key)
     if (lane === undefined) {
-      lane = { key, broker, waiting: [], callCount: 0, isFlushDue: false, patience: null }
+      lane = { key, broker, waiting: [], callCount: 0, isFlushDue: false, waitTimer: null }
       this.#lanes.set(key, lane)
     }
     return lane
   }
 
   /** Batches the commits of one event loop turn, such as those triggered by the results of the previous call. */
-  #plan(lane: Lane): void {
+  #scheduleFlush(lane: Lane): void {
     if (lane.isFlushDue) return
     if (lane.callCount > 0) {
-      lane.patience ??= setTimeout(() => this.#flush(lane), PATIENCE_MS)
+      lane.waitTimer ??= setTimeout(() => this.#flush(lane), WAIT_MS_MAX)
       return
     }
     lane.isFlushDue = true
@@ -143,10 +148,10 @@ export class GroupCommitCalls {
   }
 
   #flush(lane: Lane): void {
-    if (lane.patience !== null) clearTimeout(lane.patience)
-    lane.patience = null
+    if (lane.waitTimer !== null) clearTimeout(lane.waitTimer)
+    lane.waitTimer = null
     lane.isFlushDue = false
-    const due = lane.waiting.filter(({ isOver }) => !isOver)
+    const due = lane.waiting.filter(({ isSettled }) => !isSettled)
     lane.waiting = []
     for (const commits of this.#divide(lane.broker, due)) {
       lane.callCount++
@@ -159,7 +164,7 @@ export class GroupCommitCalls {
   }
 
   #onCallEnd(lane: Lane): void {
-    if (lane.waiting.length > 0) this.#plan(lane)
+    if (lane.waiting.length > 0) this.#scheduleFlush(lane)
     else if (lane.callCount === 0) this.#lanes.delete(lane.key)
   }
 
@@ -189,26 +194,26 @@ export class GroupCommitCalls {
 
   /** Sends and settles the commits. Throws only on a bug. */
   async #send(broker: BrokerAddress, commits: readonly PendingCommit[]): Promise<void> {
-    const ending = new AbortController()
+    const cancellation = new AbortController()
     let openCount = commits.length
     const onAbandoned = (): void => {
-      if (--openCount === 0) ending.abort(new StratalogError('CANCELLED'))
+      if (--openCount === 0) cancellation.abort(new StratalogError('CANCELLED'))
     }
     for (const each of commits) each.onAbandoned = onAbandoned
     let outcomes: readonly (Offsets | StratalogError)[]
     try {
-      outcomes = await this.#call(broker, commits, ending.signal)
+      outcomes = await this.#call(broker, commits, cancellation.signal)
     } catch (error) {
       if (!(error instanceof StratalogError)) throw error
       outcomes = commits.map(() => error)
-      const others = commits.filter(({ committer, isOver }) => !isOver && !committer.client.closing.aborted)
+      const others = commits.filter(({ committer, isSettled }) => !isSettled && !committer.client.closing.aborted)
       if (error.code === 'CLIENT_CLOSED' && others.length > 0) {
         await this.#send(broker, others)
         return
       }
-      if (commits.length > 1 && REFUSALS.has(error.code)) {
+      if (commits.length > 1 && REJECTION_ERRORS.has(error.code)) {
         this.#oneByOneUntilMs.set(formatAddress(broker), performance.now() + ONE_BY_ONE_MS)
-        await Promise.all(commits.filter(({ isOver }) => !isOver).map((each) => this.#send(broker, [each])))
+        await Promise.all(commits.filter(({ isSettled }) => !isSettled).map((each) => this.#send(broker, [each])))
         return
       }
     }
@@ -231,15 +236,15 @@ export class GroupCommitCalls {
     const { client, find } = commits[0]!.committer
     return await callWithRole({
       broker,
-      attempt: async (ending) => {
-        const options = { signal: ending, timeoutMs, broker }
+      attempt: async (cancellation) => {
+        const options = { signal: cancellation, timeoutMs, broker }
         if (requests.length === 1) {
           return [(await client.call(GroupsService.commitOffsets, first, options)).offsets]
         }
         const { results } = await client.call(GroupsService.commitGroups, { commits: requests }, options)
         return results.map(({ error, offsets }) => (error ? fromErrorDetail(error) : (offsets ?? [])))
       },
-      findHolder: async (ending) => (await find(first.groupId, { signal: ending, timeoutMs })).broker,
+      findHolder: async (cancellation) => (await find(first.groupId, { signal: cancellation, timeoutMs })).broker,
       silentMs: (each) => client.silentMs(each),
       signal,
     })

@@ -9,25 +9,25 @@ import { type BrokerAddress, formatAddress } from '../connection/address.ts'
 import { callWithRole } from './role-call.ts'
 import type { RpcCaller } from './rpc-caller.ts'
 
-interface PartitionQuestion {
+interface PartitionQuery {
   readonly topic: string
   readonly partition: number
 }
 
-interface PartitionAnswer {
+interface PartitionResult {
   readonly error: StratalogError | null
 }
 
 interface LeaderCall<Q, A> {
   /** Queries one broker about partitions that it leads. Returns the results in order. */
-  readonly ask: (broker: BrokerAddress, questions: readonly Q[], options: CallOptions) => Promise<A[]>
+  readonly send: (broker: BrokerAddress, queries: readonly Q[], options: CallOptions) => Promise<A[]>
   /** Builds the result for a query that could not be sent. */
-  readonly failed: (question: Q, error: StratalogError) => A
+  readonly failed: (query: Q, error: StratalogError) => A
 }
 
 /** A result, and whether its query should be retried. */
 interface Reply<A> {
-  readonly answer: A
+  readonly result: A
   readonly mayRetry: boolean
 }
 
@@ -49,46 +49,46 @@ const TRANSIENT_ERRORS: ReadonlySet<ErrorName> = new Set([
 ] as const)
 
 /** Errors: CANCELLED, CLIENT_CLOSED; all others are reported in the results. */
-export async function leaderCall<Q extends PartitionQuestion, A extends PartitionAnswer>(
+export async function leaderCall<Q extends PartitionQuery, A extends PartitionResult>(
   client: RpcCaller,
-  questions: readonly Q[],
+  queries: readonly Q[],
   options: CallOptions,
   call: LeaderCall<Q, A>,
 ): Promise<A[]> {
   const { signal, timeoutMs = client.options.requestTimeoutMs } = options
   const deadlineMs = Date.now() + timeoutMs
   const retryEndMs = Math.min(deadlineMs, Date.now() + RETRY_MS)
-  const answers = new Array<A>(questions.length)
-  let due = questions.map((_, index) => index)
+  const results = new Array<A>(queries.length)
+  let due = queries.map((_, index) => index)
   for (let failureCount = 1; ; failureCount++) {
     const round: CallOptions = { signal, timeoutMs: Math.max(1, deadlineMs - Date.now()) }
-    const asked = due.map((index) => questions[index]!)
-    const replies = await askLeaders(client, asked, round, call)
+    const sentQueries = due.map((index) => queries[index]!)
+    const replies = await queryLeaders(client, sentQueries, round, call)
     due.forEach((index, position) => {
-      answers[index] = replies[position]!.answer
+      results[index] = replies[position]!.result
     })
     due = due.filter((_, position) => replies[position]!.mayRetry)
     const pauseMs = backoffDelayMs(failureCount, RETRY_BACKOFF, Math.random)
-    if (due.length === 0 || Date.now() + pauseMs >= retryEndMs) return answers
+    if (due.length === 0 || Date.now() + pauseMs >= retryEndMs) return results
     await delay(pauseMs, signal)
-    const topics = new Set(due.map((index) => questions[index]!.topic))
+    const topics = new Set(due.map((index) => queries[index]!.topic))
     await client.metadata.refresh([...topics], { signal }).catch(failureOf)
   }
 }
 
-async function askLeaders<Q extends PartitionQuestion, A extends PartitionAnswer>(
+async function queryLeaders<Q extends PartitionQuery, A extends PartitionResult>(
   client: RpcCaller,
-  questions: readonly Q[],
+  queries: readonly Q[],
   options: CallOptions,
-  { ask, failed }: LeaderCall<Q, A>,
+  { send, failed }: LeaderCall<Q, A>,
 ): Promise<Reply<A>[]> {
   const { metadata } = client
-  const replies = new Array<Reply<A>>(questions.length)
+  const replies = new Array<Reply<A>>(queries.length)
   const groups = new Map<string, { readonly broker: BrokerAddress; readonly indexes: number[] }>()
   await Promise.all(
-    questions.map(async (question, index) => {
+    queries.map(async (query, index) => {
       try {
-        const broker = await metadata.leader(question.topic, question.partition, options)
+        const broker = await metadata.leader(query.topic, query.partition, options)
         const key = formatAddress(broker)
         const group = groups.get(key) ?? { broker, indexes: [] }
         group.indexes.push(index)
@@ -97,17 +97,17 @@ async function askLeaders<Q extends PartitionQuestion, A extends PartitionAnswer
         const error = failureOf(thrown)
         // Here BROKER_NOT_AVAILABLE means that no broker at all can be reached, which rarely ends within seconds.
         const mayRetry = TRANSIENT_ERRORS.has(error.code) && error.code !== 'BROKER_NOT_AVAILABLE'
-        replies[index] = { answer: failed(question, error), mayRetry }
+        replies[index] = { result: failed(query, error), mayRetry }
       }
     }),
   )
   await Promise.all(
     [...groups.values()].map(async ({ broker, indexes }) => {
-      const asked = indexes.map((index) => questions[index]!)
-      const { topic, partition } = asked[0]!
-      const answers = await callWithRole({
+      const sentQueries = indexes.map((index) => queries[index]!)
+      const { topic, partition } = sentQueries[0]!
+      const results = await callWithRole({
         broker,
-        attempt: (signal) => ask(broker, asked, { ...options, signal }),
+        attempt: (signal) => send(broker, sentQueries, { ...options, signal }),
         findHolder: async (signal) => {
           await metadata.refresh([topic], { signal })
           return metadata.peekLeader(topic, partition)
@@ -116,13 +116,13 @@ async function askLeaders<Q extends PartitionQuestion, A extends PartitionAnswer
         signal: options.signal,
       }).catch(failureOf)
       indexes.forEach((index, position) => {
-        const question = asked[position]!
-        const answered = answers instanceof StratalogError ? failed(question, answers) : answers[position]
-        const answer =
-          answered ?? failed(question, new StratalogError('UNKNOWN_SERVER_ERROR', 'the response lacks a result'))
-        const { error } = answer
-        if (error !== null) metadata.applyLeaderHint(question.topic, question.partition, error.leader)
-        replies[index] = { answer, mayRetry: error !== null && TRANSIENT_ERRORS.has(error.code) }
+        const query = sentQueries[position]!
+        const received = results instanceof StratalogError ? failed(query, results) : results[position]
+        const result =
+          received ?? failed(query, new StratalogError('UNKNOWN_SERVER_ERROR', 'the response lacks a result'))
+        const { error } = result
+        if (error !== null) metadata.applyLeaderHint(query.topic, query.partition, error.leader)
+        replies[index] = { result, mayRetry: error !== null && TRANSIENT_ERRORS.has(error.code) }
       })
     }),
   )

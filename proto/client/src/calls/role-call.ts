@@ -32,25 +32,25 @@ export interface RoleCall<T> {
 export async function callWithRole<T>(call: RoleCall<T>): Promise<T> {
   const { broker, attempt, findHolder, silentMs, signal } = call
   const name = formatAddress(broker)
-  const ending = new AbortController()
-  const stop = onAbort(signal, (error) => ending.abort(error))
+  const abortController = new AbortController()
+  const stop = onAbort(signal, (error) => abortController.abort(error))
   let isChecking = false
   const checkHolder = async (): Promise<void> => {
     if (isChecking || silentMs(broker) < DOUBT_SILENCE_MS) return
     isChecking = true
-    const holder = await findHolder(ending.signal).catch(() => null)
+    const holder = await findHolder(abortController.signal).catch(() => null)
     isChecking = false
     if (holder === null || formatAddress(holder) === name || silentMs(broker) < DOUBT_SILENCE_MS) return
     const text = `broker ${name} is silent, and ${formatAddress(holder)} has taken over from it`
-    ending.abort(new StratalogError('NETWORK_EXCEPTION', text))
+    abortController.abort(new StratalogError('NETWORK_EXCEPTION', text))
   }
   const timer = setInterval(() => void checkHolder(), CHECK_INTERVAL_MS)
   try {
-    return await attempt(ending.signal)
+    return await attempt(abortController.signal)
   } finally {
     clearInterval(timer)
     stop()
     // Only if needed, because creating an error costs more than many calls do.
-    if (isChecking) ending.abort(new StratalogError('CANCELLED'))
+    if (isChecking) abortController.abort(new StratalogError('CANCELLED'))
   }
 }

@@ -12,7 +12,7 @@ import { backoffDelayMs, RETRY_BACKOFF } from '../backoff.ts'
 import type { ClientCallOptions, RpcCaller } from './rpc-caller.ts'
 
 /** Errors after which it is unknown whether the change was made. */
-const LOST_ANSWERS: ReadonlySet<string> = new Set(['NETWORK_EXCEPTION', 'SHUTTING_DOWN'])
+const RESPONSE_LOST_ERRORS: ReadonlySet<string> = new Set(['NETWORK_EXCEPTION', 'SHUTTING_DOWN'])
 /** The error that may follow a lost response while the only known broker restarts. */
 const RESTARTING = 'BROKER_NOT_AVAILABLE'
 
@@ -31,7 +31,7 @@ export async function sendChange<RequestIn, RequestOut, ResponseIn, ResponseOut>
       return await client.call(method, request, { ...options, timeoutMs: Math.max(1, deadlineMs - performance.now()) })
     } catch (error) {
       if (!isStratalogError(error)) throw error
-      if (LOST_ANSWERS.has(error.code)) lost = error
+      if (RESPONSE_LOST_ERRORS.has(error.code)) lost = error
       else if (lost === null || error.code !== RESTARTING) throw error
       if (performance.now() + RETRY_BACKOFF.maxMs >= deadlineMs) throw lost
     }

@@ -28,22 +28,23 @@ export async function callOnce<RequestIn, RequestOut, ResponseIn, ResponseOut>(
   signal: AbortSignal,
   mayBegin: () => boolean = () => true,
 ): Promise<{ readonly response: ResponseOut } | CallFailure> {
-  const ending = new AbortController()
-  const stopListening = onAbort(signal, (error) => ending.abort(error))
+  const abortController = new AbortController()
+  const stopListening = onAbort(signal, (error) => abortController.abort(error))
   let problem = 'could not be reached in time'
   const cancelDeadline = startDeadline(timeoutMs, () => {
     const text = `broker ${formatAddress(connections.first.address)} ${problem} (${Math.round(timeoutMs)} ms)`
-    ending.abort(new StratalogError('REQUEST_TIMED_OUT', text))
+    abortController.abort(new StratalogError('REQUEST_TIMED_OUT', text))
   })
   let stopRenewing: (() => void) | undefined
   const reservation = isLongPoll(method.path, request) ? connections.reserveLongLived() : null
   try {
-    const connection = reservation === null ? connections.first : await withAbort(reservation.connection, ending.signal)
-    const { client, metadata } = await withAbort(connection.forCall(), ending.signal)
+    const connection =
+      reservation === null ? connections.first : await withAbort(reservation.connection, abortController.signal)
+    const { client, metadata } = await withAbort(connection.forCall(), abortController.signal)
     if (!mayBegin()) return { error: new StratalogError('CANCELLED'), sent: false }
     problem = 'did not respond in time'
     stopRenewing = connection.keepAuthenticated(metadata)
-    const outcome = await send(client, metadata, connection.address, method, request, ending.signal)
+    const outcome = await send(client, metadata, connection.address, method, request, abortController.signal)
     if ('error' in outcome) return { ...outcome, error: connection.judge(metadata, outcome.error) }
     connection.accepted(metadata)
     return outcome

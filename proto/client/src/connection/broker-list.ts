@@ -5,8 +5,8 @@
 import type { MetadataCache } from '../metadata-cache.ts'
 
 /** Delay of the first refresh, which a short-lived client does not need, and of a retry. */
-const SOON_MS = 200
-const EVERY_MS = 5 * 60_000
+const INITIAL_DELAY_MS = 200
+const REFRESH_INTERVAL_MS = 5 * 60_000
 
 export class BrokerList {
   readonly #metadata: Pick<MetadataCache, 'brokers' | 'refresh'>
@@ -21,7 +21,7 @@ export class BrokerList {
    * @param topic the topic to describe, because topic metadata lists the brokers. Only the first call's topic is used.
    */
   keep(topic: string): void {
-    if (this.#timer === null) this.#renewAfter(SOON_MS, topic, () => this.#metadata.brokers.length === 0)
+    if (this.#timer === null) this.#renewAfter(INITIAL_DELAY_MS, topic, () => this.#metadata.brokers.length === 0)
   }
 
   close(): void {
@@ -36,9 +36,9 @@ export class BrokerList {
   async #renew(topic: string, isNeeded: boolean): Promise<void> {
     try {
       if (isNeeded) await this.#metadata.refresh([topic])
-      this.#renewAfter(EVERY_MS, topic)
+      this.#renewAfter(REFRESH_INTERVAL_MS, topic)
     } catch {
-      this.#renewAfter(SOON_MS, topic)
+      this.#renewAfter(INITIAL_DELAY_MS, topic)
     }
   }
 }

@@ -46,14 +46,14 @@ export function probeBroker(
     // Start TLS only after connecting. A socket that tries several addresses changes its handle until then, which TLS
     // would not notice.
     socket.once('connect', () => {
-      const carrier = tls === null ? socket : tls.start(socket, address.host)
-      if (carrier !== socket) carrier.on('error', fail)
-      carrier.once('secureConnect', () => {
+      const transport = tls === null ? socket : tls.start(socket, address.host)
+      if (transport !== socket) transport.on('error', fail)
+      transport.once('secureConnect', () => {
         isSecured = true
       })
       const scheme = tls === null ? 'http' : 'https'
-      const session = connectHttp2(`${scheme}://probe`, { createConnection: () => carrier })
-      opened.push(carrier, session)
+      const session = connectHttp2(`${scheme}://probe`, { createConnection: () => transport })
+      opened.push(transport, session)
       session.on('error', fail)
       session.once('remoteSettings', ({ maxConcurrentStreams = Infinity }) => finish(maxConcurrentStreams))
       session.once('close', () => fail(new Error('the peer closed the connection')))

@@ -18,7 +18,7 @@ export class ConnectionPool {
   readonly #connections = new Map<string, ConnectionSet>()
   readonly #watch: ConnectionWatch
   /** Connections that are authenticating in advance, before their first request. */
-  readonly #loggingIn = new Set<BrokerConnection>()
+  readonly #authenticating = new Set<BrokerConnection>()
   readonly #closing = new AbortController()
 
   constructor(options: ResolvedClientOptions) {
@@ -44,7 +44,7 @@ export class ConnectionPool {
   connect(address: BrokerAddress, purpose: Purpose): void {
     const connections = this.get(address, purpose)
     if (this.#options.login === null) connections.first.ready().catch(() => {})
-    else void this.#logIn(connections)
+    else void this.#authenticate(connections)
   }
 
   #createSet(address: BrokerAddress, purpose: Purpose): ConnectionSet {
@@ -60,12 +60,12 @@ export class ConnectionPool {
   }
 
   /** Authenticates in advance, because brokers soon close unauthenticated connections. Never rejects. */
-  async #logIn(connections: ConnectionSet): Promise<void> {
+  async #authenticate(connections: ConnectionSet): Promise<void> {
     const connection = connections.first
-    if (connection.isConnected || this.#loggingIn.has(connection)) return
-    this.#loggingIn.add(connection)
+    if (connection.isConnected || this.#authenticating.has(connection)) return
+    this.#authenticating.add(connection)
     await callOnce(connections, HealthService.check, {}, this.#options.requestTimeoutMs, this.#closing.signal)
-    this.#loggingIn.delete(connection)
+    this.#authenticating.delete(connection)
   }
 
   silentMs(address: BrokerAddress): number {

@@ -8,7 +8,7 @@
 import type { BrokerConnection } from './connection.ts'
 
 /** Share of a connection's streams that stays free for short calls and re-authentication. */
-const FREE_SHARE = 0.25
+const RESERVED_FRACTION = 0.25
 /** With the broker's default stream limit, this allows 12,288 long-lived calls. Further ones wait for a stream. */
 export const CONNECTION_COUNT_MAX = 64
 
@@ -77,7 +77,7 @@ export class ConnectionSet {
   #capacityOf({ connection }: Lane): number {
     const streamCountMax = connection.streamCountMax ?? this.first.streamCountMax
     if (streamCountMax === null) return 1
-    const capacity = Math.floor(streamCountMax * (1 - FREE_SHARE))
+    const capacity = Math.floor(streamCountMax * (1 - RESERVED_FRACTION))
     const hasShortCalls = connection === this.first && connection.purpose === 'call'
     return hasShortCalls ? capacity : Math.max(1, capacity)
   }

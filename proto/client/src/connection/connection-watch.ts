@@ -17,21 +17,21 @@ interface WatchedSocket extends WatchedConnection {
 
 export class ConnectionWatch {
   readonly #options: ResolvedClientOptions
-  readonly #onDoubt: (broker: BrokerAddress) => void
-  readonly #lines: SilenceDetector<WatchedSocket>
+  readonly #onSuspect: (broker: BrokerAddress) => void
+  readonly #detector: SilenceDetector<WatchedSocket>
   #timer: NodeJS.Timeout | null = null
 
   /**
-   * @param onDoubt called when a broker is silent and has no small-message connection that could show whether it is
+   * @param onSuspect called when a broker is silent and has no small-message connection that could show whether it is
    * alive.
    */
-  constructor(options: ResolvedClientOptions, onDoubt: (broker: BrokerAddress) => void) {
+  constructor(options: ResolvedClientOptions, onSuspect: (broker: BrokerAddress) => void) {
     this.#options = options
-    this.#onDoubt = onDoubt
+    this.#onSuspect = onSuspect
     const { silenceTimeoutMs, requestTimeoutMs } = options
     // A small-message connection may be silent for as long as a call may take.
-    const smallLineMs = Math.max(silenceTimeoutMs, requestTimeoutMs)
-    this.#lines = new SilenceDetector({ brokerMs: silenceTimeoutMs, smallLineMs })
+    const smallConnectionMs = Math.max(silenceTimeoutMs, requestTimeoutMs)
+    this.#detector = new SilenceDetector({ brokerMs: silenceTimeoutMs, smallConnectionMs: smallConnectionMs })
   }
 
   /** Watches a socket until it closes. @param isSmall whether it carries small messages only. */
@@ -39,11 +39,11 @@ export class ConnectionWatch {
     // `bytesRead` is accurate although HTTP/2 reads from the socket's handle directly, because the handle does the
     // counting.
     const receivedBytes = (): number => socket.bytesRead
-    const line: WatchedSocket = { address, broker: formatAddress(address), socket, isSmall, receivedBytes }
-    this.#lines.add(line)
+    const connection: WatchedSocket = { address, broker: formatAddress(address), socket, isSmall, receivedBytes }
+    this.#detector.add(connection)
     socket.once('close', () => {
-      this.#lines.delete(line)
-      if (this.#lines.lineCount > 0 || this.#timer === null) return
+      this.#detector.delete(connection)
+      if (this.#detector.connectionCount > 0 || this.#timer === null) return
       clearInterval(this.#timer)
       this.#timer = null
     })
@@ -52,20 +52,20 @@ export class ConnectionWatch {
 
   /** Records that the broker has responded on an unmonitored socket. */
   heard(address: BrokerAddress): void {
-    this.#lines.heard(formatAddress(address))
+    this.#detector.heard(formatAddress(address))
   }
 
   silentMs(address: BrokerAddress): number {
-    return this.#lines.silentMs(formatAddress(address))
+    return this.#detector.silentMs(formatAddress(address))
   }
 
   #tick(): void {
-    const { dead, doubtful } = this.#lines.tick(performance.now())
+    const { dead, suspect } = this.#detector.tick(performance.now())
     for (const { broker, socket } of dead) {
-      const silentMs = this.#lines.silentMs(broker)
+      const silentMs = this.#detector.silentMs(broker)
       this.#options.logger.warn({ broker, silentMs }, 'closing a connection that has gone silent')
       socket.resetAndDestroy()
     }
-    for (const { address } of doubtful) this.#onDoubt(address)
+    for (const { address } of suspect) this.#onSuspect(address)
   }
 }

@@ -28,7 +28,7 @@ export type Purpose = 'call' | 'produce' | 'fetch' | 'watch'
 /** Purposes with small messages, apart from rare exceptions. */
 const SMALL_PURPOSES: ReadonlySet<Purpose> = new Set(['call', 'watch'] as const)
 
-const NOTHING = (): void => undefined
+const NO_OP = (): void => undefined
 
 export class BrokerConnection {
   readonly address: BrokerAddress
@@ -78,7 +78,7 @@ export class BrokerConnection {
 
   /** Renews the session of a call until the returned function is called, once. */
   keepAuthenticated(metadata: Metadata): () => void {
-    return this.#reauthentication?.track(metadata) ?? NOTHING
+    return this.#reauthentication?.track(metadata) ?? NO_OP
   }
 
   /** Bytes received on the current channel, including pings and partial messages. */

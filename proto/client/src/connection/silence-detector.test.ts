@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SilenceDetector, type SilenceLimits, WATCH_TICK_MS } from './silence-detector.ts'
 
-const LIMITS: SilenceLimits = { brokerMs: 10_000, smallLineMs: 30_000 }
+const LIMITS: SilenceLimits = { brokerMs: 10_000, smallConnectionMs: 30_000 }
 
 function line(broker: string, isSmall: boolean) {
   const made = { broker, isSmall, count: 0, receivedBytes: () => made.count }
@@ -19,9 +19,9 @@ function pass<Line extends ReturnType<typeof line>>(
   const found = { dead: new Map<Line, number>(), doubtful: new Map<Line, number>() }
   for (let nowMs = fromMs; nowMs <= fromMs + ms; nowMs += WATCH_TICK_MS) {
     for (const heard of hearing) heard.count++
-    const { dead, doubtful } = watch.tick(nowMs)
+    const { dead, suspect } = watch.tick(nowMs)
     for (const each of dead) if (!found.dead.has(each)) found.dead.set(each, nowMs - fromMs)
-    for (const each of doubtful) if (!found.doubtful.has(each)) found.doubtful.set(each, nowMs - fromMs)
+    for (const each of suspect) if (!found.doubtful.has(each)) found.doubtful.set(each, nowMs - fromMs)
   }
   return found
 }
@@ -31,8 +31,8 @@ test('a broker that is silent on every connection is probed, and counts as dead 
   const [produce, other] = [line('a:1', false), line('b:1', false)]
   watch.add(produce)
   watch.add(other)
-  const { dead, doubtful } = pass(watch, 0, 12_000, [other])
-  assert.deepEqual([...doubtful], [[produce, 1_000]])
+  const { dead, doubtful: suspect } = pass(watch, 0, 12_000, [other])
+  assert.deepEqual([...suspect], [[produce, 1_000]])
   assert.deepEqual([...dead], [[produce, 10_000]])
   assert.equal(watch.silentMs('b:1'), 0)
 })
@@ -42,8 +42,8 @@ test('data on any connection to a broker counts for all, so a long upload is not
   const [produce, call] = [line('a:1', false), line('a:1', true)]
   watch.add(produce)
   watch.add(call)
-  const { dead, doubtful } = pass(watch, 0, 600_000, [call])
-  assert.equal(dead.size + doubtful.size, 0)
+  const { dead, doubtful: suspect } = pass(watch, 0, 600_000, [call])
+  assert.equal(dead.size + suspect.size, 0)
 })
 
 test('a small-message connection dropped by a middlebox is closed although its broker is alive', () => {

@@ -29,13 +29,13 @@ export interface SilenceLimits {
    * The limit for one small-message connection while others to its broker receive data, which means that a middlebox
    * has dropped it.
    */
-  readonly smallLineMs: number
+  readonly smallConnectionMs: number
 }
 
-export interface WatchFindings<Line> {
-  readonly dead: readonly Line[]
+export interface WatchFindings<Connection> {
+  readonly dead: readonly Connection[]
   /** One connection of each silent broker that has no small connection, which would show whether it is alive. */
-  readonly doubtful: readonly Line[]
+  readonly suspect: readonly Connection[]
 }
 
 interface State {
@@ -44,11 +44,11 @@ interface State {
 }
 
 /** A broker that is silent for this long is probed on another connection, and again after each further period. */
-const DOUBT_MS = 1_000
+const SUSPECT_MS = 1_000
 
-export class SilenceDetector<Line extends WatchedConnection> {
+export class SilenceDetector<Connection extends WatchedConnection> {
   readonly #limits: SilenceLimits
-  readonly #lines = new Map<Line, State>()
+  readonly #connections = new Map<Connection, State>()
   /** Time without any byte from each connected broker, ms. */
   readonly #brokers = new Map<string, number>()
   #lastTickMs: number | null = null
@@ -57,20 +57,20 @@ export class SilenceDetector<Line extends WatchedConnection> {
     this.#limits = limits
   }
 
-  get lineCount(): number {
-    return this.#lines.size
+  get connectionCount(): number {
+    return this.#connections.size
   }
 
   /** Starts to watch a new connection; connecting shows that the broker is alive. */
-  add(line: Line): void {
-    this.#lines.set(line, { receivedBytes: line.receivedBytes(), silentMs: 0 })
-    this.#brokers.set(line.broker, 0)
+  add(connection: Connection): void {
+    this.#connections.set(connection, { receivedBytes: connection.receivedBytes(), silentMs: 0 })
+    this.#brokers.set(connection.broker, 0)
   }
 
-  delete(line: Line): void {
-    this.#lines.delete(line)
-    for (const { broker } of this.#lines.keys()) if (broker === line.broker) return
-    this.#brokers.delete(line.broker)
+  delete(connection: Connection): void {
+    this.#connections.delete(connection)
+    for (const { broker } of this.#connections.keys()) if (broker === connection.broker) return
+    this.#brokers.delete(connection.broker)
   }
 
   /** Records other evidence that the broker is alive. */
@@ -83,43 +83,43 @@ export class SilenceDetector<Line extends WatchedConnection> {
     return this.#brokers.get(broker) ?? 0
   }
 
-  tick(nowMs: number): WatchFindings<Line> {
+  tick(nowMs: number): WatchFindings<Connection> {
     const sinceMs = this.#lastTickMs === null ? 0 : Math.max(0, nowMs - this.#lastTickMs)
     this.#lastTickMs = nowMs
     const stepMs = Math.min(sinceMs, 2 * WATCH_TICK_MS)
     for (const [broker, silentMs] of this.#brokers) this.#brokers.set(broker, silentMs + stepMs)
-    for (const [line, state] of this.#lines) {
-      const receivedBytes = line.receivedBytes()
+    for (const [connection, state] of this.#connections) {
+      const receivedBytes = connection.receivedBytes()
       if (receivedBytes === state.receivedBytes) state.silentMs += stepMs
       else {
         state.receivedBytes = receivedBytes
         state.silentMs = 0
-        this.#brokers.set(line.broker, 0)
+        this.#brokers.set(connection.broker, 0)
       }
     }
-    return { dead: this.#dead(), doubtful: this.#doubtful(stepMs) }
+    return { dead: this.#dead(), suspect: this.#suspect(stepMs) }
   }
 
-  #dead(): Line[] {
-    const dead: Line[] = []
-    for (const [line, { silentMs }] of this.#lines) {
-      const isForgotten = line.isSmall && silentMs >= this.#limits.smallLineMs
-      if (isForgotten || this.silentMs(line.broker) >= this.#limits.brokerMs) dead.push(line)
+  #dead(): Connection[] {
+    const dead: Connection[] = []
+    for (const [connection, { silentMs }] of this.#connections) {
+      const isDropped = connection.isSmall && silentMs >= this.#limits.smallConnectionMs
+      if (isDropped || this.silentMs(connection.broker) >= this.#limits.brokerMs) dead.push(connection)
     }
     return dead
   }
 
-  #doubtful(stepMs: number): Line[] {
+  #suspect(stepMs: number): Connection[] {
     const skipped = new Set<string>()
-    const doubtful: Line[] = []
-    for (const { broker, isSmall } of this.#lines.keys()) if (isSmall) skipped.add(broker)
-    for (const line of this.#lines.keys()) {
-      const silentMs = this.silentMs(line.broker)
-      const isDue = Math.floor(silentMs / DOUBT_MS) > Math.floor((silentMs - stepMs) / DOUBT_MS)
-      if (silentMs < DOUBT_MS || !isDue || skipped.has(line.broker)) continue
-      skipped.add(line.broker)
-      doubtful.push(line)
+    const suspect: Connection[] = []
+    for (const { broker, isSmall } of this.#connections.keys()) if (isSmall) skipped.add(broker)
+    for (const connection of this.#connections.keys()) {
+      const silentMs = this.silentMs(connection.broker)
+      const isDue = Math.floor(silentMs / SUSPECT_MS) > Math.floor((silentMs - stepMs) / SUSPECT_MS)
+      if (silentMs < SUSPECT_MS || !isDue || skipped.has(connection.broker)) continue
+      skipped.add(connection.broker)
+      suspect.push(connection)
     }
-    return doubtful
+    return suspect
   }
 }

@@ -34,12 +34,12 @@ export type CredentialsProvider = () => Credentials | Promise<Credentials>
 interface Header {
   readonly metadata: Metadata
   renewAtMs: number
-  readonly endsAtMs: number
+  readonly expiresAtMs: number
 }
 
 const OPTIONS: OptionNames<PasswordLogin & TokenLogin> = { user: true, password: true, token: true }
 /** The fraction of a token's lifetime after which it is renewed, as in Kafka's clients. */
-const RENEWAL_PART = 0.8
+const RENEWAL_FRACTION = 0.8
 /** Minimum time for which a token is used regardless of its expiry, to tolerate clock skew. */
 const USE_MS_MIN = 1_000
 /** Delay after a failed renewal while the old token is still valid. */
@@ -51,7 +51,7 @@ export class ClientLogin {
   readonly #accepted = new WeakSet<Metadata>()
   readonly #sessionId: string = randomUUID()
   #header: Header | null = null
-  #asking: Promise<Header> | null = null
+  #refreshing: Promise<Header> | null = null
 
   /** Errors: INVALID_CONFIG naming the option, without its value. */
   constructor(auth: Credentials | CredentialsProvider) {
@@ -77,8 +77,8 @@ export class ClientLogin {
     const header = this.#header
     const nowMs = performance.now()
     if (header !== null && nowMs < header.renewAtMs) return header.metadata
-    const next = this.#ask()
-    if (header === null || nowMs >= header.endsAtMs) return next.then(({ metadata }) => metadata)
+    const next = this.#refreshHeader()
+    if (header === null || nowMs >= header.expiresAtMs) return next.then(({ metadata }) => metadata)
     next.catch(() => {
       header.renewAtMs = performance.now() + RENEWAL_PAUSE_MS
     })
@@ -88,7 +88,7 @@ export class ClientLogin {
   /** Like {@link metadata}, but waits for a renewal that is due. */
   async renewedMetadata(): Promise<Metadata> {
     const header = this.#header
-    return (header !== null && performance.now() < header.renewAtMs ? header : await this.#ask()).metadata
+    return (header !== null && performance.now() < header.renewAtMs ? header : await this.#refreshHeader()).metadata
   }
 
   /** When calls with this metadata need newer credentials, by `performance.now()`; 0 if it has been replaced already. */
@@ -113,19 +113,19 @@ export class ClientLogin {
    * may be retried with the next token.
    */
   judge(metadata: Metadata, error: StratalogError): StratalogError {
-    const isRefused = error.code === 'SASL_AUTHENTICATION_FAILED'
-    if (typeof this.#auth !== 'function' || !(isRefused || error.code === 'SESSION_ENDED')) return error
+    const isRejected = error.code === 'SASL_AUTHENTICATION_FAILED'
+    if (typeof this.#auth !== 'function' || !(isRejected || error.code === 'SESSION_ENDED')) return error
     if (this.#header?.metadata === metadata) this.#header = null
-    return isRefused && this.#accepted.has(metadata)
+    return isRejected && this.#accepted.has(metadata)
       ? new StratalogError('SESSION_ENDED', error.message, { cause: error })
       : error
   }
 
-  #ask(): Promise<Header> {
-    this.#asking ??= this.#provide().finally(() => {
-      this.#asking = null
+  #refreshHeader(): Promise<Header> {
+    this.#refreshing ??= this.#provide().finally(() => {
+      this.#refreshing = null
     })
-    return this.#asking
+    return this.#refreshing
   }
 
   async #provide(): Promise<Header> {
@@ -144,7 +144,11 @@ function toHeader(credentials: Credentials, sessionId: string): Header {
   checkOptions('auth', typeof credentials === 'object' ? credentials : {}, OPTIONS)
   const { user, password, token } = (credentials ?? {}) as Partial<PasswordLogin & TokenLogin>
   const isToken = token !== undefined
-  if (isToken ? !isFilled(token) || user !== undefined : !isFilled(user) || !isFilled(password) || user.includes(':')) {
+  if (
+    isToken
+      ? !isNonEmptyString(token) || user !== undefined
+      : !isNonEmptyString(user) || !isNonEmptyString(password) || user.includes(':')
+  ) {
     throw new StratalogError('INVALID_CONFIG', 'option auth must have a user and a password, or a token', {
       hint: 'Pass { user, password }, { token }, or a function that returns one of them. A user name must not contain a colon.',
       metadata: { field: 'auth' },
@@ -158,10 +162,10 @@ function toHeader(credentials: Credentials, sessionId: string): Header {
   metadata.set(SESSION_HEADER, sessionId)
   const lifetimeMs = isToken ? Math.max(USE_MS_MIN, lifetimeOf(token)) : Infinity
   const nowMs = performance.now()
-  return { metadata, renewAtMs: nowMs + lifetimeMs * RENEWAL_PART, endsAtMs: nowMs + lifetimeMs }
+  return { metadata, renewAtMs: nowMs + lifetimeMs * RENEWAL_FRACTION, expiresAtMs: nowMs + lifetimeMs }
 }
 
-function isFilled(value: unknown): value is string {
+function isNonEmptyString(value: unknown): value is string {
   return typeof value === 'string' && value !== ''
 }
 

@@ -27,13 +27,13 @@ export interface TlsOptions {
 
 const OPTIONS: OptionNames<TlsOptions> = { ca: true, cert: true, key: true, serverName: true }
 /** Error codes for an untrusted broker certificate, each with a hint. `ERR_SSL_` codes are alerts from the broker. */
-const DISTRUST: readonly [RegExp, string][] = [
+const UNTRUSTED_CERTIFICATE_HINTS: readonly [RegExp, string][] = [
   [/ALTNAME/, 'Connect by a name that is in the certificate, or give tls.serverName.'],
   [/EXPIRED|NOT_YET_VALID/, "Replace the broker's certificate, and compare the clocks of both hosts."],
   [/^(?!ERR_SSL_).*(CERT|ISSUER|SIGNATURE|INVALID_CA|INVALID_PURPOSE)/, "Pass the cluster's CA certificate as tls.ca."],
 ]
 /** The alerts with which a broker rejects the client certificate. */
-const REFUSAL = /^ERR_SSL_.*ALERT_.*(CERT|UNKNOWN_CA|ACCESS_DENIED)/
+const CLIENT_CERTIFICATE_ALERT = /^ERR_SSL_.*ALERT_.*(CERT|UNKNOWN_CA|ACCESS_DENIED)/
 
 export class ClientTls {
   /** The original options, for replay worker threads. */
@@ -67,7 +67,7 @@ export class ClientTls {
   /** Begins a handshake for HTTP/2 on a connected socket. */
   start(socket: Socket, host: string): TLSSocket {
     const name = this.#options.serverName ?? host
-    return connect({ socket, host: name, ...nameToSend(name), secureContext: this.#context, ALPNProtocols: ['h2'] })
+    return connect({ socket, host: name, ...sniOptions(name), secureContext: this.#context, ALPNProtocols: ['h2'] })
   }
 
   /** Connects without ALPN, for a protocol that the broker detects from its first bytes. */
@@ -75,7 +75,7 @@ export class ClientTls {
     const name = this.#options.serverName ?? options.host
     return connect({
       ...options,
-      ...nameToSend(name),
+      ...sniOptions(name),
       checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate),
       secureContext: this.#context,
     })
@@ -92,19 +92,19 @@ export function resolveTls(option: boolean | TlsOptions | undefined): ClientTls 
 export function certificateError(address: BrokerAddress, cause: unknown): StratalogError | null {
   const code = cause instanceof Error && 'code' in cause ? String(cause.code) : ''
   const broker = `broker ${formatAddress(address)}`
-  if (REFUSAL.test(code)) {
+  if (CLIENT_CERTIFICATE_ALERT.test(code)) {
     const hint = "Set tls.cert and tls.key to a certificate issued by a CA in the broker's tls.ca.file."
     const text = `${broker} rejected the certificate of this client: ${messageOf(cause)}`
     return new StratalogError('SASL_AUTHENTICATION_FAILED', text, { cause, hint })
   }
-  const hint = DISTRUST.find(([pattern]) => pattern.test(code))?.[1]
+  const hint = UNTRUSTED_CERTIFICATE_HINTS.find(([pattern]) => pattern.test(code))?.[1]
   if (hint === undefined) return null
   const text = `${broker} has a certificate that is not trusted: ${messageOf(cause)}`
   return new StratalogError('BROKER_NOT_TRUSTED', text, { cause, hint })
 }
 
 /** An IP address is checked against the certificate, but must not be sent as the SNI name (RFC 6066, 3). */
-function nameToSend(name: string): ConnectionOptions {
+function sniOptions(name: string): ConnectionOptions {
   return isIP(name) === 0 ? { servername: name } : {}
 }
 

@@ -26,7 +26,7 @@ function apiOf(key: number): Api<unknown, unknown> {
 }
 
 /** Checks that an accepted message survives an encode and decode round trip. */
-function checkAgain<Message>(type: MessageType<Message>, version: number, message: Message): void {
+function checkRoundTrip<Message>(type: MessageType<Message>, version: number, message: Message): void {
   const writer = new KafkaWriter()
   type.write(writer, version, message as Draft<Message>)
   const again = type.read(new KafkaReader(Buffer.concat(writer.finish())), version)
@@ -41,7 +41,7 @@ const requests: Target = {
     const reader = new KafkaReader(input)
     const { apiKey, apiVersion } = readRequestHeader(reader)
     const api = apiOf(apiKey)
-    checkAgain(api.request, apiVersion, readRequest(api, apiVersion, reader))
+    checkRoundTrip(api.request, apiVersion, readRequest(api, apiVersion, reader))
   },
   isRefusal,
 }
@@ -60,7 +60,7 @@ const responses: Target = {
     const reader = new KafkaReader(input)
     const api = apiOf(reader.int16())
     const version = reader.int16()
-    checkAgain(api.response, version, decodeResponse(api, version, input.subarray(reader.position)).message)
+    checkRoundTrip(api.response, version, decodeResponse(api, version, input.subarray(reader.position)).message)
   },
   isRefusal,
 }

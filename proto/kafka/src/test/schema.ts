@@ -64,7 +64,11 @@ export function readSchemas(): Schema[] {
     if (parent === undefined) throw new Error(`not understood: ${line}`)
     const own = versions === undefined ? parent.versions : rangeOf(versions)
     const field = {
-      ...{ name, type, isList: list !== undefined, versions: own, fields: [] },
+      name,
+      type,
+      isList: list !== undefined,
+      versions: own,
+      fields: [],
       nullable: nullable === undefined ? null : nullableVersions === undefined ? own : rangeOf(nullableVersions),
       tag: tag === undefined ? null : Number(tag),
       default: value ?? null,
@@ -96,15 +100,15 @@ export function encodeMessage(
 /** Finds arrays whose items can be encoded in zero bytes, for which a reader could not bound the item count. */
 export function emptyItems({ fields, flexible, versions }: Schema): string[] {
   const found: string[] = []
-  const look = (all: readonly Field[], version: number): void => {
+  const visit = (all: readonly Field[], version: number): void => {
     for (const field of all.filter((each) => isWithin(each.versions, version))) {
       const inner = field.fields.filter(({ versions, tag }) => tag === null && isWithin(versions, version))
       if (field.isList && field.type === 'struct' && inner.length === 0) found.push(`${field.name} ${version}`)
-      look(field.fields, version)
+      visit(field.fields, version)
     }
   }
   for (let version = versions[0]; version <= versions[1]; version++) {
-    if (flexible === null || !isWithin(flexible, version)) look(fields, version)
+    if (flexible === null || !isWithin(flexible, version)) visit(fields, version)
   }
   return found
 }

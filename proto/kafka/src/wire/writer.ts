@@ -43,30 +43,30 @@ export class KafkaWriter {
 
   int16(value: number): void {
     if ((value << 16) >> 16 !== value) refuseNumber(value, 'int16')
-    const at = this.#room(2)
+    const at = this.#reserve(2)
     this.#buffer.writeInt16BE(value, at)
   }
 
   uint16(value: number): void {
     if ((value & 0xffff) !== value) refuseNumber(value, 'uint16')
-    const at = this.#room(2)
+    const at = this.#reserve(2)
     this.#buffer.writeUInt16BE(value, at)
   }
 
   int32(value: number): void {
     if ((value | 0) !== value) refuseNumber(value, 'int32')
-    const at = this.#room(4)
+    const at = this.#reserve(4)
     this.#buffer.writeInt32BE(value, at)
   }
 
   uint32(value: number): void {
     if (value >>> 0 !== value) refuseNumber(value, 'uint32')
-    const at = this.#room(4)
+    const at = this.#reserve(4)
     this.#buffer.writeUInt32BE(value, at)
   }
 
   int64(value: number): void {
-    const at = this.#room(8)
+    const at = this.#reserve(8)
     if (Number.isSafeInteger(value)) {
       this.#buffer.writeInt32BE(Math.floor(value / 2 ** 32), at)
       this.#buffer.writeUInt32BE(value >>> 0, at + 4)
@@ -80,12 +80,12 @@ export class KafkaWriter {
   }
 
   float64(value: number): void {
-    const at = this.#room(8)
+    const at = this.#reserve(8)
     this.#buffer.writeDoubleBE(value, at)
   }
 
   uuid(value: string): void {
-    const at = this.#room(16)
+    const at = this.#reserve(16)
     if (value.length !== 32 || this.#buffer.write(value, at, 'hex') !== 16) {
       throw new KafkaMessageError(`a UUID has 32 hexadecimal digits, not "${value}"`)
     }
@@ -156,7 +156,7 @@ export class KafkaWriter {
   }
 
   #copy(bytes: Uint8Array): void {
-    const at = this.#room(bytes.length)
+    const at = this.#reserve(bytes.length)
     this.#buffer.set(bytes, at)
   }
 
@@ -168,12 +168,12 @@ export class KafkaWriter {
     if (isCompact) this.uvarint(length + 1)
     else this.int16(length)
     if (value === null) return
-    const at = this.#room(length)
+    const at = this.#reserve(length)
     this.#buffer.write(value, at)
   }
 
   #byte(value: number): void {
-    const at = this.#room(1)
+    const at = this.#reserve(1)
     this.#buffer[at] = value
   }
 
@@ -186,7 +186,7 @@ export class KafkaWriter {
   }
 
   /** Reserves `length` bytes and returns their position. May replace `#buffer`. */
-  #room(length: number): number {
+  #reserve(length: number): number {
     const at = this.#position
     const end = at + length
     if (end <= this.#buffer.length) {

@@ -27,12 +27,12 @@ export interface RawBlocks {
 /** Uncompressed size of the blocks that are written, because match offsets in both formats have 16 bits. */
 export const CHUNK_BYTES_MAX: number = 64 * 1024
 /** Up to this size, a round trip to the thread pool (about 0.1 ms) takes longer than the work. */
-export const AT_ONCE_BYTES_MAX: number = 128 * 1024
+export const SYNC_BYTES_MAX: number = 128 * 1024
 /**
  * Up to this output size (3 ms of work), blocks are decompressed on the calling thread, because waking another costs as
  * much.
  */
-export const EXPAND_BLOCKS_AT_ONCE_BYTES_MAX: number = 4 * 1024 * 1024
+export const SYNC_EXPAND_BYTES_MAX: number = 4 * 1024 * 1024
 
 /** Views of the input, {@link CHUNK_BYTES_MAX} bytes each except the last. */
 export function chunksOf(input: Buffer): Buffer[] {

@@ -12,14 +12,14 @@
 
 import { loadNative, onFirstCall } from '../native-module.ts'
 import {
-  AT_ONCE_BYTES_MAX,
   type BlockCodec,
   CHUNK_BYTES_MAX,
   chunksOf,
   corruptSection,
-  EXPAND_BLOCKS_AT_ONCE_BYTES_MAX,
   joinParts,
   type RawBlocks,
+  SYNC_BYTES_MAX,
+  SYNC_EXPAND_BYTES_MAX,
 } from './block-codec.ts'
 import { compressLz4Block, expandLz4Block } from './lz4-block.ts'
 import {
@@ -80,7 +80,7 @@ export const lz4Codec: BlockCodec = {
 }
 
 function expandInWasm(input: Buffer, maxBytes: number, frame: Lz4Frame): Buffer | null {
-  if (frame.outputBytesMax > EXPAND_BLOCKS_AT_ONCE_BYTES_MAX) return null
+  if (frame.outputBytesMax > SYNC_EXPAND_BYTES_MAX) return null
   const output = wasmLz4()?.expand(input, frame, maxBytes) ?? null
   return output === null ? null : checkLz4Content(output, frame)
 }
@@ -108,12 +108,12 @@ function lz4CodecOf(wholeBytesMax: number, raw: RawBlocks): Lz4Codec {
     compressSync,
     decompressSync,
     async compress(input) {
-      if (input.length <= AT_ONCE_BYTES_MAX) return compressSync(input)
+      if (input.length <= SYNC_BYTES_MAX) return compressSync(input)
       const chunks = blocksOf(input)
       return frameLz4Blocks(chunks, await Promise.all(chunks.map(raw.compress)))
     },
     async decompress(input, maxBytes, frame = parseLz4Frame(input)) {
-      if (frame.outputBytesMax <= EXPAND_BLOCKS_AT_ONCE_BYTES_MAX || needsExactWalk(frame, maxBytes)) {
+      if (frame.outputBytesMax <= SYNC_EXPAND_BYTES_MAX || needsExactWalk(frame, maxBytes)) {
         return decompressSync(input, maxBytes, frame)
       }
       try {

@@ -9,13 +9,13 @@
 import { CorruptMessageError } from '../corrupt-message-error.ts'
 import { loadNative, onFirstCall } from '../native-module.ts'
 import {
-  AT_ONCE_BYTES_MAX,
   type BlockCodec,
   chunksOf,
   corruptSection,
-  EXPAND_BLOCKS_AT_ONCE_BYTES_MAX,
   joinParts,
   type RawBlocks,
+  SYNC_BYTES_MAX,
+  SYNC_EXPAND_BYTES_MAX,
 } from './block-codec.ts'
 import { compressSnappyBlock, expandSnappyBlock, snappyBlockSize } from './snappy-block.ts'
 
@@ -64,13 +64,13 @@ function snappyCodecOf(raw: RawBlocks): BlockCodec {
     compressSync,
     decompressSync: (input, maxBytes) => expandSync(findBlocks(input, maxBytes)),
     async compress(input) {
-      if (input.length <= AT_ONCE_BYTES_MAX) return compressSync(input)
+      if (input.length <= SYNC_BYTES_MAX) return compressSync(input)
       return frame(await Promise.all(chunksOf(input).map(raw.compress)))
     },
     async decompress(input, maxBytes) {
       const blocks = findBlocks(input, maxBytes)
       const outputBytes = blocks.reduce((total, block) => total + block.sizeBytes, 0)
-      if (outputBytes <= EXPAND_BLOCKS_AT_ONCE_BYTES_MAX) return expandSync(blocks)
+      if (outputBytes <= SYNC_EXPAND_BYTES_MAX) return expandSync(blocks)
       try {
         return joinParts(await Promise.all(blocks.map(({ bytes, sizeBytes }) => raw.expand(bytes, sizeBytes))))
       } catch (error) {

@@ -8,7 +8,7 @@
 import { promisify } from 'node:util'
 import { constants, gunzip, gunzipSync, gzip, gzipSync, type ZlibOptions, type ZstdOptions } from 'node:zlib'
 import { onFirstCall } from '../native-module.ts'
-import { AT_ONCE_BYTES_MAX, type BlockCodec, corruptSection } from './block-codec.ts'
+import { type BlockCodec, corruptSection, SYNC_BYTES_MAX } from './block-codec.ts'
 import { nodeZstd } from './zstd.ts'
 
 /** The functions of one format in node:zlib. */
@@ -92,12 +92,12 @@ function zlibCodec<Options>(format: ZlibFormat<Options>): BlockCodec {
  * thread pool.
  */
 async function expand<Options>(format: ZlibFormat<Options>, input: Buffer, maxBytes: number): Promise<Buffer> {
-  const atOnceBytes = Math.min(maxBytes, AT_ONCE_BYTES_MAX)
+  const syncBytesMax = Math.min(maxBytes, SYNC_BYTES_MAX)
   if (input.length <= SMALL_BYTES_MAX) {
     try {
-      return format.decompressSync(input, outputLimits(input, atOnceBytes))
+      return format.decompressSync(input, outputLimits(input, syncBytesMax))
     } catch (error) {
-      if (atOnceBytes === maxBytes || !isOutputTooLarge(error)) throw error
+      if (syncBytesMax === maxBytes || !isOutputTooLarge(error)) throw error
     }
   }
   return format.decompress(input, outputLimits(input, maxBytes))

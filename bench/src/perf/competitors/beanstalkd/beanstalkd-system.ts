@@ -6,9 +6,9 @@
 import { join } from 'node:path'
 import { freePorts } from 'stratalog'
 import type { StartOptions, SystemKind } from '../../systems/system.ts'
+import { type RunningCompetitor, startCompetitor } from '../competitor-system.ts'
 import type { Recipe } from '../install.ts'
 import { findInstallation, printedVersion } from '../installed.ts'
-import { type RunningPeer, startPeer } from '../peer-system.ts'
 import type { ServerGroup } from '../server-group.ts'
 
 const SERVER = 'beanstalkd'
@@ -26,10 +26,10 @@ export const beanstalkdSystem: SystemKind = {
   clients: ['beanstalkd'],
   recipe,
   installation: () => findInstallation('beanstalkd', {}, () => printedVersion(SERVER, '-v', /^\S+ (\S+)/)),
-  start: (options) => startPeer('beanstalkd', options, startBeanstalkd),
+  start: (options) => startCompetitor('beanstalkd', options, startBeanstalkd),
 }
 
-async function startBeanstalkd(servers: ServerGroup, { directory }: StartOptions): Promise<RunningPeer> {
+async function startBeanstalkd(servers: ServerGroup, { directory }: StartOptions): Promise<RunningCompetitor> {
   const [port] = (await freePorts(1)) as [number]
   const args = ['-l', '127.0.0.1', '-p', port, '-b', directory, '-f', 0, '-z', JOB_BYTES_MAX].map(String)
   await servers.start({ [SERVER]: { command: SERVER, args, directory, logPath: join(directory, 'server.log'), port } })

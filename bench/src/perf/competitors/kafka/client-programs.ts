@@ -5,9 +5,9 @@ import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { PEERS_FOLDER } from '../peers-folder.ts'
+import { COMPETITORS_DIRECTORY } from '../install-directory.ts'
 import { CLIENT_FLAGS, javaArgs, writeLogConfiguration } from './jvm.ts'
-import { KAFKA_CLASS_PATH, PYTHON_PACKAGES_FOLDER } from './kafka-recipe.ts'
+import { KAFKA_CLASS_PATH, PYTHON_PACKAGES_DIRECTORY } from './kafka-recipe.ts'
 
 /** Client libraries of Kafka's protocol that are not for Node. */
 export type ClientProgram = 'java' | 'librdkafka'
@@ -17,13 +17,13 @@ export interface ProgramCommand {
   readonly env: Readonly<Record<string, string>>
 }
 
-const SOURCES_FOLDER = join(import.meta.dirname, '../../../../drivers')
+const SOURCES_DIRECTORY = join(import.meta.dirname, '../../../../drivers')
 
 /** Command without the program's own arguments. @param name of the program: `load` is KafkaLoad.java and kafka_load.py */
 export async function programCommand(program: ClientProgram, name: string): Promise<ProgramCommand> {
   if (program === 'librdkafka') {
-    const env = { PYTHONPATH: PYTHON_PACKAGES_FOLDER, PYTHONDONTWRITEBYTECODE: '1' }
-    return { command: ['python3', join(SOURCES_FOLDER, `kafka_${name}.py`)], env }
+    const env = { PYTHONPATH: PYTHON_PACKAGES_DIRECTORY, PYTHONDONTWRITEBYTECODE: '1' }
+    return { command: ['python3', join(SOURCES_DIRECTORY, `kafka_${name}.py`)], env }
   }
   const classes = await compiledClasses()
   const mainClass = `Kafka${name[0]!.toUpperCase()}${name.slice(1)}`
@@ -32,17 +32,17 @@ export async function programCommand(program: ClientProgram, name: string): Prom
 
 /** @returns the class directory for this version of the sources, with their logging configuration */
 async function compiledClasses(): Promise<string> {
-  const names = (await readdir(SOURCES_FOLDER)).filter((name) => name.endsWith('.java')).sort()
+  const names = (await readdir(SOURCES_DIRECTORY)).filter((name) => name.endsWith('.java')).sort()
   const hash = createHash('sha256').update(KAFKA_CLASS_PATH)
-  for (const name of names) hash.update(await readFile(join(SOURCES_FOLDER, name)))
-  const folder = join(PEERS_FOLDER, 'kafka/drivers', hash.digest('hex').slice(0, 16))
-  if (existsSync(folder)) return folder
-  const unfinished = `${folder}.${process.pid}`
+  for (const name of names) hash.update(await readFile(join(SOURCES_DIRECTORY, name)))
+  const directory = join(COMPETITORS_DIRECTORY, 'kafka/drivers', hash.digest('hex').slice(0, 16))
+  if (existsSync(directory)) return directory
+  const unfinished = `${directory}.${process.pid}`
   await mkdir(unfinished, { recursive: true })
-  const sources = names.map((name) => join(SOURCES_FOLDER, name))
+  const sources = names.map((name) => join(SOURCES_DIRECTORY, name))
   await promisify(execFile)('javac', ['-proc:none', '-cp', KAFKA_CLASS_PATH, '-d', unfinished, ...sources])
   await writeLogConfiguration(unfinished)
   // Another process may have been faster.
-  await rename(unfinished, folder).catch(() => rm(unfinished, { recursive: true }))
-  return folder
+  await rename(unfinished, directory).catch(() => rm(unfinished, { recursive: true }))
+  return directory
 }

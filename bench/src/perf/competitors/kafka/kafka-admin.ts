@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import { firstLeader } from '../../../first-leader.ts'
 import { retried } from '../../../retried.ts'
-import { importPeerPackage } from '../peers-folder.ts'
+import { importCompetitorPackage } from '../install-directory.ts'
 
 interface Partition {
   readonly leader: number
@@ -99,7 +99,7 @@ export class KafkaAdmin {
   }
 
   async #with<Result>(use: (admin: Admin) => Promise<Result>): Promise<Result> {
-    const library = await importPeerPackage<PlatformaticKafka>('@platformatic/kafka')
+    const library = await importCompetitorPackage<PlatformaticKafka>('@platformatic/kafka')
     const tls = this.#caPath === null ? {} : { tls: { ca: await readFile(this.#caPath) } }
     const bootstrapBrokers = this.#address.split(',')
     const admin = new library.Admin({ clientId: 'bench-admin', bootstrapBrokers, retries: 0, ...tls })

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Installation } from '../../systems/system.ts'
 import type { Recipe } from '../install.ts'
-import { installedPackageVersion, PEERS_FOLDER } from '../peers-folder.ts'
+import { COMPETITORS_DIRECTORY, installedPackageVersion } from '../install-directory.ts'
 import { type KafkaNode, nodeProperties, renderProperties } from './node-properties.ts'
 
 const KAFKA_VERSION = '4.4.0'
@@ -13,20 +13,20 @@ const CLIENT_PACKAGES = { kafkajs: '2.2.4', '@platformatic/kafka': '2.12.1' }
 const PYTHON_PACKAGE = 'confluent-kafka==2.16.0'
 
 /** Kafka's jars and all that they need; for `java -cp`. */
-export const KAFKA_CLASS_PATH = join(PEERS_FOLDER, 'kafka/libs/*')
+export const KAFKA_CLASS_PATH = join(COMPETITORS_DIRECTORY, 'kafka/libs/*')
 
 /** For PYTHONPATH. */
-export const PYTHON_PACKAGES_FOLDER = join(PEERS_FOLDER, 'python')
+export const PYTHON_PACKAGES_DIRECTORY = join(COMPETITORS_DIRECTORY, 'python')
 
 /** Archive of Kafka's classes for the JVM: with it a node starts with 4 s of CPU time instead of 6.5. */
-export const KAFKA_CLASS_ARCHIVE = join(PEERS_FOLDER, 'kafka/classes.jsa')
+export const KAFKA_CLASS_ARCHIVE = join(COMPETITORS_DIRECTORY, 'kafka/classes.jsa')
 
 /** A node that runs only to have the JVM write the archive when it ends. */
 const ARCHIVED_NODE: KafkaNode = {
   id: 1,
   brokerPort: 39091,
   controllerPort: 39092,
-  dataDirectory: join(PEERS_FOLDER, 'kafka/archive-data'),
+  dataDirectory: join(COMPETITORS_DIRECTORY, 'kafka/archive-data'),
 }
 const ARCHIVE_SECONDS = 30
 const JAVA = `java -cp '${KAFKA_CLASS_PATH}'`
@@ -67,15 +67,15 @@ export const kafkaRecipe: Recipe = {
     `${JAVA} kafka.tools.StorageTool format --ignore-formatted --cluster-id=stratalog-class-archiv --config=${CONFIGURATION}`,
     `timeout ${ARCHIVE_SECONDS} ${JAVA} -XX:ArchiveClassesAtExit=${KAFKA_CLASS_ARCHIVE} kafka.Kafka ${CONFIGURATION}; test -f ${KAFKA_CLASS_ARCHIVE}`,
     `rm -r ${ARCHIVED_NODE.dataDirectory}`,
-    `python3 -m pip install --quiet --upgrade --target ${PYTHON_PACKAGES_FOLDER} ${PYTHON_PACKAGE}`,
+    `python3 -m pip install --quiet --upgrade --target ${PYTHON_PACKAGES_DIRECTORY} ${PYTHON_PACKAGE}`,
   ],
 }
 
 /** Whether the broker, Kafka's own client, those for Node, and librdkafka are there. */
 export async function kafkaInstallation(): Promise<Installation> {
-  const hasBroker = existsSync(join(PEERS_FOLDER, `kafka/libs/kafka_2.13-${KAFKA_VERSION}.jar`))
+  const hasBroker = existsSync(join(COMPETITORS_DIRECTORY, `kafka/libs/kafka_2.13-${KAFKA_VERSION}.jar`))
   const hasClients = Object.keys(CLIENT_PACKAGES).every((name) => installedPackageVersion(name) !== null)
-  const hasPython = existsSync(join(PYTHON_PACKAGES_FOLDER, 'confluent_kafka'))
+  const hasPython = existsSync(join(PYTHON_PACKAGES_DIRECTORY, 'confluent_kafka'))
   if (hasBroker && hasClients && hasPython) return { kind: 'installed', version: KAFKA_VERSION }
   return { kind: 'missing', installWith: 'npm run bench -- peers install kafka' }
 }

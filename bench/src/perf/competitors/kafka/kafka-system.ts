@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { freePorts } from 'stratalog'
 import { writeTlsFiles } from '../../cluster/tls-files.ts'
 import { isFsynced, type StartOptions, type SystemKind } from '../../systems/system.ts'
-import { type RunningPeer, startPeer } from '../peer-system.ts'
+import { type RunningCompetitor, startCompetitor } from '../competitor-system.ts'
 import type { ServerGroup } from '../server-group.ts'
 import { BROKER_FLAGS, javaArgs, runKafkaClass, writeLogConfiguration } from './jvm.ts'
 import { KafkaAdmin } from './kafka-admin.ts'
@@ -14,7 +14,7 @@ import { kafkaInstallation, kafkaRecipe } from './kafka-recipe.ts'
 import { type KafkaNode, majorityOf, nodeProperties, renderProperties } from './node-properties.ts'
 
 /** Directory with the first snapshot of the metadata: the features that a new cluster begins with. */
-const METADATA_FOLDER = '__cluster_metadata-0'
+const METADATA_DIRECTORY = '__cluster_metadata-0'
 const ID_BYTES = 16
 
 export const kafkaSystem: SystemKind = {
@@ -24,10 +24,10 @@ export const kafkaSystem: SystemKind = {
   clients: KAFKA_CLIENTS,
   recipe: kafkaRecipe,
   installation: kafkaInstallation,
-  start: (options) => startPeer(null, options, startKafka),
+  start: (options) => startCompetitor(null, options, startKafka),
 }
 
-async function startKafka(servers: ServerGroup, options: StartOptions): Promise<RunningPeer> {
+async function startKafka(servers: ServerGroup, options: StartOptions): Promise<RunningCompetitor> {
   const { directory, brokerCount, client, nodeFlags } = options
   const ports = await freePorts(brokerCount * 2)
   const nodes = Array.from({ length: brokerCount }, (_, index) => ({
@@ -88,7 +88,9 @@ async function format(
   const args = ['format', `--cluster-id=${clusterId}`, `--config=${first.dataDirectory}.properties`]
   await runKafkaClass(directory, 'kafka.tools.StorageTool', args)
   for (const { id, dataDirectory } of others) {
-    await cp(join(first.dataDirectory, METADATA_FOLDER), join(dataDirectory, METADATA_FOLDER), { recursive: true })
+    await cp(join(first.dataDirectory, METADATA_DIRECTORY), join(dataDirectory, METADATA_DIRECTORY), {
+      recursive: true,
+    })
     const properties = { version: 1, 'cluster.id': clusterId, 'node.id': id, 'directory.id': randomId() }
     await writeFile(join(dataDirectory, 'meta.properties'), renderProperties(properties))
   }
@@ -105,8 +107,8 @@ function randomId(): string {
  */
 function topicConfigs({ durabilityClass, brokerCount }: StartOptions): Record<string, string> {
   const isFlushed = isFsynced(durabilityClass)
-  const copies = { 'min.insync.replicas': String(majorityOf(brokerCount)) }
-  return isFlushed ? { ...copies, 'flush.messages': '1' } : copies
+  const replicaCount = { 'min.insync.replicas': String(majorityOf(brokerCount)) }
+  return isFlushed ? { ...replicaCount, 'flush.messages': '1' } : replicaCount
 }
 
 const NAME_PREFIX = 'broker '

@@ -3,7 +3,10 @@ import { test } from 'node:test'
 import { type KafkaNode, majorityOf, nodeProperties, renderProperties } from './node-properties.ts'
 
 const node = (id: number): KafkaNode => ({
-  ...{ id, brokerPort: 9090 + id, controllerPort: 19_090 + id, dataDirectory: `/data/${id}` },
+  id,
+  brokerPort: 9090 + id,
+  controllerPort: 19_090 + id,
+  dataDirectory: `/data/${id}`,
 })
 
 test('every node knows the others, and a majority must have a record', () => {

@@ -31,8 +31,14 @@ export interface ProgramLoadOptions {
 /** Loads of each client, with the latencies that each measures. */
 const LATENCIES: Readonly<Record<ClientProgram, Readonly<Partial<Record<SystemLoad['kind'], readonly string[]>>>>> = {
   java: {
-    ...{ produce: [], consume: [], 'paced-produce': ['produce', 'sendDelay'], 'timed-consume': ['endToEnd'] },
-    ...{ 'queue-put': [], 'queue-take': [], 'queue-work': [], 'commit-offsets': ['commit'] },
+    produce: [],
+    consume: [],
+    'paced-produce': ['produce', 'sendDelay'],
+    'timed-consume': ['endToEnd'],
+    'queue-put': [],
+    'queue-take': [],
+    'queue-work': [],
+    'commit-offsets': ['commit'],
     transactions: ['transaction'],
   },
   librdkafka: { produce: [], consume: [] },
@@ -102,8 +108,16 @@ function loadArguments(load: SystemLoad): Record<string, string | number> {
     ...commits,
     ...transactions,
     ...(workQueue && { firstRecord, lanes: workQueue.lanes, warmUpSeconds: workQueue.warmUpSeconds }),
-    ...{ kind, topic, partitionCount, valueBytes, recordCount, warmUpCount, placement },
-    ...{ secondsMax, ratePerSecond, uncountedReadings },
+    kind,
+    topic,
+    partitionCount,
+    valueBytes,
+    recordCount,
+    warmUpCount,
+    placement,
+    secondsMax,
+    ratePerSecond,
+    uncountedReadings,
   }
 }
 

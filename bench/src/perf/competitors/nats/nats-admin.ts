@@ -3,7 +3,7 @@
 import { retried } from '../../../retried.ts'
 import { streamOf, subjectOf } from '../../clients/nats-client.ts'
 import type { SystemTopic } from '../../systems/system.ts'
-import { importPeerPackage } from '../peers-folder.ts'
+import { importCompetitorPackage } from '../install-directory.ts'
 
 interface StreamManager {
   readonly streams: {
@@ -63,10 +63,10 @@ export class NatsAdmin {
   }
 
   async #with<Result>(use: (manager: StreamManager) => Promise<Result>): Promise<Result> {
-    const transport = await importPeerPackage<{ connect(options: object): Promise<{ close(): Promise<void> }> }>(
+    const transport = await importCompetitorPackage<{ connect(options: object): Promise<{ close(): Promise<void> }> }>(
       '@nats-io/transport-node',
     )
-    const { jetstreamManager } = await importPeerPackage<{
+    const { jetstreamManager } = await importCompetitorPackage<{
       jetstreamManager(connection: object): Promise<StreamManager>
     }>('@nats-io/jetstream')
     const connection = await transport.connect({ servers: this.#address.split(',') })

@@ -10,16 +10,16 @@ import { join } from 'node:path'
 import { freePorts } from 'stratalog'
 import { WINDOW_MAX } from '../../clients/nats-client.ts'
 import { isFsynced, type StartOptions, type SystemKind } from '../../systems/system.ts'
+import { type RunningCompetitor, startCompetitor } from '../competitor-system.ts'
 import type { Recipe } from '../install.ts'
+import { COMPETITORS_DIRECTORY } from '../install-directory.ts'
 import { findInstallation, npmInstallCommand, printedVersion } from '../installed.ts'
-import { type RunningPeer, startPeer } from '../peer-system.ts'
-import { PEERS_FOLDER } from '../peers-folder.ts'
 import type { ServerGroup } from '../server-group.ts'
 import { NatsAdmin } from './nats-admin.ts'
 import { type NatsNode, renderNatsConfig } from './nats-config.ts'
 
 const PACKAGES = { '@nats-io/jetstream': '3.4.0', '@nats-io/transport-node': '3.5.0' }
-const SERVER = join(PEERS_FOLDER, 'bin/nats-server')
+const SERVER = join(COMPETITORS_DIRECTORY, 'bin/nats-server')
 
 /** Needs Go. */
 const recipe: Recipe = {
@@ -33,10 +33,10 @@ export const natsSystem: SystemKind = {
   clients: ['nats'],
   recipe,
   installation: () => findInstallation('nats', PACKAGES, () => printedVersion(SERVER, '--version', /v(\d\S*)/)),
-  start: (options) => startPeer('nats', options, startNats),
+  start: (options) => startCompetitor('nats', options, startNats),
 }
 
-async function startNats(servers: ServerGroup, options: StartOptions): Promise<RunningPeer> {
+async function startNats(servers: ServerGroup, options: StartOptions): Promise<RunningCompetitor> {
   const { brokerCount, directory, durabilityClass } = options
   const ports = await freePorts(2 * brokerCount)
   const nodes = Array.from({ length: brokerCount }, (_, index) => ({

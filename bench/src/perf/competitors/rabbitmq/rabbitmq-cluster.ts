@@ -13,7 +13,7 @@ const VERSION_PREFIX = 'rabbitmq_server-'
 
 export async function installedVersion(): Promise<string | null> {
   const folders = await readdir(VERSIONS_DIRECTORY).catch(() => [])
-  return folders.find((folder) => folder.startsWith(VERSION_PREFIX))?.slice(VERSION_PREFIX.length) ?? null
+  return folders.find((directory) => directory.startsWith(VERSION_PREFIX))?.slice(VERSION_PREFIX.length) ?? null
 }
 
 /** Resolves when every node accepts requests. @param directory empty */

@@ -13,7 +13,7 @@ export interface RabbitmqNode {
   readonly distributionPort: number
 }
 
-export interface RabbitmqNodePlace {
+export interface RabbitmqNodeOptions {
   readonly scriptsDirectory: string
   /** Shared by all nodes, which find their common secret there. */
   readonly directory: string
@@ -25,7 +25,7 @@ export interface RabbitmqNodePlace {
 export async function prepareRabbitmqNode(
   node: RabbitmqNode,
   cluster: readonly RabbitmqNode[],
-  { scriptsDirectory, directory, epmdPort }: RabbitmqNodePlace,
+  { scriptsDirectory, directory, epmdPort }: RabbitmqNodeOptions,
 ): Promise<ServerOptions> {
   const [nodeName = ''] = node.name.split('@')
   const own = join(directory, nodeName)

@@ -8,9 +8,9 @@
 import type { ClientName } from '../../clients/load-client.ts'
 import { declareQueues } from '../../clients/rabbitmq-client.ts'
 import type { SystemKind } from '../../systems/system.ts'
+import { startCompetitor } from '../competitor-system.ts'
 import type { Recipe } from '../install.ts'
 import { findInstallation, npmInstallCommand } from '../installed.ts'
-import { startPeer } from '../peer-system.ts'
 import { installedVersion, startRabbitmqCluster } from './rabbitmq-cluster.ts'
 
 const PACKAGES = { 'rabbitmq-client': '5.0.8' }
@@ -43,7 +43,7 @@ function kindWith(queueKind: 'quorum' | 'stream', name: ClientName): Omit<System
     recipe,
     installation: () => findInstallation(name, PACKAGES, installedVersion),
     start: (options) =>
-      startPeer(name, options, async (servers, { directory, brokerCount }) => {
+      startCompetitor(name, options, async (servers, { directory, brokerCount }) => {
         const nodes = await startRabbitmqCluster(servers, directory, brokerCount)
         const address = nodes.map(({ amqpPort }) => `127.0.0.1:${amqpPort}`).join(',')
         return {

@@ -8,9 +8,9 @@
 import { join } from 'node:path'
 import { freePorts } from 'stratalog'
 import type { StartOptions, SystemKind } from '../../systems/system.ts'
+import { type RunningCompetitor, startCompetitor } from '../competitor-system.ts'
 import type { Recipe } from '../install.ts'
 import { findInstallation, npmInstallCommand, printedVersion } from '../installed.ts'
-import { type RunningPeer, startPeer } from '../peer-system.ts'
 import type { ServerGroup } from '../server-group.ts'
 
 const PACKAGES = { ioredis: '6.2.0', bullmq: '6.7.12' }
@@ -32,10 +32,13 @@ export const redisSystem: SystemKind = {
   clients: ['redis', 'redis-list', 'bullmq'],
   recipe,
   installation: () => findInstallation('redis', PACKAGES, () => printedVersion(SERVER, '--version', /v=(\S+)/)),
-  start: (options) => startPeer('redis', options, startRedis),
+  start: (options) => startCompetitor('redis', options, startRedis),
 }
 
-async function startRedis(servers: ServerGroup, { directory, durabilityClass }: StartOptions): Promise<RunningPeer> {
+async function startRedis(
+  servers: ServerGroup,
+  { directory, durabilityClass }: StartOptions,
+): Promise<RunningCompetitor> {
   const [port] = (await freePorts(1)) as [number]
   const settings = {
     appendonly: 'yes',

@@ -11,10 +11,10 @@ import {
   type PowerLossReport,
   seededRandom,
 } from '@stratalog/broker/testing'
-import type { BrokerMessage, BrokerOrder, BrokerSpec } from './broker-messages.ts'
+import type { BrokerCommand, BrokerMessage, BrokerSpec } from './broker-messages.ts'
 
 /** The report of a broker without a simulated disk, for which a power loss is a kill that loses no data. */
-const NOTHING_LOST: PowerLossReport = { lostChangeCount: 0, lostBytes: 0, tornPaths: [], undoneNameCount: 0 }
+const NO_LOSS: PowerLossReport = { lostChangeCount: 0, lostBytes: 0, tornPaths: [], undoneNameCount: 0 }
 
 const spec = JSON.parse(process.argv[2] ?? '{}') as BrokerSpec
 const lossy = spec.atticDir === null ? null : await LossyFileSystem.create(spec.atticDir)
@@ -22,18 +22,18 @@ const diskLogger = createLogger({ level: 'info', brokerId: Number(spec.settings[
 const disk = new FaultyFileSystem(lossy ?? new NodeFileSystem(), diskLogger)
 disk.setFaults(spec.diskFaults)
 
-process.on('message', (order: BrokerOrder) => {
-  if (order.kind === 'disk') {
-    disk.setFaults(order.faults)
+process.on('message', (command: BrokerCommand) => {
+  if (command.kind === 'disk') {
+    disk.setFaults(command.faults)
     send({ kind: 'disk-set' })
-  } else void losePower(order.seed)
+  } else void losePower(command.seed)
 })
 
 try {
   const broker = await Broker.start(loadConfig({ flags: spec.settings }), { fileSystem: disk })
   installFailStop(broker.logger)
   send({ kind: 'ready' })
-  await stopAsked()
+  await stopRequested()
   await broker.stop()
 } catch (error) {
   send({ kind: 'failed', code: String((error as { code?: unknown }).code ?? 'UNEXPECTED'), message: String(error) })
@@ -47,7 +47,7 @@ function send(message: BrokerMessage): void {
   process.send?.(message)
 }
 
-function stopAsked(): Promise<void> {
+function stopRequested(): Promise<void> {
   return new Promise((resolve) => {
     process.once('SIGTERM', () => resolve())
     process.once('disconnect', () => resolve())
@@ -56,6 +56,6 @@ function stopAsked(): Promise<void> {
 
 /** Sends the report before the process exits. */
 async function losePower(seed: number): Promise<void> {
-  const report = lossy === null ? NOTHING_LOST : await lossy.powerLoss(seededRandom(seed))
+  const report = lossy === null ? NO_LOSS : await lossy.powerLoss(seededRandom(seed))
   process.send?.({ kind: 'power-lost', report } satisfies BrokerMessage, () => process.kill(process.pid, 'SIGKILL'))
 }

@@ -10,7 +10,7 @@ export interface BrokerSpec {
   readonly diskFaults: DiskFaults
 }
 
-export type BrokerOrder =
+export type BrokerCommand =
   | { readonly kind: 'disk'; readonly faults: DiskFaults }
   /** Cuts the power; the process then exits. */
   | { readonly kind: 'power-loss'; readonly seed: number }

@@ -1,7 +1,7 @@
 /**
  * One broker of a failure run: a process that is started, killed, paused and given disk faults, any number of times.
  *
- * Invariant: at most one process runs for it. An unexpected exit is reported to `onUnexpectedEnd`.
+ * Invariant: at most one process runs for it. An unexpected exit is reported to `onUnexpectedExit`.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -9,7 +9,7 @@ import { closeSync, mkdirSync, openSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { DiskFaults, PowerLossReport } from '@stratalog/broker/testing'
-import type { BrokerMessage, BrokerOrder, BrokerSpec } from './broker-messages.ts'
+import type { BrokerCommand, BrokerMessage, BrokerSpec } from './broker-messages.ts'
 
 export interface ChaosBrokerOptions {
   readonly brokerId: number
@@ -23,7 +23,7 @@ export interface ChaosBrokerOptions {
   readonly startTimeoutMs: number
   /** Additional environment variables. */
   readonly environment: Readonly<Record<string, string>>
-  readonly onUnexpectedEnd: (sentence: string) => void
+  readonly onUnexpectedExit: (description: string) => void
 }
 
 const STOP_TIMEOUT_MS = 30_000
@@ -34,7 +34,7 @@ export class ChaosBroker {
   #child: ChildProcess | null = null
   #state: 'running' | 'paused' | 'down' = 'down'
   #diskFaults: DiskFaults = {}
-  #endExpected = false
+  #exitExpected = false
 
   constructor(options: ChaosBrokerOptions) {
     this.options = options
@@ -54,34 +54,34 @@ export class ChaosBroker {
     const child = this.#spawn()
     const ended = once(child, 'exit').then(([status, signal]) => `exited with ${signal ?? `status ${status}`}`)
     const timeout = new AbortController()
-    const late = once(
+    const timedOut = once(
       AbortSignal.any([AbortSignal.timeout(this.options.startTimeoutMs), timeout.signal]),
       'abort',
     ).then(() => `is not ready after ${this.options.startTimeoutMs} ms`)
-    const outcome = await Promise.race([nextMessage(child, 'ready', 'failed'), ended, late])
+    const outcome = await Promise.race([nextMessage(child, 'ready', 'failed'), ended, timedOut])
     timeout.abort()
     if (typeof outcome !== 'string' && outcome.kind === 'ready') return
     await this.kill()
-    const what = typeof outcome === 'string' ? outcome : outcome.kind === 'failed' ? outcome.message : outcome.kind
-    throw new Error(`${this.name} ${what}; its log is ${this.options.logPath}`)
+    const reason = typeof outcome === 'string' ? outcome : outcome.kind === 'failed' ? outcome.message : outcome.kind
+    throw new Error(`${this.name} ${reason}; its log is ${this.options.logPath}`)
   }
 
   async kill(): Promise<void> {
-    await this.#end((child) => child.kill('SIGKILL'))
+    await this.#terminate((child) => child.kill('SIGKILL'))
   }
 
   async stop(): Promise<void> {
     this.resume()
-    let isLate = false
-    await this.#end((child) => {
+    let hasTimedOut = false
+    await this.#terminate((child) => {
       child.kill('SIGTERM')
       const timer = setTimeout(() => {
-        isLate = true
+        hasTimedOut = true
         child.kill('SIGKILL')
       }, STOP_TIMEOUT_MS)
       child.once('exit', () => clearTimeout(timer))
     })
-    if (isLate) throw new Error(`${this.name} did not stop in ${STOP_TIMEOUT_MS} ms`)
+    if (hasTimedOut) throw new Error(`${this.name} did not stop in ${STOP_TIMEOUT_MS} ms`)
   }
 
   pause(): void {
@@ -102,7 +102,7 @@ export class ChaosBroker {
     const child = this.#child
     if (this.#state !== 'running' || child === null) return
     const set = nextMessage(child, 'disk-set')
-    this.#order(child, { kind: 'disk', faults })
+    this.#sendCommand(child, { kind: 'disk', faults })
     const done = new AbortController()
     await Promise.race([set, once(child, 'exit', { signal: done.signal })])
     done.abort()
@@ -111,18 +111,18 @@ export class ChaosBroker {
   /** Simulates a power loss. Returns what the disk lost, or null if the process had already exited. */
   async losePower(seed: number): Promise<PowerLossReport | null> {
     let report: PowerLossReport | null = null
-    await this.#end((child) => {
+    await this.#terminate((child) => {
       child.on('message', (message: BrokerMessage) => {
         if (message.kind === 'power-lost') report = message.report
       })
-      this.#order(child, { kind: 'power-loss', seed })
+      this.#sendCommand(child, { kind: 'power-loss', seed })
     })
     return report
   }
 
   /** Sets whether the process is allowed to exit by itself, for example after a failed fsync. */
-  mayEnd(may: boolean): void {
-    this.#endExpected = may
+  setExitExpected(isExpected: boolean): void {
+    this.#exitExpected = isExpected
   }
 
   #spawn(): ChildProcess {
@@ -140,27 +140,27 @@ export class ChaosBroker {
     closeSync(log)
     this.#child = child
     this.#state = 'running'
-    this.#endExpected = false
+    this.#exitExpected = false
     child.once('exit', (status, signal) => {
       this.#state = 'down'
-      if (this.#endExpected) return
-      options.onUnexpectedEnd(`${this.name} exited with ${signal ?? `status ${status}`}`)
+      if (this.#exitExpected) return
+      options.onUnexpectedExit(`${this.name} exited with ${signal ?? `status ${status}`}`)
     })
-    child.on('error', (error) => options.onUnexpectedEnd(`${this.name}: ${error.message}`))
+    child.on('error', (error) => options.onUnexpectedExit(`${this.name}: ${error.message}`))
     return child
   }
 
-  async #end(how: (child: ChildProcess) => void): Promise<void> {
+  async #terminate(sendSignal: (child: ChildProcess) => void): Promise<void> {
     const child = this.#child
     if (this.#state === 'down' || child === null) return
-    this.#endExpected = true
+    this.#exitExpected = true
     const exited = once(child, 'exit')
-    how(child)
+    sendSignal(child)
     await exited
   }
 
-  #order(child: ChildProcess, order: BrokerOrder): void {
-    if (child.connected) child.send(order, () => {})
+  #sendCommand(child: ChildProcess, command: BrokerCommand): void {
+    if (child.connected) child.send(command, () => {})
   }
 }
 

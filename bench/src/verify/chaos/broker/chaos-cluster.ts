@@ -19,7 +19,7 @@ import { ChaosBroker } from './chaos-broker.ts'
 
 export interface ChaosClusterOptions {
   readonly brokerCount: number
-  readonly folder: string
+  readonly directory: string
   /** Whether peers talk through the proxy; without it links cannot be cut. */
   readonly hasProxy: boolean
   /** Called at each start of a broker: whether its disk loses unsynced data at a power cut. Default: never. */
@@ -40,48 +40,48 @@ export class ChaosCluster implements AsyncDisposable {
   readonly client: Client
   readonly bootstrap: string
   /** Descriptions of unexpected broker exits. */
-  readonly unexpectedEnds: readonly string[]
+  readonly unexpectedExits: readonly string[]
   readonly hasSmallDisks: boolean
   readonly #disks: string[] = []
 
   private constructor(
     brokers: readonly ChaosBroker[],
     proxy: ProxyProcess | null,
-    unexpectedEnds: string[],
+    unexpectedExits: string[],
     hasSmallDisks: boolean,
   ) {
     this.brokers = brokers
     this.proxy = proxy
-    this.unexpectedEnds = unexpectedEnds
+    this.unexpectedExits = unexpectedExits
     this.hasSmallDisks = hasSmallDisks
     this.bootstrap = brokers.map(({ options }) => options.address).join(',')
     this.client = createClient({ bootstrap: this.bootstrap, clientId: 'chaos', requestTimeoutMs: 10_000 })
   }
 
   static async start(options: ChaosClusterOptions): Promise<ChaosCluster> {
-    const { brokerCount, folder, hasProxy } = options
+    const { brokerCount, directory, hasProxy } = options
     const ports = await freePorts(brokerCount * 2)
     const ids = Array.from({ length: brokerCount }, (_, index) => index + 1)
     const peerPorts = Object.fromEntries(ids.map((id) => [id, ports[brokerCount + id - 1]!]))
     const targets = ids.map((brokerId) => ({ brokerId, listenPort: 0, port: peerPorts[brokerId]! }))
     const proxied = hasProxy ? await ProxyProcess.start(targets) : null
-    const reachedPorts = proxied?.ports ?? peerPorts
-    const controllers = ids.map((id) => `${id}@${HOST}:${reachedPorts[id]}`).join(',')
-    const unexpectedEnds: string[] = []
+    const advertisedPorts = proxied?.ports ?? peerPorts
+    const controllers = ids.map((id) => `${id}@${HOST}:${advertisedPorts[id]}`).join(',')
+    const unexpectedExits: string[] = []
     const brokers = ids.map((id) => {
-      const dataDir = join(folder, `broker-${id}`)
+      const dataDir = join(directory, `broker-${id}`)
       const address = `${HOST}:${ports[id - 1]}`
       return new ChaosBroker({
         brokerId: id,
         dataDir,
-        logPath: join(folder, 'logs', `broker-${id}.log`),
+        logPath: join(directory, 'logs', `broker-${id}.log`),
         address,
         settings: {
           'broker.id': String(id),
           'data.dir': dataDir,
           listen: address,
           'peer.listen': `${HOST}:${peerPorts[id]}`,
-          'peer.advertised': `${HOST}:${reachedPorts[id]}`,
+          'peer.advertised': `${HOST}:${advertisedPorts[id]}`,
           ...(brokerCount > 1 ? { controllers } : {}),
           'reflection.enabled': 'false',
           'shutdown.grace.ms': '5000',
@@ -90,11 +90,12 @@ export class ChaosCluster implements AsyncDisposable {
         isNextLossy: options.isNextLossy ?? (() => false),
         startTimeoutMs: START_TIMEOUT_MS,
         environment: options.environmentFor?.(`broker-${id}`) ?? {},
-        onUnexpectedEnd: (sentence) => unexpectedEnds.push(`${sentence}; its log is ${folder}/logs/broker-${id}.log`),
+        onUnexpectedExit: (message) =>
+          unexpectedExits.push(`${message}; its log is ${directory}/logs/broker-${id}.log`),
       })
     })
     const diskBytes = options.diskBytes ?? null
-    const cluster = new ChaosCluster(brokers, proxied?.proxy ?? null, unexpectedEnds, diskBytes !== null)
+    const cluster = new ChaosCluster(brokers, proxied?.proxy ?? null, unexpectedExits, diskBytes !== null)
     try {
       if (diskBytes !== null) await cluster.#mountDisks(diskBytes)
       await Promise.all(brokers.map((broker) => broker.start()))
@@ -150,7 +151,7 @@ export class ChaosCluster implements AsyncDisposable {
     await this.client.close()
     await Promise.all(this.brokers.map((broker) => broker.kill()))
     await this.proxy?.stop()
-    for (const folder of this.#disks.splice(0)) await unmountSmallDisk(folder)
+    for (const directory of this.#disks.splice(0)) await unmountSmallDisk(directory)
   }
 
   async #mountDisks(diskBytes: number): Promise<void> {

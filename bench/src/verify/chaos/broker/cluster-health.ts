@@ -16,7 +16,7 @@ export function partitionsOf(topic: string, partitionCount: number): readonly Wa
   return Array.from({ length: partitionCount }, (_, partition) => ({ topic, partition }))
 }
 
-const LOOK_EVERY_MS = 100
+const POLL_INTERVAL_MS = 100
 const CALL_TIMEOUT_MS = 5000
 
 /** Describes the cluster's problems; empty if it is healthy. */
@@ -38,7 +38,9 @@ export async function clusterProblems(
     for (const { topic, partition } of partitions) {
       const found = described.find((each) => each.topic === topic && each.partition === partition)
       const replicaCount = Math.min(3, cluster.ids.length)
-      problems.push(...(found === undefined ? [`${topic}-${partition} is missing`] : wrongWith(found, replicaCount)))
+      problems.push(
+        ...(found === undefined ? [`${topic}-${partition} is missing`] : partitionProblems(found, replicaCount)),
+      )
     }
     const quorum = await admin.describeQuorum(options)
     for (const { brokerId, live, caughtUp } of [...quorum.voters, ...quorum.observers]) {
@@ -50,7 +52,7 @@ export async function clusterProblems(
   }
 }
 
-function wrongWith(found: PartitionDescription, replicaCount: number): string[] {
+function partitionProblems(found: PartitionDescription, replicaCount: number): string[] {
   const name = `${found.topic}-${found.partition}`
   const problems: string[] = found.problems.map((problem) => `${name} is ${problem}`)
   if (found.leaderId === null) problems.push(`${name} has no leader`)
@@ -89,13 +91,13 @@ export async function untilHealthy(
   const startedMs = performance.now()
   let last: readonly string[] = []
   for (;;) {
-    const askedMs = performance.now()
+    const checkStartedMs = performance.now()
     const problems = await clusterProblems(cluster, partitions)
     const tookMs = performance.now() - startedMs
     if (problems.length === 0) return { isHealthy: true, tookMs, problems: last }
     last = problems
     if (tookMs > timeoutMs) return { isHealthy: false, tookMs, problems }
     // Describing thousands of partitions loads the brokers, so wait at least as long as the check took.
-    await sleep(Math.max(LOOK_EVERY_MS, performance.now() - askedMs))
+    await sleep(Math.max(POLL_INTERVAL_MS, performance.now() - checkStartedMs))
   }
 }

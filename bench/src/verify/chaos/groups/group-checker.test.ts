@@ -87,7 +87,7 @@ describe('valid histories', () => {
       lost('a.1', 1502),
     )
     assert.deepEqual(verdict.violations, [])
-    assert.equal(verdict.wokenCount, 1)
+    assert.equal(verdict.staleReadCount, 1)
     assert.deepEqual(verdict.handOvers, [{ kind: 'taken-over', tookMs: 1080 }])
   })
 

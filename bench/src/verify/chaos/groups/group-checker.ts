@@ -6,7 +6,7 @@
  */
 import type { GroupEvent, ProcessChange, SeenEvent } from './group-event.ts'
 import { type HandOver, handOversOf } from './hand-overs.ts'
-import { closeOwnership, type MemberFault, type Ownership, OwnershipTrack } from './ownership.ts'
+import { closeOwnership, type MemberViolation, type Ownership, OwnershipTracker } from './ownership.ts'
 import { RecordCounts } from './record-counts.ts'
 
 export const GROUP_VIOLATIONS = {
@@ -38,7 +38,7 @@ export interface GroupVerdict {
   /** Number of records processed during or after the loss of their partition. */
   readonly lateCount: number
   /** Number of times that a resumed member still read a partition that another member owned. */
-  readonly wokenCount: number
+  readonly staleReadCount: number
   readonly ownershipCount: number
   readonly groupEpochs: number
   readonly handOvers: readonly HandOver[]
@@ -50,14 +50,14 @@ const EXAMPLES_MAX = 5
 export class GroupChecker {
   readonly #sessionTimeoutMs: number
   readonly #stuckMs: number
-  readonly #tracks = new Map<string, OwnershipTrack>()
+  readonly #tracks = new Map<string, OwnershipTracker>()
   readonly #counts = new RecordCounts()
   readonly #violations = new Map<GroupViolationKind, { count: number; examples: string[] }>()
   readonly #processes = new Map<string, { readonly at: number; readonly what: ProcessChange }[]>()
   readonly #faults: Record<string, number> = {}
   readonly #seenOffsets = new Map<number, number>()
   #lateCount = 0
-  #wokenCount = 0
+  #staleReadCount = 0
   #lastWrittenMs = 0
   #firstEpoch: number | null = null
   #lastEpoch = 0
@@ -87,7 +87,7 @@ export class GroupChecker {
         if (event.phase === 'begin') this.#faults[event.fault] = (this.#faults[event.fault] ?? 0) + 1
         return
       case 'seen':
-        this.#seen(event)
+        this.#checkDescription(event)
         return
       case 'processed':
         this.#counts.processed(event.partition, event.offset)
@@ -119,7 +119,7 @@ export class GroupChecker {
       processedCount,
       duplicateCount,
       lateCount: this.#lateCount,
-      wokenCount: this.#wokenCount,
+      staleReadCount: this.#staleReadCount,
       ownershipCount: ownerships.length,
       groupEpochs: this.#lastEpoch - (this.#firstEpoch ?? this.#lastEpoch),
       handOvers: [...byPartition.values()].flatMap((owners) => {
@@ -129,16 +129,16 @@ export class GroupChecker {
     }
   }
 
-  #track(source: string): OwnershipTrack {
+  #track(source: string): OwnershipTracker {
     let track = this.#tracks.get(source)
     if (track === undefined) {
-      track = new OwnershipTrack(source, (kind: MemberFault, text) => this.#violate(kind, text))
+      track = new OwnershipTracker(source, (kind: MemberViolation, text) => this.#violate(kind, text))
       this.#tracks.set(source, track)
     }
     return track
   }
 
-  #seen({ at, groupEpoch, owned, offsets }: SeenEvent): void {
+  #checkDescription({ at, groupEpoch, owned, offsets }: SeenEvent): void {
     this.#firstEpoch ??= groupEpoch
     this.#lastEpoch = groupEpoch
     const owners = new Map<number, string>()
@@ -177,12 +177,12 @@ export class GroupChecker {
         floor = lastCommitted
         by = source
       }
-      const former = owners[index - 1]
-      if (former === undefined) return
-      if (former.lastProgressMs > sinceMs) this.#wokenCount++
-      if (former.untilMs <= sinceMs || this.#wasFenced(former, sinceMs)) return
-      const until = former.end === 'open' ? 'to the end of it' : `until ${former.untilMs}`
-      this.#violate('two-owners', `${name}, though ${former.source} had it ${until} (${former.end})`)
+      const previous = owners[index - 1]
+      if (previous === undefined) return
+      if (previous.lastProgressMs > sinceMs) this.#staleReadCount++
+      if (previous.untilMs <= sinceMs || this.#wasFenced(previous, sinceMs)) return
+      const until = previous.end === 'open' ? 'to the end of it' : `until ${previous.untilMs}`
+      this.#violate('two-owners', `${name}, though ${previous.source} had it ${until} (${previous.end})`)
     })
   }
 
@@ -239,9 +239,9 @@ export class GroupChecker {
 function grouped(ownerships: readonly Ownership[]): Map<number, Ownership[]> {
   const byPartition = new Map<number, Ownership[]>()
   for (const ownership of ownerships) {
-    const those = byPartition.get(ownership.partition)
-    if (those === undefined) byPartition.set(ownership.partition, [ownership])
-    else those.push(ownership)
+    const group = byPartition.get(ownership.partition)
+    if (group === undefined) byPartition.set(ownership.partition, [ownership])
+    else group.push(ownership)
   }
   return byPartition
 }

@@ -9,7 +9,7 @@ import {
   killed,
   paused,
   pick,
-  restartedInTurn,
+  rollingRestart,
   shuffled,
   stopped,
 } from '../nemesis/fault.ts'
@@ -70,7 +70,7 @@ export function groupFaults(sessionTimeoutMs: number): GroupFaults {
     'members-roll': {
       ...within,
       text: 'every member closed gracefully and restarted, one after another',
-      begin: ({ members, random }) => restartedInTurn(shuffled(random, members)),
+      begin: ({ members, random }) => rollingRestart(shuffled(random, members)),
     },
     'broker-kill': PROCESS_FAULTS.kill,
     'leader-kill': PROCESS_FAULTS['kill-leader'],

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { type Client, type GroupDescription, isStratalogError } from '@stratalog/client'
 import type { GroupHistory } from './group-history.ts'
 
-const LOOK_EVERY_MS = 200
+const POLL_INTERVAL_MS = 200
 const CALL_TIMEOUT_MS = 2000
 const PROBLEMS_MAX = 5
 
@@ -20,7 +20,7 @@ export interface GroupWatchOptions {
   readonly history: GroupHistory
 }
 
-export interface Settling {
+export interface SettleResult {
   readonly isSettled: boolean
   readonly tookMs: number
   /** The remaining problems; for a settled group, those of the previous check. */
@@ -29,7 +29,7 @@ export interface Settling {
 
 export class GroupWatch {
   readonly #options: GroupWatchOptions
-  readonly #ending = new AbortController()
+  readonly #stopping = new AbortController()
   readonly #listeners = new Set<(description: GroupDescription) => void>()
   readonly #running: Promise<void>
   #coordinatorId: number | null = null
@@ -44,7 +44,7 @@ export class GroupWatch {
   }
 
   /** Waits until the group has settled, for at most `timeoutMs`. With `isDrained`, every lag must be 0. */
-  async settled(timeoutMs: number, isDrained = false): Promise<Settling> {
+  async settled(timeoutMs: number, isDrained = false): Promise<SettleResult> {
     const startedMs = performance.now()
     let baseline: ReadonlyMap<number, number> | null = null
     let last: readonly string[] = ['the coordinator does not respond']
@@ -60,25 +60,25 @@ export class GroupWatch {
   }
 
   async stop(): Promise<void> {
-    this.#ending.abort()
+    this.#stopping.abort()
     await this.#running
   }
 
   async #run(): Promise<void> {
     const { client, group } = this.#options
-    const { signal } = this.#ending
+    const { signal } = this.#stopping
     while (!signal.aborted) {
       try {
-        this.#take(await client.admin.describeGroup(group, { timeoutMs: CALL_TIMEOUT_MS, signal }))
+        this.#record(await client.admin.describeGroup(group, { timeoutMs: CALL_TIMEOUT_MS, signal }))
       } catch (error) {
         // The request fails while brokers are down, and before the first member has joined.
         if (!isStratalogError(error)) throw error
       }
-      await sleep(LOOK_EVERY_MS)
+      await sleep(POLL_INTERVAL_MS)
     }
   }
 
-  #take(description: GroupDescription): void {
+  #record(description: GroupDescription): void {
     const { state, groupEpoch, members, partitions, coordinator } = description
     this.#coordinatorId = coordinator?.brokerId ?? this.#coordinatorId
     this.#options.history.append({

@@ -13,13 +13,14 @@ const HAND_OVERS: Readonly<Record<HandOverKind, string>> = {
 }
 
 export function renderGroupReport(report: GroupReport): string {
-  const { verdict, lastSettleMs, closesMs, settlings } = report
-  const { writtenCount, processedCount, duplicateCount, lateCount, wokenCount, groupEpochs, ownershipCount } = verdict
+  const { verdict, lastSettleMs, closesMs, settleTimes } = report
+  const { writtenCount, processedCount, duplicateCount, lateCount, staleReadCount, groupEpochs, ownershipCount } =
+    verdict
   const faults = Object.entries(verdict.faults).sort(([a], [b]) => (a < b ? -1 : 1))
   const faultCount = faults.reduce((sum, [, count]) => sum + count, 0)
   const share = ((100 * duplicateCount) / Math.max(1, processedCount)).toFixed(3)
   const faultRows = faults.map(([name, count]) => {
-    const took = settlings.filter(({ fault }) => fault === name).map(({ tookMs }) => tookMs)
+    const took = settleTimes.filter(({ fault }) => fault === name).map(({ tookMs }) => tookMs)
     return [name, count, ms(took, 0.5), ms(took, 1)]
   })
   const handOverRows = Object.entries(HAND_OVERS).map(([kind, text]) => {
@@ -31,7 +32,7 @@ export function renderGroupReport(report: GroupReport): string {
     plainTable(['a partition was not read', 'times', 'median, ms', 'p95', 'max'], handOverRows),
     faultsLine(report, faultCount, faults.length),
     `${writtenCount} records written, ${processedCount} processed: ${duplicateCount} of them duplicates (${share} %), ${lateCount} while the partition was lost`,
-    `${wokenCount} times a member that had been paused still processed records of a partition that another one owned`,
+    `${staleReadCount} times a member that had been paused still processed records of a partition that another one owned`,
     `${groupEpochs} rebalances; ${ownershipCount} partition assignments`,
     `settled after the last fault: ${lastSettleMs === null ? 'never' : `${Math.round(lastSettleMs)} ms`}; members closed in ${ms(closesMs, 0.5)} ms (median), at most ${ms(closesMs, 1)} ms`,
     '',

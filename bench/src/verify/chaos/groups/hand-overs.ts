@@ -24,17 +24,17 @@ export function handOversOf(
   pausesOf: (source: string) => readonly (readonly [number, number])[],
 ): HandOver[] {
   return owners.slice(1).map((owner, index) => {
-    const former = owners[index]!
+    const previous = owners[index]!
     const { sinceMs } = owner
-    if (former.end !== 'revoked') {
+    if (previous.end !== 'revoked') {
       // Records that a paused member processes after it is resumed do not count as progress of the group.
-      const pause = pausesOf(former.source).find(([fromMs, toMs]) => fromMs < sinceMs && sinceMs <= toMs)
-      const fromMs = Math.min(former.lastProgressMs, pause?.[0] ?? Number.POSITIVE_INFINITY)
+      const pause = pausesOf(previous.source).find(([fromMs, toMs]) => fromMs < sinceMs && sinceMs <= toMs)
+      const fromMs = Math.min(previous.lastProgressMs, pause?.[0] ?? Number.POSITIVE_INFINITY)
       return { kind: 'taken-over', tookMs: Math.max(0, sinceMs - fromMs) }
     }
-    const isSame = memberOf(former.source) === memberOf(owner.source)
+    const isSame = memberOf(previous.source) === memberOf(owner.source)
     // A fenced member may report the release after the new assignment, which counts as 0 ms.
-    return { kind: isSame ? 'returned' : 'released', tookMs: Math.max(0, sinceMs - former.untilMs) }
+    return { kind: isSame ? 'returned' : 'released', tookMs: Math.max(0, sinceMs - previous.untilMs) }
   })
 }
 

@@ -18,7 +18,7 @@ type OwnFields = 'historyPath' | 'startCount'
 
 export interface GroupMemberOptions {
   /** Directory for the history of each of the member's processes, and one log. */
-  readonly folder: string
+  readonly directory: string
   readonly job:
     | Omit<GroupMemberJob, OwnFields>
     | Omit<QueueWorkerJob, OwnFields>
@@ -28,7 +28,7 @@ export interface GroupMemberOptions {
   readonly history: {
     append(event: { readonly kind: 'process'; readonly source: string; readonly what: ProcessChange }): unknown
   }
-  readonly onUnexpectedEnd: (sentence: string) => void
+  readonly onUnexpectedExit: (message: string) => void
   /** Additional environment variables for its processes. Default: none. */
   readonly environment?: Readonly<Record<string, string>>
 }
@@ -37,7 +37,7 @@ export class GroupMember {
   readonly #options: GroupMemberOptions
   #process: ClientProcess | null = null
   #startCount = 0
-  #isEnding = false
+  #isStopping = false
   #isPaused = false
 
   constructor(options: GroupMemberOptions) {
@@ -52,15 +52,15 @@ export class GroupMember {
   async start(): Promise<void> {
     if (this.#process !== null) return
     this.#startCount++
-    this.#isEnding = false
-    const { folder, job, onUnexpectedEnd, environment } = this.#options
-    this.#note('started')
-    const whole = { ...job, historyPath: this.#historyPath, startCount: this.#startCount }
-    const logPath = join(folder, 'logs', `${job.name}.log`)
-    const started = await ClientProcess.start(this.#source, whole, logPath, environment)
+    this.#isStopping = false
+    const { directory, job, onUnexpectedExit, environment } = this.#options
+    this.#record('started')
+    const fullJob = { ...job, historyPath: this.#historyPath, startCount: this.#startCount }
+    const logPath = join(directory, 'logs', `${job.name}.log`)
+    const started = await ClientProcess.start(this.#source, fullJob, logPath, environment)
     this.#process = started
     started.done.catch((error: unknown) => {
-      if (this.#process === started && !this.#isEnding) onUnexpectedEnd(String(error))
+      if (this.#process === started && !this.#isStopping) onUnexpectedExit(String(error))
     })
   }
 
@@ -70,19 +70,19 @@ export class GroupMember {
   }
 
   async kill(): Promise<void> {
-    const running = this.#take()
+    const running = this.#detach()
     if (running === null) return
     await running.kill()
-    this.#note('killed')
+    this.#record('killed')
   }
 
   /** Stops the process and returns its counters. Throws if it crashed or could not close its client. */
   async stop(): Promise<Readonly<Record<string, number>>> {
     this.resume()
-    const running = this.#take()
+    const running = this.#detach()
     if (running === null) return {}
     const counts = await running.stop()
-    this.#note('stopped')
+    this.#record('stopped')
     return counts
   }
 
@@ -90,7 +90,7 @@ export class GroupMember {
     if (this.#process === null || this.#isPaused) return
     this.#process.pause()
     this.#isPaused = true
-    this.#note('paused')
+    this.#record('paused')
   }
 
   /** Pauses the process while it commits a transaction. Throws if it commits none in time. */
@@ -98,12 +98,12 @@ export class GroupMember {
     if (this.#process === null || this.#isPaused) return
     await this.#process.pauseAtCommit()
     this.#isPaused = true
-    this.#note('paused')
+    this.#record('paused')
   }
 
   resume(): void {
     if (this.#process === null || !this.#isPaused) return
-    this.#note('resumed')
+    this.#record('resumed')
     this.#isPaused = false
     this.#process.resume()
   }
@@ -115,22 +115,22 @@ export class GroupMember {
   }
 
   get #historyPath(): string {
-    return join(this.#options.folder, 'history', `${this.#source}.ndjson`)
+    return join(this.#options.directory, 'history', `${this.#source}.ndjson`)
   }
 
   get #source(): string {
     return `${this.name}.${this.#startCount}`
   }
 
-  #take(): ClientProcess | null {
+  #detach(): ClientProcess | null {
     const running = this.#process
     this.#process = null
-    this.#isEnding = true
+    this.#isStopping = true
     this.#isPaused = false
     return running
   }
 
-  #note(what: ProcessChange): void {
+  #record(what: ProcessChange): void {
     this.#options.history.append({ kind: 'process', source: this.#source, what })
   }
 }

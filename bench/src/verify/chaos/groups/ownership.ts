@@ -31,18 +31,18 @@ export interface Ownership {
 const GAP_MS_MIN = 1000
 const GAPS_MAX = 1000
 
-export type ReportFault = (kind: MemberFault, text: string) => void
+export type ReportViolation = (kind: MemberViolation, text: string) => void
 
 /** Violations that the events of one process show. */
-export type MemberFault = 'not-owned' | 'not-in-order' | 'commit-went-back' | 'assigned-twice'
+export type MemberViolation = 'not-owned' | 'not-in-order' | 'commit-went-back' | 'assigned-twice'
 
-export class OwnershipTrack {
+export class OwnershipTracker {
   readonly all: Ownership[] = []
   readonly #source: string
-  readonly #report: ReportFault
+  readonly #report: ReportViolation
   readonly #current = new Map<number, Ownership>()
 
-  constructor(source: string, report: ReportFault) {
+  constructor(source: string, report: ReportViolation) {
     this.#source = source
     this.#report = report
   }
@@ -98,7 +98,7 @@ export class OwnershipTrack {
     if (ownership === undefined || ownership.end !== 'open') return
     ownership.end = end
     ownership.untilMs = at
-    noteGap(ownership, at)
+    recordGap(ownership, at)
   }
 
   #processed(partition: number, offset: number, at: number): void {
@@ -116,7 +116,7 @@ export class OwnershipTrack {
     ownership.firstProcessed ??= offset
     ownership.lastProcessed = offset
     ownership.firstProcessedMs ??= at
-    noteGap(ownership, at)
+    recordGap(ownership, at)
     ownership.lastProgressMs = at
   }
 
@@ -136,10 +136,10 @@ export class OwnershipTrack {
 export function closeOwnership(ownership: Ownership, at: number): void {
   if (ownership.end !== 'open') return
   ownership.untilMs = at
-  noteGap(ownership, at)
+  recordGap(ownership, at)
 }
 
-function noteGap(ownership: Ownership, at: number): void {
+function recordGap(ownership: Ownership, at: number): void {
   const { lastProgressMs, gaps } = ownership
   if (at - lastProgressMs >= GAP_MS_MIN && gaps.length < GAPS_MAX) gaps.push([lastProgressMs, at])
 }

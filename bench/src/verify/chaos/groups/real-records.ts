@@ -3,15 +3,15 @@ import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { readFlights } from 'stratalog'
 
-/** Returns the lines of the `.log` files in `folder`, or the flights if it is null. Throws if there are no lines. */
-export async function realValues(folder: string | null): Promise<readonly Buffer[]> {
-  if (folder === null) return (await readFlights()).map(({ value }) => Buffer.from(value))
-  const names = (await readdir(folder)).filter((name) => name.endsWith('.log')).sort()
+/** Returns the lines of the `.log` files in `directory`, or the flights if it is null. Throws if there are no lines. */
+export async function realValues(directory: string | null): Promise<readonly Buffer[]> {
+  if (directory === null) return (await readFlights()).map(({ value }) => Buffer.from(value))
+  const names = (await readdir(directory)).filter((name) => name.endsWith('.log')).sort()
   const values: Buffer[] = []
   for (const name of names) {
-    const lines = (await readFile(join(folder, name), 'utf8')).split('\n')
+    const lines = (await readFile(join(directory, name), 'utf8')).split('\n')
     for (const line of lines) if (line !== '') values.push(Buffer.from(line))
   }
-  if (values.length === 0) throw new Error(`no line in a .log file of ${folder}`)
+  if (values.length === 0) throw new Error(`no line in a .log file of ${directory}`)
   return values
 }

@@ -9,7 +9,7 @@ class PartitionCounts {
   written = new Uint8Array(CAPACITY_MIN)
   processed = new Uint8Array(CAPACITY_MIN)
 
-  reach(offset: number): void {
+  ensureCapacity(offset: number): void {
     invariant(offset >= 0 && offset < OFFSET_MAX, () => `offset ${offset} is beyond what a run writes`)
     if (offset < this.written.length) return
     const capacity = Math.max(offset + 1, this.written.length * 2)
@@ -27,14 +27,14 @@ export class RecordCounts {
 
   written(partition: number, first: number, count: number): void {
     const counts = this.#of(partition)
-    counts.reach(first + count - 1)
+    counts.ensureCapacity(first + count - 1)
     counts.written.fill(1, first, first + count)
     this.writtenCount += count
   }
 
   processed(partition: number, offset: number): void {
     const counts = this.#of(partition)
-    counts.reach(offset)
+    counts.ensureCapacity(offset)
     const before = counts.processed[offset]!
     if (before > 0) this.duplicateCount++
     if (before < COUNT_MAX) counts.processed[offset] = before + 1

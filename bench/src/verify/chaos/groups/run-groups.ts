@@ -15,7 +15,7 @@ import { checkFaultNames } from '../nemesis/faults.ts'
 import { GroupChecker, type GroupVerdict } from './group-checker.ts'
 import { type GroupFaultContext, groupFaults } from './group-faults.ts'
 import { type GroupHistory, openGroupHistory, readGroupHistory } from './group-history.ts'
-import { GroupWatch, type Settling } from './group-watch.ts'
+import { GroupWatch, type SettleResult } from './group-watch.ts'
 import { GroupMember } from './members.ts'
 
 export interface GroupRunOptions extends FaultRunOptions {
@@ -29,7 +29,7 @@ export interface GroupRunOptions extends FaultRunOptions {
   readonly rate: number
   readonly sessionTimeoutMs: number
   /** Maximum time for the group to settle after the last fault, ms. */
-  readonly settleBarMs: number
+  readonly settleTargetMs: number
   /** Directory of `.log` files whose lines are written; null = the demo's flights. */
   readonly input: string | null
 }
@@ -37,7 +37,7 @@ export interface GroupRunOptions extends FaultRunOptions {
 export interface GroupReport extends FaultRunReport {
   readonly verdict: GroupVerdict
   /** How long the group took to settle, by fault. */
-  readonly settlings: readonly { readonly fault: string; readonly tookMs: number }[]
+  readonly settleTimes: readonly { readonly fault: string; readonly tookMs: number }[]
   /** After the last fault; null = it did not settle. */
   readonly lastSettleMs: number | null
   /** How long each member took to close at the end. */
@@ -69,7 +69,7 @@ class GroupRun implements AsyncDisposable {
   readonly #options: GroupRunOptions
   readonly #run: FaultRun
   readonly #history: GroupHistory
-  readonly #settlings: { readonly fault: string; readonly tookMs: number }[] = []
+  readonly #settleTimes: { readonly fault: string; readonly tookMs: number }[] = []
   readonly #members: readonly GroupMember[]
   #watch: GroupWatch | null = null
 
@@ -81,7 +81,7 @@ class GroupRun implements AsyncDisposable {
   }
 
   async run(): Promise<GroupReport> {
-    const { brokerCount, partitionCount, memberCount, settleBarMs, rate, input } = this.#options
+    const { brokerCount, partitionCount, memberCount, settleTargetMs, rate, input } = this.#options
     const run = this.#run
     const { client } = run.cluster
     const topic = { name: TOPIC, partitionCount, replicationFactor: Math.min(3, brokerCount) }
@@ -93,14 +93,15 @@ class GroupRun implements AsyncDisposable {
     const watch = new GroupWatch({ client, group: GROUP, memberCount, partitionCount, history: this.#history })
     this.#watch = watch
     await this.#settled(watch, 'the start')
-    await this.#inflictFaults(watch)
+    await this.#injectFaults(watch)
     await run.cluster.heal()
     for (const member of this.#members) {
       member.resume()
       await member.start()
     }
     const last = await this.#settled(watch, 'the last fault')
-    if (last.isSettled && last.tookMs > settleBarMs) run.problems.push(notSettled('the last fault', last, settleBarMs))
+    if (last.isSettled && last.tookMs > settleTargetMs)
+      run.problems.push(notSettled('the last fault', last, settleTargetMs))
     run.log(`settled ${Math.round(last.tookMs)} ms after the last fault; the feed continues to its end`)
     await run.attempt('the feed', () => (this.#options.recordCount === null ? feed.stop() : feed.done))
     const drained = await watch.settled(DRAIN_TIMEOUT_MS, true)
@@ -111,7 +112,7 @@ class GroupRun implements AsyncDisposable {
     this.#history.close()
     const verdict = await this.#check()
     const lastSettleMs = last.isSettled ? last.tookMs : null
-    return { ...run.report(verdict.valid), verdict, settlings: this.#settlings, lastSettleMs, closesMs }
+    return { ...run.report(verdict.valid), verdict, settleTimes: this.#settleTimes, lastSettleMs, closesMs }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -120,10 +121,10 @@ class GroupRun implements AsyncDisposable {
   }
 
   #member(index: number): GroupMember {
-    const { folder, sessionTimeoutMs, libraries = ['stratalog'] } = this.#options
+    const { directory, sessionTimeoutMs, libraries = ['stratalog'] } = this.#options
     const name = `member-${index + 1}`
     return new GroupMember({
-      folder,
+      directory,
       history: this.#history,
       job: {
         kind: 'group-member',
@@ -138,17 +139,17 @@ class GroupRun implements AsyncDisposable {
         sessionTimeoutMs,
         autoCommitIntervalMs: AUTO_COMMIT_INTERVAL_MS,
       },
-      onUnexpectedEnd: (sentence) => this.#run.problems.push(sentence),
+      onUnexpectedExit: (message) => this.#run.problems.push(message),
     })
   }
 
-  async #inflictFaults(watch: GroupWatch): Promise<void> {
+  async #injectFaults(watch: GroupWatch): Promise<void> {
     const run = this.#run
     const { sessionTimeoutMs, faults } = this.#options
     const kinds = groupFaults(sessionTimeoutMs)
     const names = faults ?? Object.keys(kinds)
     checkFaultNames(names, Object.keys(kinds), (name) => name in kinds)
-    await run.inflictFaults<GroupFaultContext>({
+    await run.injectFaults<GroupFaultContext>({
       names,
       kinds,
       contextOf: (context) => ({
@@ -166,9 +167,9 @@ class GroupRun implements AsyncDisposable {
     })
   }
 
-  async #settled(watch: GroupWatch, after: string): Promise<Settling> {
+  async #settled(watch: GroupWatch, after: string): Promise<SettleResult> {
     const settling = await watch.settled(SETTLE_TIMEOUT_MS)
-    if (settling.isSettled) this.#settlings.push({ fault: after, tookMs: settling.tookMs })
+    if (settling.isSettled) this.#settleTimes.push({ fault: after, tookMs: settling.tookMs })
     else this.#run.problems.push(notSettled(after, settling, SETTLE_TIMEOUT_MS))
     return settling
   }
@@ -183,9 +184,9 @@ class GroupRun implements AsyncDisposable {
   }
 
   async #check(): Promise<GroupVerdict> {
-    const { folder, sessionTimeoutMs } = this.#options
+    const { directory, sessionTimeoutMs } = this.#options
     const checker = new GroupChecker(sessionTimeoutMs, STUCK_MS)
-    const histories = join(folder, 'history')
+    const histories = join(directory, 'history')
     for (const name of await readdir(histories)) {
       const source = basename(name, '.ndjson')
       for await (const event of readGroupHistory(join(histories, name))) checker.add(source, event)
@@ -194,6 +195,6 @@ class GroupRun implements AsyncDisposable {
   }
 }
 
-function notSettled(after: string, { problems }: Settling, limitMs: number): string {
+function notSettled(after: string, { problems }: SettleResult, limitMs: number): string {
   return `the group has not settled ${limitMs} ms after ${after}: ${problems.join('; ')}`
 }

@@ -4,12 +4,12 @@ export const LIBRARY_NAMES = ['stratalog', 'java', 'librdkafka'] as const
 /** Stratalog's own library, or a Kafka client. */
 export type LibraryName = (typeof LIBRARY_NAMES)[number]
 
-export interface Place {
+export interface TopicPartition {
   readonly topic: string
   readonly partition: number
 }
 
-export interface SentRecord extends Place {
+export interface SentRecord extends TopicPartition {
   readonly value: Buffer
 }
 
@@ -44,7 +44,9 @@ export interface Sender {
 }
 
 /** Records of one partition with the same leader epoch, in order. */
-export interface ReadBatch extends Place, Iterable<{ readonly offset: number; readonly rawValue: Uint8Array | null }> {
+export interface ReadBatch
+  extends TopicPartition,
+    Iterable<{ readonly offset: number; readonly rawValue: Uint8Array | null }> {
   readonly leaderEpoch: number
   /** Epoch of the leader that served it; unset when unknown. */
   readonly servingEpoch?: number
@@ -52,23 +54,23 @@ export interface ReadBatch extends Place, Iterable<{ readonly offset: number; re
   readonly nextOffset: number
 }
 
-export interface ReadingOptions {
+export interface ReaderOptions {
   readonly bootstrap: string
   readonly clientId: string
-  readonly partitions: readonly (Place & { readonly offset: number })[]
+  readonly partitions: readonly (TopicPartition & { readonly offset: number })[]
   readonly signal: AbortSignal
 }
 
-export interface Reading extends AsyncDisposable {
+export interface Reader extends AsyncDisposable {
   /** Throws StratalogError, after which a new reader must be opened. */
   batches(): AsyncIterable<ReadBatch>
   /** Must be called between two batches. */
-  seek(place: Place, offset: number): Promise<void>
+  seek(target: TopicPartition, offset: number): Promise<void>
 }
 
 export interface ClientLibrary {
   /** Whether other values are still written exactly once after one was rejected or timed out. */
-  readonly bearsFailures: boolean
+  readonly toleratesFailures: boolean
   openSender(options: SenderOptions): Sender
-  openReading(options: ReadingOptions): Promise<Reading>
+  openReader(options: ReaderOptions): Promise<Reader>
 }

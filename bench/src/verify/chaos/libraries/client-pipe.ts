@@ -9,7 +9,7 @@ export class ClientPipe {
   readonly #child: ChildProcess
   readonly #exited: Promise<unknown>
   /** The program's output lines, until it exits. Supports only one reader. */
-  readonly answers: AsyncIterable<string>
+  readonly responses: AsyncIterable<string>
 
   constructor({ command, env }: ProgramCommand, args: readonly string[]) {
     const [file, ...rest] = [...command, ...args]
@@ -19,12 +19,12 @@ export class ClientPipe {
     })
     this.#child = child
     this.#exited = once(child, 'exit')
-    this.answers = createInterface(child.stdout)
+    this.responses = createInterface(child.stdout)
     // Commands to a program that has exited are lost; the exit is reported separately.
     child.stdin.on('error', () => {})
   }
 
-  order(...words: readonly (string | number)[]): void {
+  sendCommand(...words: readonly (string | number)[]): void {
     this.#child.stdin?.write(`${words.join(' ')}\n`)
   }
 

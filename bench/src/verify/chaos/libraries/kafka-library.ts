@@ -11,13 +11,13 @@ import {
 import type {
   ClientLibrary,
   Outcome,
-  Place,
   ReadBatch,
-  Reading,
-  ReadingOptions,
+  Reader,
+  ReaderOptions,
   Sender,
   SenderOptions,
   SentRecord,
+  TopicPartition,
 } from './client-library.ts'
 import { ClientPipe } from './client-pipe.ts'
 import { PolledBatch, recordOf } from './polled-batch.ts'
@@ -25,16 +25,16 @@ import { PolledBatch, recordOf } from './polled-batch.ts'
 const REQUEST_TIMEOUT_MS = 10_000
 /** Below the topics' record size limit, so that an oversized value does not make others in its batch fail. */
 const BATCH_BYTES_MAX = 16 * 1024
-const ENDED: Outcome = { kind: 'info', error: 'CLIENT_CLOSED', isFatal: true }
+const CLIENT_CLOSED: Outcome = { kind: 'info', error: 'CLIENT_CLOSED', isFatal: true }
 
 export async function kafkaLibrary(program: ClientProgram): Promise<ClientLibrary> {
   const command = await programCommand(program, 'pipe')
   return {
     // After a failure librdkafka bumps its epoch, and resends batches that other partitions may already have written
     // under the old epoch.
-    bearsFailures: program === 'java',
+    toleratesFailures: program === 'java',
     openSender: (options) => new PipedSender(command, options),
-    openReading: async (options) => new PipedReading(command, program, options),
+    openReader: async (options) => new PipedReader(command, program, options),
   }
 }
 
@@ -43,7 +43,7 @@ class PipedSender implements Sender {
   readonly #waiting = new Map<string, (outcome: Outcome) => void>()
   readonly #reading: Promise<void>
   #lastId = 0
-  #hasEnded = false
+  #hasExited = false
 
   constructor(command: ProgramCommand, { bootstrap, clientId, deliveryTimeoutMs }: SenderOptions) {
     const settings = {
@@ -57,13 +57,13 @@ class PipedSender implements Sender {
       'request.timeout.ms': Math.min(REQUEST_TIMEOUT_MS, deliveryTimeoutMs),
     }
     this.#pipe = new ClientPipe(command, ['produce', ...settingArguments(settings)])
-    this.#reading = this.#readAnswers()
+    this.#reading = this.#readResponses()
   }
 
   async send({ topic, partition, value }: SentRecord): Promise<Outcome> {
-    if (this.#hasEnded) return ENDED
+    if (this.#hasExited) return CLIENT_CLOSED
     const id = String(++this.#lastId)
-    this.#pipe.order('send', id, topic, partition, value.toString('base64'))
+    this.#pipe.sendCommand('send', id, topic, partition, value.toString('base64'))
     return await new Promise((resolve) => this.#waiting.set(id, resolve))
   }
 
@@ -73,21 +73,21 @@ class PipedSender implements Sender {
     await this.#reading
   }
 
-  async #readAnswers(): Promise<void> {
-    for await (const line of this.#pipe.answers) {
-      const [kind, id = '', what = ''] = line.split(' ')
+  async #readResponses(): Promise<void> {
+    for await (const line of this.#pipe.responses) {
+      const [kind, id = '', detail = ''] = line.split(' ')
       const resolve = this.#waiting.get(id)
       this.#waiting.delete(id)
-      if (kind === 'ok') resolve?.({ kind, offset: Number(what), isDuplicate: false })
-      else resolve?.({ kind: kind === 'fail' ? kind : 'info', error: what, isFatal: kind === 'fatal' })
+      if (kind === 'ok') resolve?.({ kind, offset: Number(detail), isDuplicate: false })
+      else resolve?.({ kind: kind === 'fail' ? kind : 'info', error: detail, isFatal: kind === 'fatal' })
     }
-    this.#hasEnded = true
-    for (const resolve of this.#waiting.values()) resolve(ENDED)
+    this.#hasExited = true
+    for (const resolve of this.#waiting.values()) resolve(CLIENT_CLOSED)
     this.#waiting.clear()
   }
 }
 
-class PipedReading implements Reading {
+class PipedReader implements Reader {
   readonly #pipe: ClientPipe
   readonly #signal: AbortSignal
   /** Partitions with a seek since the last poll. Records fetched before the seek are discarded. */
@@ -96,7 +96,7 @@ class PipedReading implements Reading {
   constructor(
     command: ProgramCommand,
     program: ClientProgram,
-    { bootstrap, clientId, partitions, signal }: ReadingOptions,
+    { bootstrap, clientId, partitions, signal }: ReaderOptions,
   ) {
     this.#signal = signal
     const settings = {
@@ -109,13 +109,13 @@ class PipedReading implements Reading {
       ...(program === 'java' ? {} : { 'group.id': clientId }),
     }
     this.#pipe = new ClientPipe(command, ['consume', ...settingArguments(settings)])
-    for (const { topic, partition, offset } of partitions) this.#pipe.order('seek', topic, partition, offset)
+    for (const { topic, partition, offset } of partitions) this.#pipe.sendCommand('seek', topic, partition, offset)
   }
 
   async *batches(): AsyncIterable<ReadBatch> {
-    this.#pipe.order('poll')
+    this.#pipe.sendCommand('poll')
     let batch = null as PolledBatch | null
-    for await (const line of this.#pipe.answers) {
+    for await (const line of this.#pipe.responses) {
       const [kind, ...words] = line.split(' ')
       if (kind === 'error') throw readingError(words)
       if (kind === 'record') {
@@ -129,21 +129,21 @@ class PipedReading implements Reading {
       batch = null
       this.#moved.clear()
       if (this.#signal.aborted) return
-      this.#pipe.order('poll')
+      this.#pipe.sendCommand('poll')
     }
     throw new StratalogError('NETWORK_EXCEPTION', 'the client program has exited')
   }
 
-  async seek({ topic, partition }: Place, offset: number): Promise<void> {
+  async seek({ topic, partition }: TopicPartition, offset: number): Promise<void> {
     this.#moved.add(`${topic}/${partition}`)
-    this.#pipe.order('seek', topic, partition, offset)
+    this.#pipe.sendCommand('seek', topic, partition, offset)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#pipe.close()
   }
 
-  #isWanted({ topic, partition }: Place): boolean {
+  #isWanted({ topic, partition }: TopicPartition): boolean {
     return !this.#moved.has(`${topic}/${partition}`)
   }
 }

@@ -19,9 +19,9 @@ const DEFINITE_FAILURES: ReadonlySet<string> = new Set([
 const FATAL_FAILURES: ReadonlySet<string> = new Set(['CLIENT_CLOSED', 'INVALID_PRODUCER_EPOCH', 'UNKNOWN_PRODUCER_ID'])
 
 export const ownLibrary: ClientLibrary = {
-  bearsFailures: true,
+  toleratesFailures: true,
   openSender: (options) => new OwnSender(options),
-  openReading: async ({ bootstrap, clientId, partitions, signal }) => {
+  openReader: async ({ bootstrap, clientId, partitions, signal }) => {
     const consumer = createConsumer(
       { bootstrap, clientId, requestTimeoutMs: REQUEST_TIMEOUT_MS },
       { stallTimeoutMs: STALL_TIMEOUT_MS },
@@ -30,7 +30,7 @@ export const ownLibrary: ClientLibrary = {
       const subscription = await consumer.assign({ partitions }, { signal })
       return {
         batches: () => subscription.batches(),
-        seek: (place, offset) => subscription.seek(place, { offset }),
+        seek: (partition, offset) => subscription.seek(partition, { offset }),
         [Symbol.asyncDispose]: () => consumer.close(),
       }
     } catch (error) {

@@ -1,7 +1,7 @@
 /** Records that a client program has polled, as it prints them. */
-import type { Place, ReadBatch } from './client-library.ts'
+import type { ReadBatch, TopicPartition } from './client-library.ts'
 
-interface PolledRecord extends Place {
+interface PolledRecord extends TopicPartition {
   readonly offset: number
   readonly leaderEpoch: number
   readonly rawValue: Buffer

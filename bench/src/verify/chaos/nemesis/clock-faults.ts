@@ -22,15 +22,15 @@ export const CLOCK_FAULTS: Readonly<Record<string, FaultKind<ClockFaultContext>>
       if (clocks === null) throw new Error('there are no clocks to set')
       const jump = (name: string): void => clocks.set(name, pick(random, OFFSETS))
       for (const name of clocks.names) jump(name)
-      const ending = new AbortController()
+      const stopping = new AbortController()
       const jumping = (async () => {
-        while (!ending.signal.aborted) {
+        while (!stopping.signal.aborted) {
           await sleep(random() * PAUSE_MS_MAX)
           jump(pick(random, clocks.names))
         }
       })()
       const end = async (): Promise<void> => {
-        ending.abort()
+        stopping.abort()
         await jumping
       }
       return { detail: `${clocks.names.length} clocks`, end }

@@ -4,44 +4,44 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ChaosBroker } from '../broker/chaos-broker.ts'
 import type { WatchedPartition } from '../broker/cluster-health.ts'
-import { type ActiveFault, type FaultContext, type FaultKind, pick, someLeader } from './fault.ts'
+import { type ActiveFault, type FaultContext, type FaultKind, pick, randomLeader } from './fault.ts'
 
 const DISK = { brokersMin: 3, holdMsMin: 1000, holdMsMax: 6000 } as const
 
 /** Maximum time until a flipped bit is detected, ms. Scrubbing all segments takes seconds. */
-const FIND_TIMEOUT_MS = 180_000
+const DETECTION_TIMEOUT_MS = 180_000
 
 export const DISK_FAULTS = {
   'disk-full': {
     ...DISK,
     text: "a broker's disk is full",
     begin: async (context) => {
-      const broker = await someLeader(context)
+      const broker = await randomLeader(context)
       await broker.setDisk({ isFull: true })
-      return { detail: broker.name, end: () => healed(broker) }
+      return { detail: broker.name, end: () => heal(broker) }
     },
   },
   'slow-disk': {
     ...DISK,
     text: 'each fsync of a broker takes 100 to 600 ms longer',
     begin: async (context) => {
-      const broker = await someLeader(context)
+      const broker = await randomLeader(context)
       const syncDelayMs = 100 + Math.floor(context.random() * 500)
       await broker.setDisk({ syncDelayMs })
-      return { detail: `${broker.name}, ${syncDelayMs} ms`, end: () => healed(broker) }
+      return { detail: `${broker.name}, ${syncDelayMs} ms`, end: () => heal(broker) }
     },
   },
   'sync-fails': {
     ...DISK,
     text: 'every fsync of a broker fails with EIO; it is killed and started afterwards',
-    damages: true,
+    destroysData: true,
     holdMsMax: 3000,
     begin: async (context) => {
-      const broker = await someLeader(context)
-      broker.mayEnd(true)
+      const broker = await randomLeader(context)
+      broker.setExitExpected(true)
       await broker.setDisk({ syncFails: true })
       const end = async (): Promise<void> => {
-        await healed(broker)
+        await heal(broker)
         // A broker that may have lost data is restarted.
         await broker.kill()
         await broker.start()
@@ -51,34 +51,34 @@ export const DISK_FAULTS = {
   },
   'disk-hangs': {
     text: 'the disk of one broker, or of all, hangs, then loses what was not synced, and reports the error once',
-    damages: true,
+    destroysData: true,
     // Longer than the timeout of a shared sync and the pause that follows it.
     holdMsMin: 6000,
     holdMsMax: 10_000,
     begin: async (context) => {
-      const struck = context.random() < 0.5 ? context.cluster.brokers : [await someLeader(context)]
-      await Promise.all(struck.map((broker) => broker.setDisk({ hangs: true })))
+      const affected = context.random() < 0.5 ? context.cluster.brokers : [await randomLeader(context)]
+      await Promise.all(affected.map((broker) => broker.setDisk({ hangs: true })))
       // No restart: the brokers must recover by themselves.
       const end = async (): Promise<void> => {
-        await Promise.all(struck.map((broker) => broker.setDisk({})))
+        await Promise.all(affected.map((broker) => broker.setDisk({})))
       }
-      return { detail: struck.map(({ name }) => name).join(', '), end }
+      return { detail: affected.map(({ name }) => name).join(', '), end }
     },
   },
   'flip-down': {
     ...DISK,
     text: 'a bit flips in a segment of a broker that is down; no client reads it, so the broker must detect it',
-    damages: true,
+    destroysData: true,
     holdMsMin: 100,
     holdMsMax: 1000,
     begin: async (context) => {
       const broker = pick(context.random, context.cluster.brokers)
-      const where = pick(context.random, context.partitions)
+      const target = pick(context.random, context.partitions)
       await broker.kill()
-      const flipped = await flipBit(broker, where, context)
+      const flipped = await flipBit(broker, target, context)
       const end = async (): Promise<void> => {
         await broker.start()
-        await replaced(flipped)
+        await waitUntilRepaired(flipped)
       }
       return { detail: `${broker.name}: ${describeFlip(flipped)}`, end }
     },
@@ -86,25 +86,25 @@ export const DISK_FAULTS = {
   'flip-up': {
     ...DISK,
     text: 'a bit flips in a segment of a running broker; no client reads it, so the broker must detect it',
-    damages: true,
+    destroysData: true,
     begin: async (context) => {
       const broker = pick(context.random, context.cluster.brokers)
       const flipped = await flipBit(broker, pick(context.random, context.partitions), context)
-      return { detail: `${broker.name}: ${describeFlip(flipped)}`, end: () => replaced(flipped) }
+      return { detail: `${broker.name}: ${describeFlip(flipped)}`, end: () => waitUntilRepaired(flipped) }
     },
   },
   truncate: {
     ...DISK,
     text: 'a segment of a broker that is down is truncated',
-    damages: true,
+    destroysData: true,
     holdMsMin: 100,
     holdMsMax: 1000,
-    begin: async (context) => whileDown(context, (broker) => cutSegment(broker, context)),
+    begin: async (context) => whileDown(context, (broker) => truncateSegment(broker, context)),
   },
   wipe: {
     ...DISK,
     text: "a broker's data directory is deleted",
-    damages: true,
+    destroysData: true,
     begin: async (context) =>
       whileDown(context, async (broker) => {
         await rm(broker.options.dataDir, { recursive: true, force: true })
@@ -114,18 +114,18 @@ export const DISK_FAULTS = {
   'lost-partition': {
     ...DISK,
     text: 'the directory of one partition of a broker is deleted',
-    damages: true,
+    destroysData: true,
     begin: async (context) =>
       whileDown(context, async (broker) => {
-        const folder = folderOf(broker, pick(context.random, context.partitions))
-        await rm(folder, { recursive: true, force: true })
-        return `${folder} deleted`
+        const directory = directoryOf(broker, pick(context.random, context.partitions))
+        await rm(directory, { recursive: true, force: true })
+        return `${directory} deleted`
       }),
   },
   'stale-disk': {
     ...DISK,
     text: "a broker's data directory is replaced by a copy from some seconds before",
-    damages: true,
+    destroysData: true,
     holdMsMin: 2000,
     begin: async (context) => {
       const broker = pick(context.random, context.cluster.brokers)
@@ -146,35 +146,35 @@ export const DISK_FAULTS = {
 } as const satisfies Record<string, FaultKind>
 
 /** Clears the broker's disk faults, and restarts it if it has exited. */
-async function healed(broker: ChaosBroker): Promise<void> {
+async function heal(broker: ChaosBroker): Promise<void> {
   await broker.setDisk({})
   await broker.start()
-  broker.mayEnd(false)
+  broker.setExitExpected(false)
 }
 
 async function whileDown(
   context: FaultContext,
-  damage: (broker: ChaosBroker) => Promise<string>,
+  corrupt: (broker: ChaosBroker) => Promise<string>,
 ): Promise<ActiveFault> {
   const broker = pick(context.random, context.cluster.brokers)
   await broker.kill()
-  const what = await damage(broker)
+  const what = await corrupt(broker)
   return { detail: `${broker.name}: ${what}`, end: () => broker.start() }
 }
 
-function folderOf(broker: ChaosBroker, { topic, partition }: WatchedPartition): string {
+function directoryOf(broker: ChaosBroker, { topic, partition }: WatchedPartition): string {
   return join(broker.options.dataDir, 'topics', `${topic}-${partition}`)
 }
 
-async function someSegment(
+async function randomSegment(
   broker: ChaosBroker,
-  where: WatchedPartition,
+  target: WatchedPartition,
   context: FaultContext,
 ): Promise<{ path: string; bytes: number } | null> {
-  const folder = folderOf(broker, where)
-  const names = (await readdir(folder).catch(() => [])).filter((name) => name.endsWith('.log')).sort()
+  const directory = directoryOf(broker, target)
+  const names = (await readdir(directory).catch(() => [])).filter((name) => name.endsWith('.log')).sort()
   const files = await Promise.all(
-    names.map(async (name) => ({ path: join(folder, name), bytes: (await stat(join(folder, name))).size })),
+    names.map(async (name) => ({ path: join(directory, name), bytes: (await stat(join(directory, name))).size })),
   )
   const filled = files.filter(({ bytes }) => bytes > 0)
   return filled.length === 0 ? null : pick(context.random, filled)
@@ -190,10 +190,10 @@ interface FlippedBit {
 
 async function flipBit(
   broker: ChaosBroker,
-  where: WatchedPartition,
+  target: WatchedPartition,
   context: FaultContext,
 ): Promise<FlippedBit | null> {
-  const segment = await someSegment(broker, where, context)
+  const segment = await randomSegment(broker, target, context)
   if (segment === null) return null
   const { path } = segment
   const position = Math.floor(context.random() * segment.bytes)
@@ -215,9 +215,9 @@ function describeFlip(flipped: FlippedBit | null): string {
 }
 
 /** Waits until the flipped byte is gone: the corruption was found and the replica replaced, or the log truncated. */
-async function replaced(flipped: FlippedBit | null): Promise<void> {
+async function waitUntilRepaired(flipped: FlippedBit | null): Promise<void> {
   if (flipped === null) return
-  const deadlineMs = performance.now() + FIND_TIMEOUT_MS
+  const deadlineMs = performance.now() + DETECTION_TIMEOUT_MS
   while ((await byteAt(flipped)) === flipped.byte) {
     if (performance.now() > deadlineMs) throw new Error(`${describeFlip(flipped)} was not detected`)
     await sleep(200)
@@ -229,8 +229,8 @@ async function byteAt({ path, position }: FlippedBit): Promise<number | null> {
   return bytes?.[position] ?? null
 }
 
-async function cutSegment(broker: ChaosBroker, context: FaultContext): Promise<string> {
-  const segment = await someSegment(broker, pick(context.random, context.partitions), context)
+async function truncateSegment(broker: ChaosBroker, context: FaultContext): Promise<string> {
+  const segment = await randomSegment(broker, pick(context.random, context.partitions), context)
   if (segment === null) return 'nothing to truncate'
   const bytes = Math.floor(context.random() * segment.bytes)
   await truncate(segment.path, bytes)

@@ -6,7 +6,7 @@ import { existsSync, mkdirSync, readdirSync, renameSync, writeFileSync } from 'n
 import { join } from 'node:path'
 
 const LIBRARY = 'faketime/libfaketimeMT.so.1'
-const FOLDERS = ['/usr/lib', '/usr/local/lib']
+const LIBRARY_DIRECTORIES = ['/usr/lib', '/usr/local/lib']
 
 export interface FakeClockOptions {
   /** For programs that hang when their clock is set back: an offset below the last one is ignored. */
@@ -15,22 +15,22 @@ export interface FakeClockOptions {
 
 export class FakeClocks {
   readonly #library: string
-  readonly #folder: string
+  readonly #directory: string
   /** The clocks, by process name. */
   readonly #clocks = new Map<string, { offsetSeconds: number; readonly neverGoesBack: boolean }>()
 
-  private constructor(library: string, folder: string) {
+  private constructor(library: string, directory: string) {
     this.#library = library
-    this.#folder = folder
+    this.#directory = directory
   }
 
-  /** Returns null if libfaketime is not installed. @param folder directory for the offset files */
-  static find(folder: string): FakeClocks | null {
-    const places = FOLDERS.filter((path) => existsSync(path)).flatMap((path) => {
+  /** Returns null if libfaketime is not installed. @param directory directory for the offset files */
+  static find(directory: string): FakeClocks | null {
+    const candidates = LIBRARY_DIRECTORIES.filter((path) => existsSync(path)).flatMap((path) => {
       return [path, ...readdirSync(path).map((name) => join(path, name))]
     })
-    const found = places.map((path) => join(path, LIBRARY)).find((path) => existsSync(path))
-    return found === undefined ? null : new FakeClocks(found, folder)
+    const found = candidates.map((path) => join(path, LIBRARY)).find((path) => existsSync(path))
+    return found === undefined ? null : new FakeClocks(found, directory)
   }
 
   /** Names of the processes that have a fake clock. */
@@ -59,13 +59,13 @@ export class FakeClocks {
     const offsetSeconds = clock.neverGoesBack ? Math.max(clock.offsetSeconds, wantedSeconds) : wantedSeconds
     clock.offsetSeconds = offsetSeconds
     const path = this.#pathOf(name)
-    mkdirSync(this.#folder, { recursive: true })
+    mkdirSync(this.#directory, { recursive: true })
     // Replace the file atomically, because the process may be reading it.
     writeFileSync(`${path}.new`, `${offsetSeconds < 0 ? '' : '+'}${offsetSeconds}\n`)
     renameSync(`${path}.new`, path)
   }
 
   #pathOf(name: string): string {
-    return join(this.#folder, name)
+    return join(this.#directory, name)
   }
 }

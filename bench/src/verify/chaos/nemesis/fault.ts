@@ -27,7 +27,7 @@ export interface FaultKind<Context = FaultContext> {
    * Whether it destroys data of one replica: all others must be caught up when it begins, and the replica must have
    * been rebuilt before the next such fault.
    */
-  readonly damages?: boolean
+  readonly destroysData?: boolean
   readonly holdMsMin: number
   readonly holdMsMax: number
   readonly begin: (context: Context) => Promise<ActiveFault>
@@ -43,7 +43,7 @@ export function shuffled<T>(random: () => number, items: readonly T[]): T[] {
 }
 
 /** Returns the leader of a random partition, or any broker if that partition has none. */
-export async function someLeader({ cluster, partitions, random }: FaultContext): Promise<ChaosBroker> {
+export async function randomLeader({ cluster, partitions, random }: FaultContext): Promise<ChaosBroker> {
   const fallback = pick(random, cluster.ids)
   const { topic, partition } = pick(random, partitions)
   return cluster.broker((await cluster.leaderOf(topic, partition).catch(() => null)) ?? fallback)
@@ -82,7 +82,7 @@ export function paused(...processes: readonly FaultyProcess[]): ActiveFault {
 }
 
 /** Restarts the processes one at a time, awaiting `afterEach` after each restart. */
-export async function restartedInTurn(
+export async function rollingRestart(
   processes: readonly FaultyProcess[],
   afterEach?: () => Promise<unknown>,
 ): Promise<ActiveFault> {

@@ -9,7 +9,7 @@ import { type FaultKind, pick, shuffled } from './fault.ts'
 /** Space that a broker frees meanwhile is refilled immediately. */
 const REFILL_MS = 50
 /** Write sizes: large chunks first for speed, then small ones to fill the remainder. */
-const PIECE_BYTES = [1024 * 1024, 4096] as const
+const CHUNK_BYTES = [1024 * 1024, 4096] as const
 
 /** Used only by the scenario `full-disk`. */
 export const FULL_DISK_FAULTS = {
@@ -19,16 +19,16 @@ export const FULL_DISK_FAULTS = {
     holdMsMax: 8000,
     begin: async ({ cluster, random }) => {
       const count = pick(random, [1, Math.ceil(cluster.ids.length / 2), cluster.ids.length])
-      const struck = shuffled(random, cluster.brokers).slice(0, count)
+      const affected = shuffled(random, cluster.brokers).slice(0, count)
       const isKilled = random() < 0.5
-      const empties = await Promise.all(struck.map((broker) => fill(cluster, broker)))
+      const releases = await Promise.all(affected.map((broker) => fill(cluster, broker)))
       const end = async (): Promise<void> => {
-        await Promise.all(empties.map((empty) => empty()))
+        await Promise.all(releases.map((release) => release()))
         await sleep(random() * 2000)
         await Promise.all(cluster.brokers.map((broker) => (isKilled ? broker.kill() : broker.stop())))
         await Promise.all(cluster.brokers.map((broker) => broker.start()))
       }
-      const ids = struck.map(({ brokerId }) => brokerId).sort()
+      const ids = affected.map(({ brokerId }) => brokerId).sort()
       return { detail: `brokers ${ids.join(' ')}, then all are ${isKilled ? 'killed' : 'stopped'}`, end }
     },
   },
@@ -41,9 +41,9 @@ async function fill({ hasSmallDisks }: ChaosCluster, broker: ChaosBroker): Promi
     return () => broker.setDisk({})
   }
   // A directory that file systems create for themselves and that brokers ignore.
-  const folder = join(broker.options.dataDir, 'lost+found')
-  await mkdir(folder, { recursive: true })
-  const path = join(folder, 'filler')
+  const directory = join(broker.options.dataDir, 'lost+found')
+  await mkdir(directory, { recursive: true })
+  const path = join(directory, 'filler')
   await grow(path)
   let growing = Promise.resolve()
   const timer = setInterval(() => {
@@ -60,16 +60,16 @@ async function fill({ hasSmallDisks }: ChaosCluster, broker: ChaosBroker): Promi
 async function grow(path: string): Promise<void> {
   const file = await open(path, 'a')
   try {
-    for (const bytes of PIECE_BYTES) await growBy(file, Buffer.alloc(bytes, 0xff))
+    for (const bytes of CHUNK_BYTES) await growBy(file, Buffer.alloc(bytes, 0xff))
   } finally {
     await file.close()
   }
 }
 
-async function growBy(file: Awaited<ReturnType<typeof open>>, piece: Buffer): Promise<void> {
+async function growBy(file: Awaited<ReturnType<typeof open>>, chunk: Buffer): Promise<void> {
   for (;;) {
     try {
-      await file.write(piece)
+      await file.write(chunk)
     } catch (error) {
       if ((error as { code?: string }).code === 'ENOSPC') return
       throw error

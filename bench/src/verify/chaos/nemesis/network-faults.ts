@@ -1,10 +1,10 @@
 /** Faults of the links between brokers, through the proxy. */
 import { between, isolated, type LinkFault, type LinkRule, majoritiesRing, oneWay } from '../network/link-rules.ts'
-import { type ActiveFault, type FaultContext, type FaultKind, pick, shuffled, someLeader } from './fault.ts'
+import { type ActiveFault, type FaultContext, type FaultKind, pick, randomLeader, shuffled } from './fault.ts'
 
 const LINKS = { brokersMin: 3, holdMsMin: 1500, holdMsMax: 8000 } as const
 
-function broken(random: () => number): LinkRule {
+function randomCutRule(random: () => number): LinkRule {
   return random() < 0.5 ? { isCut: true } : { isRefused: true }
 }
 
@@ -13,24 +13,28 @@ export const NETWORK_FAULTS = {
     ...LINKS,
     text: 'the leader of a partition cut off from all other brokers',
     begin: async (context) => {
-      const { brokerId: broker } = await someLeader(context)
-      return links(context, isolated(broker, context.cluster.ids, broken(context.random)), `broker ${broker}`)
+      const { brokerId: broker } = await randomLeader(context)
+      return applyLinkFaults(
+        context,
+        isolated(broker, context.cluster.ids, randomCutRule(context.random)),
+        `broker ${broker}`,
+      )
     },
   },
   'one-way-in': {
     ...LINKS,
     text: 'a broker receives nothing from others, and all receive from it',
     begin: async (context) => {
-      const { brokerId: broker } = await someLeader(context)
-      return links(context, oneWay(broker, context.cluster.ids, 'in', { isCut: true }), `broker ${broker}`)
+      const { brokerId: broker } = await randomLeader(context)
+      return applyLinkFaults(context, oneWay(broker, context.cluster.ids, 'in', { isCut: true }), `broker ${broker}`)
     },
   },
   'one-way-out': {
     ...LINKS,
     text: 'a broker receives from all others, and none receives from it',
     begin: async (context) => {
-      const { brokerId: broker } = await someLeader(context)
-      return links(context, oneWay(broker, context.cluster.ids, 'out', { isCut: true }), `broker ${broker}`)
+      const { brokerId: broker } = await randomLeader(context)
+      return applyLinkFaults(context, oneWay(broker, context.cluster.ids, 'out', { isCut: true }), `broker ${broker}`)
     },
   },
   ring: {
@@ -38,7 +42,7 @@ export const NETWORK_FAULTS = {
     text: 'each broker reaches a majority, but each a different one',
     begin: async (context) => {
       const ring = shuffled(context.random, context.cluster.ids)
-      return links(context, majoritiesRing(ring, broken(context.random)), `ring ${ring.join(' ')}`)
+      return applyLinkFaults(context, majoritiesRing(ring, randomCutRule(context.random)), `ring ${ring.join(' ')}`)
     },
   },
   split: {
@@ -47,7 +51,7 @@ export const NETWORK_FAULTS = {
     holdMsMax: 4000,
     begin: async (context) => {
       const { ids } = context.cluster
-      return links(context, between(ids, ids, broken(context.random)), 'all brokers isolated')
+      return applyLinkFaults(context, between(ids, ids, randomCutRule(context.random)), 'all brokers isolated')
     },
   },
   slow: {
@@ -57,7 +61,7 @@ export const NETWORK_FAULTS = {
       const { random, cluster } = context
       const broker = pick(random, cluster.ids)
       const rule = { delayMs: 20 + Math.floor(random() * 180), jitterMs: 100 }
-      return links(context, isolated(broker, cluster.ids, rule), `broker ${broker}, ${rule.delayMs}+100 ms`)
+      return applyLinkFaults(context, isolated(broker, cluster.ids, rule), `broker ${broker}, ${rule.delayMs}+100 ms`)
     },
   },
   lossy: {
@@ -66,7 +70,7 @@ export const NETWORK_FAULTS = {
     begin: async (context) => {
       const { ids } = context.cluster
       const rule = { stallChance: 0.05, stallMs: 300, resetChance: 0.002 }
-      return links(context, between(ids, ids, rule), 'all links')
+      return applyLinkFaults(context, between(ids, ids, rule), 'all links')
     },
   },
   flapping: {
@@ -76,9 +80,9 @@ export const NETWORK_FAULTS = {
     holdMsMax: 10_000,
     begin: async (context) => {
       const { random, cluster } = context
-      const { brokerId: broker } = await someLeader(context)
+      const { brokerId: broker } = await randomLeader(context)
       const periodMs = 500 + random() * 1500
-      const faults = isolated(broker, cluster.ids, broken(random))
+      const faults = isolated(broker, cluster.ids, randomCutRule(random))
       let isCut = true
       await cluster.proxy?.setRules(faults)
       const timer = setInterval(() => {
@@ -96,9 +100,13 @@ export const NETWORK_FAULTS = {
   },
 } as const satisfies Record<string, FaultKind>
 
-async function links(context: FaultContext, faults: readonly LinkFault[], whom: string): Promise<ActiveFault> {
+async function applyLinkFaults(
+  context: FaultContext,
+  faults: readonly LinkFault[],
+  target: string,
+): Promise<ActiveFault> {
   const { proxy } = context.cluster
   await proxy?.setRules(faults)
-  const how = faults[0]?.rule.isRefused === true ? ', refused' : ''
-  return { detail: whom + how, end: async () => proxy?.setRules([]) }
+  const suffix = faults[0]?.rule.isRefused === true ? ', refused' : ''
+  return { detail: target + suffix, end: async () => proxy?.setRules([]) }
 }

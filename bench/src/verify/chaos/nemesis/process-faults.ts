@@ -9,9 +9,9 @@ import {
   killed,
   paused,
   pick,
-  restartedInTurn,
+  randomLeader,
+  rollingRestart,
   shuffled,
-  someLeader,
   stopped,
 } from './fault.ts'
 
@@ -28,7 +28,7 @@ export const PROCESS_FAULTS = {
   'kill-leader': {
     ...HOLD,
     text: 'kill -9 of the leader of a partition',
-    begin: async (context) => killed(await someLeader(context)),
+    begin: async (context) => killed(await randomLeader(context)),
   },
   'kill-twice': {
     ...HOLD,
@@ -60,7 +60,7 @@ export const PROCESS_FAULTS = {
     ...HOLD,
     text: 'SIGSTOP of the leader of a partition, past the election timeout',
     holdMsMin: 2000,
-    begin: async (context) => paused(await someLeader(context)),
+    begin: async (context) => paused(await randomLeader(context)),
   },
   hiccup: {
     ...HOLD,
@@ -88,14 +88,14 @@ export const PROCESS_FAULTS = {
   stop: {
     ...HOLD,
     text: 'SIGTERM of a broker, started again later',
-    begin: async (context) => stopped(await someLeader(context)),
+    begin: async (context) => stopped(await randomLeader(context)),
   },
   'rolling-restart': {
     text: 'every broker stopped and started in turn',
     holdMsMin: 0,
     holdMsMax: 500,
     begin: ({ cluster, partitions, random }) =>
-      restartedInTurn(shuffled(random, cluster.brokers), () => untilHealthy(cluster, partitions, RECOVERY_TIMEOUT_MS)),
+      rollingRestart(shuffled(random, cluster.brokers), () => untilHealthy(cluster, partitions, RECOVERY_TIMEOUT_MS)),
   },
 } as const satisfies Record<string, FaultKind>
 

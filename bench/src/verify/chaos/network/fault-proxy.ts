@@ -39,7 +39,7 @@ export class FaultProxy {
   /** Replaces all rules. If a link has several, the last one applies. */
   setRules(faults: readonly LinkFault[]): void {
     this.#rules = new Map(faults.map(({ from, to, rule }) => [`${from}>${to}`, rule]))
-    for (const pump of this.#pumps) pump.passOnDue()
+    for (const pump of this.#pumps) pump.forwardDue()
   }
 
   async close(): Promise<void> {
@@ -56,7 +56,7 @@ export class FaultProxy {
   }
 
   #accept(client: Socket, target: ProxyTarget): void {
-    this.#own(client)
+    this.#track(client)
     let hello = Buffer.alloc(0)
     const onData = (bytes: Buffer): void => {
       hello = Buffer.concat([hello, bytes])
@@ -64,21 +64,21 @@ export class FaultProxy {
       if (source === 'more') return
       client.off('data', onData)
       if (source === 'unknown') client.destroy()
-      else this.#carry(client, source, target, hello)
+      else this.#forward(client, source, target, hello)
     }
     client.on('data', onData)
   }
 
-  #carry(client: Socket, source: number, target: ProxyTarget, hello: Buffer): void {
-    const there = (): LinkRule => this.#rules.get(`${source}>${target.brokerId}`) ?? NO_RULE
-    const back = (): LinkRule => this.#rules.get(`${target.brokerId}>${source}`) ?? NO_RULE
-    if (there().isRefused === true || back().isRefused === true) {
+  #forward(client: Socket, source: number, target: ProxyTarget, hello: Buffer): void {
+    const outbound = (): LinkRule => this.#rules.get(`${source}>${target.brokerId}`) ?? NO_RULE
+    const inbound = (): LinkRule => this.#rules.get(`${target.brokerId}>${source}`) ?? NO_RULE
+    if (outbound().isRefused === true || inbound().isRefused === true) {
       client.destroy()
       return
     }
     const server = connect({ host: HOST, port: target.port, noDelay: true })
-    this.#own(server)
-    const pumps = [new LinkPump(client, server, there), new LinkPump(server, client, back)]
+    this.#track(server)
+    const pumps = [new LinkPump(client, server, outbound), new LinkPump(server, client, inbound)]
     for (const pump of pumps) this.#pumps.add(pump)
     let openCount = 2
     for (const socket of [client, server]) {
@@ -86,10 +86,10 @@ export class FaultProxy {
         if (--openCount === 0) for (const pump of pumps) this.#pumps.delete(pump)
       })
     }
-    pumps[0]!.take(hello)
+    pumps[0]!.enqueue(hello)
   }
 
-  #own(socket: Socket): void {
+  #track(socket: Socket): void {
     this.#sockets.add(socket)
     socket.on('error', () => socket.destroy())
     socket.once('close', () => this.#sockets.delete(socket))

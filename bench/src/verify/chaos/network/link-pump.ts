@@ -8,7 +8,7 @@ import type { LinkRule } from './link-rules.ts'
 
 const HELD_BYTES_MAX = 1024 * 1024
 
-interface Piece {
+interface Chunk {
   readonly bytes: Buffer
   readonly dueMs: number
 }
@@ -17,7 +17,7 @@ export class LinkPump {
   readonly #from: Socket
   readonly #to: Socket
   readonly #rule: () => LinkRule
-  readonly #held: Piece[] = []
+  readonly #held: Chunk[] = []
   #heldBytes = 0
   #timer: NodeJS.Timeout | null = null
   #isEnded = false
@@ -26,14 +26,14 @@ export class LinkPump {
     this.#from = from
     this.#to = to
     this.#rule = rule
-    from.on('data', (bytes) => this.take(bytes))
+    from.on('data', (bytes) => this.enqueue(bytes))
     from.on('end', () => this.#end())
     from.on('close', () => this.#end())
     from.on('error', () => this.#end())
-    to.on('drain', () => this.passOnDue())
+    to.on('drain', () => this.forwardDue())
   }
 
-  take(bytes: Buffer): void {
+  enqueue(bytes: Buffer): void {
     const rule = this.#rule()
     if (chance(rule.resetChance)) {
       this.#from.destroy()
@@ -46,11 +46,11 @@ export class LinkPump {
     this.#held.push({ bytes, dueMs })
     this.#heldBytes += bytes.length
     if (this.#heldBytes > HELD_BYTES_MAX) this.#from.pause()
-    this.passOnDue()
+    this.forwardDue()
   }
 
   /** Forwards the data that is due. Call it when the rule has changed. */
-  passOnDue(): void {
+  forwardDue(): void {
     const rule = this.#rule()
     if (rule.isRefused === true) {
       this.#from.destroy()
@@ -73,7 +73,7 @@ export class LinkPump {
       this.#timer = setTimeout(
         () => {
           this.#timer = null
-          this.passOnDue()
+          this.forwardDue()
         },
         Math.ceil(next.dueMs - nowMs),
       )
@@ -83,7 +83,7 @@ export class LinkPump {
   #end(): void {
     if (this.#isEnded) return
     this.#isEnded = true
-    this.passOnDue()
+    this.forwardDue()
   }
 }
 

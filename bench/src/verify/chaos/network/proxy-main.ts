@@ -2,14 +2,14 @@
 import { FaultProxy, type ProxyTarget } from './fault-proxy.ts'
 import type { LinkFault } from './link-rules.ts'
 
-export type ProxyOrder =
+export type ProxyCommand =
   | { readonly kind: 'listen'; readonly targets: readonly ProxyTarget[] }
   | { readonly kind: 'rules'; readonly faults: readonly LinkFault[] }
 
 let proxy: FaultProxy | null = null
 
-process.on('message', (order: ProxyOrder) => {
-  void execute(order).then(
+process.on('message', (command: ProxyCommand) => {
+  void execute(command).then(
     (ports) => process.send?.({ ports }),
     (error: unknown) => {
       console.error(error)
@@ -19,12 +19,12 @@ process.on('message', (order: ProxyOrder) => {
 })
 process.once('disconnect', () => process.exit(0))
 
-async function execute(order: ProxyOrder): Promise<Record<number, number>> {
-  if (order.kind === 'rules') {
-    proxy?.setRules(order.faults)
+async function execute(command: ProxyCommand): Promise<Record<number, number>> {
+  if (command.kind === 'rules') {
+    proxy?.setRules(command.faults)
     return {}
   }
-  const started = await FaultProxy.start(order.targets)
+  const started = await FaultProxy.start(command.targets)
   proxy = started
-  return Object.fromEntries(order.targets.map(({ brokerId }) => [brokerId, started.portOf(brokerId)]))
+  return Object.fromEntries(command.targets.map(({ brokerId }) => [brokerId, started.portOf(brokerId)]))
 }

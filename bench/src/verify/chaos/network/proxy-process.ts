@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import type { ProxyTarget } from './fault-proxy.ts'
 import type { LinkFault } from './link-rules.ts'
-import type { ProxyOrder } from './proxy-main.ts'
+import type { ProxyCommand } from './proxy-main.ts'
 
 const EXTENSION = import.meta.filename.slice(-3)
 
@@ -29,11 +29,11 @@ export class ProxyProcess {
   ): Promise<{ readonly proxy: ProxyProcess; readonly ports: Ports }> {
     const child = fork(join(import.meta.dirname, `proxy-main${EXTENSION}`), { execArgv: process.execArgv })
     const proxy = new ProxyProcess(child)
-    return { proxy, ports: await proxy.#order({ kind: 'listen', targets }) }
+    return { proxy, ports: await proxy.#sendCommand({ kind: 'listen', targets }) }
   }
 
   async setRules(faults: readonly LinkFault[]): Promise<void> {
-    await this.#order({ kind: 'rules', faults })
+    await this.#sendCommand({ kind: 'rules', faults })
   }
 
   async stop(): Promise<void> {
@@ -43,10 +43,10 @@ export class ProxyProcess {
     await exited
   }
 
-  #order(order: ProxyOrder): Promise<Ports> {
+  #sendCommand(command: ProxyCommand): Promise<Ports> {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ resolve, reject })
-      this.#child.send(order, (error) => {
+      this.#child.send(command, (error) => {
         if (error) reject(error)
       })
     })

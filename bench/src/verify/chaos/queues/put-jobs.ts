@@ -8,13 +8,13 @@ import { delayMsOf, type PlannedJob } from './job-plan.ts'
 
 const TICK_MS = 20
 /** Limit on unacknowledged puts, so that a slow cluster is not flooded. */
-const UNANSWERED_MAX = 2000
+const IN_FLIGHT_MAX = 2000
 
 export function putJobs({ bootstrap, historyPath, queue: name, rate, first, step }: PutJobsJob): RunningClient {
   const history = openQueueHistory(historyPath)
   const queue = createQueue<PlannedJob>({ bootstrap, clientId: 'queue-put', requestTimeoutMs: 15_000 }, name)
   const counts = { put: 0, unknown: 0 }
-  const unanswered = new Set<Promise<void>>()
+  const inFlight = new Set<Promise<void>>()
   let isStopped = false
 
   const put = async (job: number): Promise<void> => {
@@ -34,12 +34,12 @@ export function putJobs({ bootstrap, historyPath, queue: name, rate, first, step
     const startedMs = performance.now()
     for (let sent = 0; !isStopped; await sleep(TICK_MS)) {
       const due = ((performance.now() - startedMs) * rate) / 1000
-      for (; sent < due && unanswered.size < UNANSWERED_MAX; sent++) {
-        const putting = put(first + sent * step).finally(() => unanswered.delete(putting))
-        unanswered.add(putting)
+      for (; sent < due && inFlight.size < IN_FLIGHT_MAX; sent++) {
+        const putting = put(first + sent * step).finally(() => inFlight.delete(putting))
+        inFlight.add(putting)
       }
     }
-    await Promise.all(unanswered)
+    await Promise.all(inFlight)
   }
   const ended = run()
   return {

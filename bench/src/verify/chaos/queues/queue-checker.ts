@@ -56,7 +56,7 @@ interface Delivery extends SeenDelivery {
   how: 'done' | 'retry' | 'fail' | null
 }
 
-interface Track {
+interface JobState {
   putMs: number
   delayMs: number
   storedMs: number | null
@@ -71,14 +71,14 @@ interface Span {
 
 const EXAMPLES_MAX = 5
 /** Tolerance for rounding differences between the clocks of processes. */
-const CLOCK_MS = 5
+const CLOCK_TOLERANCE_MS = 5
 
 export class QueueChecker {
   readonly #limits: QueueLimits
-  readonly #tracks = new Map<number, Track>()
+  readonly #tracks = new Map<number, JobState>()
   readonly #pauses = new Map<string, Span[]>()
-  readonly #deaths = new Map<string, number>()
-  readonly #troubles: Span[] = []
+  readonly #exits = new Map<string, number>()
+  readonly #faultSpans: Span[] = []
   readonly #faults: Record<string, number> = {}
   readonly #violations = new Map<QueueViolationKind, { count: number; examples: string[] }>()
 
@@ -104,21 +104,21 @@ export class QueueChecker {
       case 'ending':
       case 'ended':
       case 'lost':
-        this.#follow(source, event)
+        this.#updateDelivery(source, event)
         break
       case 'dead':
         this.#track(event.job).dead.push(event)
         break
       case 'calm':
-        for (const trouble of this.#troubles) trouble.toMs = Math.min(trouble.toMs, at)
+        for (const span of this.#faultSpans) span.toMs = Math.min(span.toMs, at)
         break
       case 'fault':
         if (event.phase === 'end') break
         this.#faults[event.fault] = (this.#faults[event.fault] ?? 0) + 1
-        this.#troubles.push({ fromMs: at, toMs: Number.POSITIVE_INFINITY })
+        this.#faultSpans.push({ fromMs: at, toMs: Number.POSITIVE_INFINITY })
         break
       case 'process':
-        this.#note(event.source, event.what, at)
+        this.#recordProcessChange(event.source, event.what, at)
     }
   }
 
@@ -143,7 +143,7 @@ export class QueueChecker {
     return { valid: violations.length === 0, violations, ...counts, waitsMs, faults: this.#faults }
   }
 
-  #follow(source: string, event: Extract<QueueEvent, { readonly kind: 'ending' | 'ended' | 'lost' }>): void {
+  #updateDelivery(source: string, event: Extract<QueueEvent, { readonly kind: 'ending' | 'ended' | 'lost' }>): void {
     const { job, serial, at } = event
     const delivery = this.#track(job).deliveries.findLast((each) => each.source === source && each.serial === serial)
     if (delivery === undefined) return
@@ -154,7 +154,7 @@ export class QueueChecker {
     else if (event.how !== 'retry') delivery.finishedMs = at
   }
 
-  #checkEnd(job: number, { storedMs, deliveries, dead }: Track): void {
+  #checkEnd(job: number, { storedMs, deliveries, dead }: JobState): void {
     const isDone = deliveries.some(({ how, isRefused }) => how === 'done' && !isRefused)
     if (storedMs !== null && !isDone && dead.length === 0) {
       this.#violated('not-done', `job ${job}, ${textOf(deliveries)}`)
@@ -166,41 +166,41 @@ export class QueueChecker {
     if (isEarly && !hasFailed) this.#violated('dead-early', `job ${job}, ${textOf(deliveries)}`)
   }
 
-  #checkDeliveries(job: number, { putMs, delayMs, deliveries }: Track): void {
+  #checkDeliveries(job: number, { putMs, delayMs, deliveries }: JobState): void {
     const { attemptsMax } = this.#limits
     const finished = deliveries.filter(({ finishedMs }) => finishedMs !== null)
     const finishedMs = Math.min(...finished.map((each) => each.finishedMs!))
     const isTooOften = deliveries.some(({ attempt }) => attempt > attemptsMax)
-    if (isTooOften || deliveries.length > attemptsMax + this.#troubles.length) {
+    if (isTooOften || deliveries.length > attemptsMax + this.#faultSpans.length) {
       this.#violated('too-often', `job ${job}, ${textOf(deliveries)}`)
     }
     for (const [index, delivery] of deliveries.entries()) {
       const { begunMs, source } = delivery
-      if (delayMs > 0 && begunMs < putMs + delayMs - CLOCK_MS) {
+      if (delayMs > 0 && begunMs < putMs + delayMs - CLOCK_TOLERANCE_MS) {
         this.#violated('too-early', `job ${job}, ${delayMs - (begunMs - putMs)} ms`)
       }
       // A resumed worker may start a job that it received before the pause.
       if (begunMs > finishedMs && !this.#wasPaused(source, finishedMs, begunMs)) {
         this.#violated('done-again', `job ${job}, finished at ${finishedMs.toFixed(0)}: ${textOf(deliveries)}`)
       }
-      const former = deliveries[index - 1]
-      if (former === undefined || this.#isTrouble(former.begunMs, begunMs)) continue
-      const formerEndMs = Math.min(former.endingMs, this.#deaths.get(former.source) ?? Number.POSITIVE_INFINITY)
-      if (formerEndMs > begunMs) this.#violated('two-holders', `job ${job}, ${textOf(deliveries)}`)
+      const previous = deliveries[index - 1]
+      if (previous === undefined || this.#overlapsFault(previous.begunMs, begunMs)) continue
+      const previousEndMs = Math.min(previous.endingMs, this.#exits.get(previous.source) ?? Number.POSITIVE_INFINITY)
+      if (previousEndMs > begunMs) this.#violated('two-holders', `job ${job}, ${textOf(deliveries)}`)
     }
   }
 
   /** How long a job waited for a worker; null when there was a fault in the meantime. */
-  #waitMs({ putMs, storedMs, deliveries }: Track): number | null {
+  #waitMs({ putMs, storedMs, deliveries }: JobState): number | null {
     if (storedMs === null) return null
     const begunMs = deliveries[0]?.begunMs ?? Number.POSITIVE_INFINITY
-    return this.#isTrouble(putMs, begunMs) ? null : Math.max(0, begunMs - storedMs)
+    return this.#overlapsFault(putMs, begunMs) ? null : Math.max(0, begunMs - storedMs)
   }
 
-  #note(source: string, what: string, at: number): void {
+  #recordProcessChange(source: string, what: string, at: number): void {
     const pauses = this.#pauses.get(source) ?? []
     this.#pauses.set(source, pauses)
-    if (what === 'killed' || what === 'stopped') this.#deaths.set(source, at)
+    if (what === 'killed' || what === 'stopped') this.#exits.set(source, at)
     else if (what === 'paused') pauses.push({ fromMs: at, toMs: Number.POSITIVE_INFINITY })
     else if (what === 'resumed') pauses.at(-1)!.toMs = at
   }
@@ -209,11 +209,11 @@ export class QueueChecker {
     return (this.#pauses.get(source) ?? []).some((pause) => pause.fromMs < toMs && pause.toMs > fromMs)
   }
 
-  #isTrouble(fromMs: number, toMs: number): boolean {
-    return this.#troubles.some((trouble) => trouble.fromMs < toMs && trouble.toMs > fromMs)
+  #overlapsFault(fromMs: number, toMs: number): boolean {
+    return this.#faultSpans.some((span) => span.fromMs < toMs && span.toMs > fromMs)
   }
 
-  #track(job: number): Track {
+  #track(job: number): JobState {
     const known = this.#tracks.get(job)
     if (known !== undefined) return known
     const track = { putMs: 0, delayMs: 0, storedMs: null, deliveries: [], dead: [] }

@@ -42,17 +42,17 @@ export interface QueueReport extends FaultRunReport {
 
 const QUEUE = 'jobs'
 const ATTEMPTS_MAX = 5
-const PUTTER_COUNT = 2
-const LOOK_EVERY_MS = 200
+const PRODUCER_COUNT = 2
+const POLL_INTERVAL_MS = 200
 /** Time without progress that counts as stuck, even on a slow machine. */
 const STUCK_MS = 30_000
 /** The longest back-off may have to pass before the last jobs are done. */
 const DRAIN_STUCK_MS = 60_000
 /** Consecutive checks in which workers must be waiting, with no more jobs than are being delivered to them. */
-const CALM_LOOKS = 10
+const IDLE_POLLS_MIN = 10
 const PROBE_COUNT = 10
 const PROBE_PAUSE_MS = 50
-const DEAD_AT_ONCE = 500
+const DEAD_LETTER_BATCH_SIZE = 500
 
 /** Runs the scenario. Throws if the run cannot be set up or executed. */
 export async function runQueues(options: QueueRunOptions): Promise<QueueReport> {
@@ -89,21 +89,27 @@ class QueueRun implements AsyncDisposable {
     await this.#queue.putMany([])
     await run.clusterRecovered('the start')
     await Promise.all(this.#workers.map((worker) => worker.start()))
-    const putters = await Promise.all(
-      Array.from({ length: PUTTER_COUNT }, (_, first) => {
-        const job = { kind: 'put-jobs', queue: QUEUE, rate: rate / PUTTER_COUNT, first, step: PUTTER_COUNT } as const
+    const producers = await Promise.all(
+      Array.from({ length: PRODUCER_COUNT }, (_, first) => {
+        const job = {
+          kind: 'put-jobs',
+          queue: QUEUE,
+          rate: rate / PRODUCER_COUNT,
+          first,
+          step: PRODUCER_COUNT,
+        } as const
         return run.startClient(`putter-${first + 1}`, job)
       }),
     )
-    await this.#calm('the start')
+    await this.#recoverAndProbe('the start')
     const kinds = queueFaults(lockMs)
     const names = faults ?? Object.keys(kinds)
     checkFaultNames(names, Object.keys(kinds), (name) => name in kinds)
-    await run.inflictFaults<GroupFaultContext>({
+    await run.injectFaults<GroupFaultContext>({
       names,
       kinds,
       contextOf: (context) => ({ ...context, members: this.#workers, coordinator: () => this.#coordinator }),
-      recovered: (after) => this.#calm(after),
+      recovered: (after) => this.#recoverAndProbe(after),
       history: this.#history,
     })
     await run.cluster.heal()
@@ -111,12 +117,12 @@ class QueueRun implements AsyncDisposable {
       worker.resume()
       await worker.start()
     }
-    await this.#calm('the last fault')
-    for (const putter of putters) await run.attempt(`stopping ${putter.name}`, () => putter.stop())
+    await this.#recoverAndProbe('the last fault')
+    for (const producer of producers) await run.attempt(`stopping ${producer.name}`, () => producer.stop())
     await this.#waitFor('the last job', DRAIN_STUCK_MS, (stats) => {
       return stats.ready + stats.taken + stats.delayed + stats.scheduled === 0
     })
-    await run.attempt('reading the dead letters', () => this.#noteDead())
+    await run.attempt('reading the dead letters', () => this.#recordDeadLetters())
     for (const worker of this.#workers) await run.attempt(`closing ${worker.name}`, () => worker.stop())
     await this.#queue.close()
     await run.stopCluster()
@@ -131,27 +137,27 @@ class QueueRun implements AsyncDisposable {
 
   #worker(index: number): GroupMember {
     const name = `worker-${index + 1}`
-    const { folder, lockMs } = this.#options
+    const { directory, lockMs } = this.#options
     const { bootstrap } = this.#run.cluster
     return new GroupMember({
-      folder,
+      directory,
       history: this.#history,
       job: { kind: 'queue-worker', bootstrap, name, queue: QUEUE, lockMs, isByHand: index % 2 === 1 },
-      onUnexpectedEnd: (sentence) => this.#run.problems.push(sentence),
+      onUnexpectedExit: (message) => this.#run.problems.push(message),
     })
   }
 
   /** Waits for full recovery from a fault, then puts probe jobs that must be delivered promptly. */
-  async #calm(after: string): Promise<void> {
+  async #recoverAndProbe(after: string): Promise<void> {
     const run = this.#run
     await run.clusterRecovered(after)
     // Jobs that producers buffered during the fault may arrive in a burst after the cluster has recovered.
-    let calmLooks = 0
-    const isCalm = ({ ready, waitingWorkers }: Counts): boolean => {
-      calmLooks = ready <= this.#options.rate / 2 && waitingWorkers > 0 ? calmLooks + 1 : 0
-      return calmLooks >= CALM_LOOKS
+    let idlePolls = 0
+    const isIdle = ({ ready, waitingWorkers }: Counts): boolean => {
+      idlePolls = ready <= this.#options.rate / 2 && waitingWorkers > 0 ? idlePolls + 1 : 0
+      return idlePolls >= IDLE_POLLS_MIN
     }
-    if (!(await this.#waitFor(after, STUCK_MS, isCalm))) return
+    if (!(await this.#waitFor(after, STUCK_MS, isIdle))) return
     await run.attempt(`finding the coordinator after ${after}`, async () => {
       const address = formatAddress(await this.#groups.findCoordinator(QUEUE, {}))
       this.#coordinator = run.cluster.brokers.find(({ options }) => options.address === address)!
@@ -191,17 +197,17 @@ class QueueRun implements AsyncDisposable {
       } catch (error) {
         last = String(error)
       }
-      await sleep(LOOK_EVERY_MS)
+      await sleep(POLL_INTERVAL_MS)
     }
     this.#run.problems.push(`the queue made no progress for ${stuckMs} ms after ${after}: ${last}`)
     return false
   }
 
-  async #noteDead(): Promise<void> {
+  async #recordDeadLetters(): Promise<void> {
     const { name } = this.#queue
     const letters = createQueue<PlannedJob>(this.#run.cluster.client, `${name}.dead`)
     for (;;) {
-      const jobs = await letters.take({ count: DEAD_AT_ONCE, waitMs: 1000 })
+      const jobs = await letters.take({ count: DEAD_LETTER_BATCH_SIZE, waitMs: 1000 })
       if (jobs.length === 0) break
       for (const { value, headers } of jobs) {
         const attempts = headers.find(({ key }) => key === 'stratalog.dead-letter.attempts')
@@ -212,9 +218,9 @@ class QueueRun implements AsyncDisposable {
   }
 
   async #check(): Promise<QueueVerdict> {
-    const { folder, waitMsMax } = this.#options
+    const { directory, waitMsMax } = this.#options
     const checker = new QueueChecker({ attemptsMax: ATTEMPTS_MAX, waitMsMax })
-    const histories = join(folder, 'history')
+    const histories = join(directory, 'history')
     for (const file of await readdir(histories)) {
       const source = basename(file, '.ndjson')
       for await (const event of readQueueHistory(join(histories, file))) checker.add(source, event)

@@ -12,9 +12,9 @@ import { type PlannedJob, workOn } from './job-plan.ts'
 const CONCURRENCY = 8
 const RETRY_MS = 200
 /** Probability that a manual take is abandoned early. */
-const IMPATIENT_CHANCE = 0.1
-const GIVE_UP_MS_MAX = 400
-const PATIENCE_MS = 30_000
+const ABANDON_CHANCE = 0.1
+const ABANDON_MS_MAX = 400
+const TAKE_TIMEOUT_MS = 30_000
 
 export function workOnJobs(job: QueueWorkerJob): RunningClient {
   const { bootstrap, historyPath, name, queue: queueName, lockMs, isByHand } = job
@@ -66,8 +66,8 @@ class Worker {
 
   async takeJobs(): Promise<void> {
     while (!this.#signal.aborted) {
-      const isImpatient = Math.random() < IMPATIENT_CHANCE
-      const giveUp = AbortSignal.timeout(isImpatient ? Math.ceil(Math.random() * GIVE_UP_MS_MAX) : PATIENCE_MS)
+      const isAbandoned = Math.random() < ABANDON_CHANCE
+      const giveUp = AbortSignal.timeout(isAbandoned ? Math.ceil(Math.random() * ABANDON_MS_MAX) : TAKE_TIMEOUT_MS)
       try {
         const count = Math.random() < 0.5 ? 1 : 3
         const signal = AbortSignal.any([giveUp, this.#signal])

@@ -69,9 +69,9 @@ export class ResultChecker {
     }
   }
 
-  #violate(sentence: string): void {
+  #violate(message: string): void {
     this.#violationCount++
-    if (this.#violations.length < SHOWN_MAX) this.#violations.push(sentence)
+    if (this.#violations.length < SHOWN_MAX) this.#violations.push(message)
   }
 }
 

@@ -16,7 +16,7 @@ import { GroupMember } from '../groups/members.ts'
 import { ResultChecker, type ResultVerdict } from './result-checker.ts'
 import type { ResultValue } from './serve-orders.ts'
 
-export interface ServiceRunOptions extends Pick<FaultRunOptions, 'seed' | 'brokerCount' | 'folder' | 'log'> {
+export interface ServiceRunOptions extends Pick<FaultRunOptions, 'seed' | 'brokerCount' | 'directory' | 'log'> {
   /** Number of concurrent service processes. */
   readonly serviceCount: number
   readonly killCount: number
@@ -43,12 +43,12 @@ const FEED_EVERY_MS = 50
 const LIFE_MS_MAX = 1200
 /** Time without progress that counts as stuck, even on a slow machine. */
 const STUCK_MS = 60_000
-const LOOK_EVERY_MS = 200
+const POLL_INTERVAL_MS = 200
 const LOG_EVERY_KILLS = 20
 
 /** Runs the scenario. Throws if the run cannot be set up or executed. */
 export async function runServices(options: ServiceRunOptions): Promise<ServiceReport> {
-  const whole = {
+  const runOptions = {
     ...options,
     faultCount: options.killCount,
     durationMs: Number.POSITIVE_INFINITY,
@@ -58,7 +58,7 @@ export async function runServices(options: ServiceRunOptions): Promise<ServiceRe
   }
   const settings = { 'group.min.session.timeout.ms': String(options.sessionTimeoutMs) }
   const partitions = [ORDERS, ...RESULTS].flatMap((topic) => partitionsOf(topic, PARTITION_COUNT))
-  await using run = await FaultRun.start(whole, partitions, { hasProxy: false, settings })
+  await using run = await FaultRun.start(runOptions, partitions, { hasProxy: false, settings })
   return await new ServiceRun(options, run).run()
 }
 
@@ -87,12 +87,12 @@ class ServiceRun {
     await run.clusterRecovered('the start')
     const feed = run.attempt('writing orders', () => this.#feed())
     const services = Array.from({ length: serviceCount }, (_, index) => this.#service(`service-${index + 1}`))
-    await Promise.all(services.map((service, index) => this.#killAgainAndAgain(service, seededRandom(seed + index))))
+    await Promise.all(services.map((service, index) => this.#killRepeatedly(service, seededRandom(seed + index))))
     run.log(`${this.#orderCount} orders; the last processes serve what is left`)
     this.#feeding.abort()
     await feed
     await Promise.all(services.map((service) => service.start()))
-    await this.#allServed()
+    await this.#waitUntilAllServed()
     for (const service of services) await run.attempt(`stopping ${service.name}`, () => service.stop())
     const checker = new ResultChecker(RESULTS)
     await run.attempt('reading the results', () => this.#readResults(checker))
@@ -119,7 +119,7 @@ class ServiceRun {
   }
 
   /** Returns when the planned number of kills over all services is reached, or on a problem. */
-  async #killAgainAndAgain(service: GroupMember, random: () => number): Promise<void> {
+  async #killRepeatedly(service: GroupMember, random: () => number): Promise<void> {
     while (this.#dueCount < this.#options.killCount && this.#run.problems.length === 0) {
       this.#dueCount++
       await service.start()
@@ -133,10 +133,10 @@ class ServiceRun {
   }
 
   #service(name: string): GroupMember {
-    const { folder, sessionTimeoutMs } = this.#options
+    const { directory, sessionTimeoutMs } = this.#options
     const { cluster, problems } = this.#run
     return new GroupMember({
-      folder,
+      directory,
       history: { append: () => {} },
       job: {
         kind: 'serve-orders',
@@ -147,11 +147,11 @@ class ServiceRun {
         results: RESULTS,
         sessionTimeoutMs,
       },
-      onUnexpectedEnd: (sentence) => problems.push(sentence),
+      onUnexpectedExit: (message) => problems.push(message),
     })
   }
 
-  async #allServed(): Promise<void> {
+  async #waitUntilAllServed(): Promise<void> {
     const { admin } = this.#run.cluster.client
     let progress = { lag: '', atMs: performance.now() }
     for (;;) {
@@ -168,7 +168,7 @@ class ServiceRun {
         this.#run.problems.push(`nothing was served for ${STUCK_MS} ms; orders left by partition: ${progress.lag}`)
         return
       }
-      await sleep(LOOK_EVERY_MS)
+      await sleep(POLL_INTERVAL_MS)
     }
   }
 

@@ -19,10 +19,10 @@ const SHORT = {
 }
 
 async function run(options: Partial<ChaosOptions> & { readonly faults: readonly string[] }) {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-chaos-'))
-  const report = await runChaos({ ...SHORT, faultCount: options.faults.length, ...options, folder })
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-chaos-'))
+  const report = await runChaos({ ...SHORT, faultCount: options.faults.length, ...options, directory })
   console.log(renderReport(report))
-  return { report, cleanUp: () => rm(folder, { recursive: true, force: true }) }
+  return { report, cleanUp: () => rm(directory, { recursive: true, force: true }) }
 }
 
 test('a leader killed, a broker cut off, a bit flipped: nothing is lost', async () => {

@@ -8,7 +8,7 @@ import { renderGroupReport } from '../groups/groups-report.ts'
 import { runGroups } from '../groups/run-groups.ts'
 
 test('members killed, paused past their session and restarted, the coordinator killed: nothing is lost or stuck', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-groups-'))
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-groups-'))
   const faults = ['member-restart', 'member-pause', 'coordinator-and-member-kill']
   const report = await runGroups({
     seed: 1,
@@ -24,9 +24,9 @@ test('members killed, paused past their session and restarted, the coordinator k
     healthTimeoutMs: 60_000,
     sessionTimeoutMs: 2000,
     // Other tests may load the machine; `npm run chaos` measures how fast a group settles.
-    settleBarMs: 30_000,
+    settleTargetMs: 30_000,
     input: null,
-    folder,
+    directory,
     log: (line) => console.log(line),
   })
   console.log(renderGroupReport(report))
@@ -35,5 +35,5 @@ test('members killed, paused past their session and restarted, the coordinator k
   assert.ok(report.verdict.writtenCount > 500)
   assert.deepEqual(Object.keys(report.verdict.faults).sort(), [...faults].sort())
   assert.ok(report.verdict.groupEpochs > 0)
-  await rm(folder, { recursive: true, force: true })
+  await rm(directory, { recursive: true, force: true })
 })

@@ -8,7 +8,7 @@ import { runServices } from '../services/run-services.ts'
 import { renderServiceReport } from '../services/services-report.ts'
 
 test('services killed as soon as they work: each order has its results once', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-services-'))
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-services-'))
   try {
     const report = await runServices({
       seed: 1,
@@ -17,7 +17,7 @@ test('services killed as soon as they work: each order has its results once', as
       killCount: 6,
       sessionTimeoutMs: 1000,
       rate: 100,
-      folder,
+      directory,
       log: (line) => console.log(line),
     })
     console.log(renderServiceReport(report))
@@ -26,6 +26,6 @@ test('services killed as soon as they work: each order has its results once', as
     assert.equal(report.killCount, 6)
     assert.ok(report.verdict.resultCount > 200)
   } finally {
-    await rm(folder, { recursive: true, force: true })
+    await rm(directory, { recursive: true, force: true })
   }
 })

@@ -8,7 +8,7 @@ import { runTransactions } from '../transactions/run-transactions.ts'
 import { renderTransactionReport } from '../transactions/transactions-report.ts'
 
 test('clients paused and killed as they commit, a coordinator killed: every transaction is atomic', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-transactions-'))
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-transactions-'))
   const faults = ['client-hiccup-at-commit', 'client-kill-at-commit', 'coordinator-and-leader-kill']
   try {
     const report = await runTransactions({
@@ -26,7 +26,7 @@ test('clients paused and killed as they commit, a coordinator killed: every tran
       faults,
       isFixedOrder: true,
       healthTimeoutMs: 60_000,
-      folder,
+      directory,
       log: (line) => console.log(line),
     })
     console.log(renderTransactionReport(report))
@@ -35,6 +35,6 @@ test('clients paused and killed as they commit, a coordinator killed: every tran
     assert.equal(report.faults.length, faults.length)
     assert.ok(report.verdict.totals.transactions.ok > 100)
   } finally {
-    await rm(folder, { recursive: true, force: true })
+    await rm(directory, { recursive: true, force: true })
   }
 })

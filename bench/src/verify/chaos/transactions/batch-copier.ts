@@ -1,5 +1,5 @@
 /** Copies batches from one topic to another with any client library, each in one transaction with its end offset. */
-import type { Place, ReadBatch } from '../libraries/client-library.ts'
+import type { ReadBatch, TopicPartition } from '../libraries/client-library.ts'
 import type { HistoryFile } from '../workload/history-file.ts'
 import type { CopyRecordsJob, RunPartition } from '../workload/job.ts'
 import { appendBatch } from '../workload/value-runs.ts'
@@ -53,12 +53,12 @@ export class BatchCopier<Tx extends SendingTransaction> {
   }
 
   /** Records a new read position. The checker detects skipped records from the committed transactions. */
-  place(place: Place): void {
+  recordSeek(recordSeek: TopicPartition): void {
     const { number, history } = this.#options
-    history.append({ kind: 'place', consumer: number, partition: this.#partition(place).number, offset: -1 })
+    history.append({ kind: 'place', consumer: number, partition: this.#partition(recordSeek).number, offset: -1 })
   }
 
-  #partition({ topic, partition }: Place): RunPartition {
+  #partition({ topic, partition }: TopicPartition): RunPartition {
     return this.#options.job.partitions.find((each) => each.topic === topic && each.partition === partition)!
   }
 }

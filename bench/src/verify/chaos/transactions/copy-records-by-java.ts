@@ -30,7 +30,7 @@ export async function copyRecordsByJava(job: CopyRecordsJob): Promise<RunningCli
   const ended = copyAll(client, copier, signal)
   return {
     ended,
-    pauseAtCommit: () => pause.ask(),
+    pauseAtCommit: () => pause.request(),
     stop: async () => {
       stopping.abort()
       await ended
@@ -48,14 +48,14 @@ async function copyAll(
 ): Promise<void> {
   while (!stopping.aborted) {
     const { assigned, batches } = await client.poll()
-    for (const place of assigned) copier.place(place)
+    for (const partition of assigned) copier.recordSeek(partition)
     for (const batch of batches) {
       const { firstOffset, nextOffset } = batch
       const commitOffset = (tx: ProgramTransaction): void => tx.commitOffset(batch, nextOffset)
       if (await copier.copy(batch, [firstOffset, nextOffset], commitOffset)) continue
       // All uncommitted records are redelivered, including those of other partitions.
       client.rewind()
-      for (const each of batches) copier.place(each)
+      for (const each of batches) copier.recordSeek(each)
       break
     }
   }

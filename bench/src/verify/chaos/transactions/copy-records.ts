@@ -23,7 +23,7 @@ export function copyRecords(job: CopyRecordsJob): RunningClient {
   const ended = member.run()
   return {
     ended,
-    pauseAtCommit: () => member.pause.ask(),
+    pauseAtCommit: () => member.pause.request(),
     stop: async () => {
       await member.stop()
       await ended
@@ -86,7 +86,7 @@ class OwnMember {
       sessionTimeoutMs,
       autoCommit: false,
       onAssigned: (partitions) => {
-        for (const each of partitions) this.copier.place(each)
+        for (const each of partitions) this.copier.recordSeek(each)
       },
     })
     this.#subscription = subscription
@@ -96,7 +96,7 @@ class OwnMember {
       for await (const batch of subscription.batches()) {
         const commitOffsets = (tx: Transaction): Promise<void> => tx.commitOffsets(subscription, batch)
         if (await this.copier.copy(batch, [batch.baseOffset, batch.lastOffset + 1], commitOffsets)) continue
-        this.copier.place(batch)
+        this.copier.recordSeek(batch)
         break
       }
       await sleep(RETRY_MS)

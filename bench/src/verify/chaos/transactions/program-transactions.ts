@@ -4,7 +4,7 @@
  */
 import { StratalogError } from '@stratalog/client'
 import { type ClientProgram, programCommand } from '../../../perf/competitors/kafka/client-programs.ts'
-import type { Place, SentRecord } from '../libraries/client-library.ts'
+import type { SentRecord, TopicPartition } from '../libraries/client-library.ts'
 import { ClientPipe } from '../libraries/client-pipe.ts'
 import { PolledBatch, recordOf } from '../libraries/polled-batch.ts'
 import { OutcomeGivenUp, type SendingTransaction, type TransactionSource } from './transaction-lane.ts'
@@ -23,12 +23,12 @@ export interface ProgramOptions {
 
 export interface ProgramTransaction extends SendingTransaction {
   /** Commits an offset of the group with the transaction. */
-  commitOffset(place: Place, offset: number): void
+  commitOffset(target: TopicPartition, offset: number): void
 }
 
 export interface Poll {
   /** Partitions that the group has given to this member since the last poll. */
-  readonly assigned: readonly Place[]
+  readonly assigned: readonly TopicPartition[]
   readonly batches: readonly PolledBatch[]
   /** Null on success. */
   readonly error: string | null
@@ -38,14 +38,14 @@ export class ProgramTransactions {
   readonly #pipe: ClientPipe
   readonly #reading: Promise<void>
   /** Callbacks of the transactions that are ending, by lane. */
-  readonly #ending = new Map<string, (answer: readonly string[]) => void>()
-  #assigned: Place[] = []
+  readonly #ending = new Map<string, (response: readonly string[]) => void>()
+  #assigned: TopicPartition[] = []
   #batches: PolledBatch[] = []
   #polled: ((poll: Poll) => void) | null = null
 
   private constructor(pipe: ClientPipe) {
     this.#pipe = pipe
-    this.#reading = this.#readAnswers()
+    this.#reading = this.#readResponses()
   }
 
   static async start(options: ProgramOptions): Promise<ProgramTransactions> {
@@ -59,21 +59,22 @@ export class ProgramTransactions {
     const lane = String(number)
     return {
       transaction: async (work) => {
-        this.#pipe.order('begin', lane)
+        this.#pipe.sendCommand('begin', lane)
         try {
           await work({
             send: async ({ topic, partition, value }: SentRecord) => {
-              this.#pipe.order('send', lane, topic, partition, value.toString('base64'))
+              this.#pipe.sendCommand('send', lane, topic, partition, value.toString('base64'))
             },
-            commitOffset: ({ topic, partition }, offset) => this.#pipe.order('offset', lane, topic, partition, offset),
+            commitOffset: ({ topic, partition }, offset) =>
+              this.#pipe.sendCommand('offset', lane, topic, partition, offset),
           })
         } catch (error) {
           await this.#end('abort', lane)
           throw error
         }
-        const [outcome, why] = await this.#end('commit', lane)
-        if (outcome === 'unknown') throw new OutcomeGivenUp(why)
-        if (outcome === 'failed') throw new StratalogError('TRANSACTION_ABORTED', why)
+        const [outcome, reason] = await this.#end('commit', lane)
+        if (outcome === 'unknown') throw new OutcomeGivenUp(reason)
+        if (outcome === 'failed') throw new StratalogError('TRANSACTION_ABORTED', reason)
       },
     }
   }
@@ -82,13 +83,13 @@ export class ProgramTransactions {
   poll(): Promise<Poll> {
     return new Promise((resolve) => {
       this.#polled = resolve
-      this.#pipe.order('poll')
+      this.#pipe.sendCommand('poll')
     })
   }
 
   /** Makes the next poll begin at the group's committed offsets. */
   rewind(): void {
-    this.#pipe.order('rewind')
+    this.#pipe.sendCommand('rewind')
   }
 
   async close(): Promise<void> {
@@ -99,16 +100,16 @@ export class ProgramTransactions {
   #end(how: 'commit' | 'abort', lane: string): Promise<readonly string[]> {
     return new Promise((resolve) => {
       this.#ending.set(lane, resolve)
-      this.#pipe.order(how, lane)
+      this.#pipe.sendCommand(how, lane)
     })
   }
 
-  async #readAnswers(): Promise<void> {
-    for await (const line of this.#pipe.answers) {
+  async #readResponses(): Promise<void> {
+    for await (const line of this.#pipe.responses) {
       const [kind, ...words] = line.split(' ')
       if (kind === 'ended') {
-        const [lane = '', ...answer] = words
-        this.#ending.get(lane)?.(answer)
+        const [lane = '', ...response] = words
+        this.#ending.get(lane)?.(response)
         this.#ending.delete(lane)
       } else if (kind === 'assigned') this.#assigned.push({ topic: words[0]!, partition: Number(words[1]) })
       else if (kind === 'record') {
@@ -137,14 +138,16 @@ function settingsOf(options: ProgramOptions): string[] {
     'transaction.timeout.ms': transactionTimeoutMs,
     'linger.ms': 0,
   }
-  const ofJava = {
+  const javaSettings = {
     'delivery.timeout.ms': deliveryTimeoutMs,
     'request.timeout.ms': Math.min(REQUEST_TIMEOUT_MS, deliveryTimeoutMs),
     'max.block.ms': REQUEST_TIMEOUT_MS,
   }
-  const ofProgram = program === 'java' ? ofJava : { 'socket.timeout.ms': REQUEST_TIMEOUT_MS }
-  const ofConsumer = member === null ? {} : memberSettings(member)
-  return Object.entries({ ...settings, ...ofProgram, ...ofConsumer }).map(([key, value]) => `${key}=${value}`)
+  const programSettings = program === 'java' ? javaSettings : { 'socket.timeout.ms': REQUEST_TIMEOUT_MS }
+  const consumerSettings = member === null ? {} : memberSettings(member)
+  return Object.entries({ ...settings, ...programSettings, ...consumerSettings }).map(
+    ([key, value]) => `${key}=${value}`,
+  )
 }
 
 function memberSettings({ group, sessionTimeoutMs }: NonNullable<ProgramOptions['member']>): object {

@@ -75,7 +75,7 @@ const OVERDUE_MS = TRANSACTION_TIMEOUT_MS + 2000
 /** Timeout of a transaction while there is no fault. */
 const PROBE_TIMEOUT_MS = 30_000
 const PROBE_VALUE_BYTES = 64
-const LOOK_EVERY_MS = 200
+const POLL_INTERVAL_MS = 200
 /** Time without progress that counts as stuck, even on a slow machine. */
 const STUCK_MS = 30_000
 /** A client may have to start a Java program first. */
@@ -83,11 +83,11 @@ const CLIENT_STUCK_MS = 60_000
 
 /** Runs the scenario. Throws if the run cannot be set up or executed. */
 export async function runTransactions(options: TransactionRunOptions): Promise<TransactionReport> {
-  const { sessionTimeoutMs, brokerCount, libraries, folder } = options
+  const { sessionTimeoutMs, brokerCount, libraries, directory } = options
   // Compile the Java program once, before all clients need it.
   if (libraries.includes('java')) await programCommand('java', 'transactions')
   const names = faultNames(options)
-  const clocks = names.some((name) => name in CLOCK_FAULTS) ? FakeClocks.find(join(folder, 'clocks')) : null
+  const clocks = names.some((name) => name in CLOCK_FAULTS) ? FakeClocks.find(join(directory, 'clocks')) : null
   const settings = { 'group.min.session.timeout.ms': String(sessionTimeoutMs) }
   const cluster = { hasProxy: brokerCount > 1, settings, environmentFor: environmentBy(clocks) }
   await using run = await FaultRun.start(options, PARTITIONS, cluster)
@@ -100,11 +100,17 @@ function environmentBy(clocks: FakeClocks | null): (name: string) => Readonly<Re
 }
 
 /** Returns the faults to inject. Throws on an unknown name, or if a named clock fault needs a missing libfaketime. */
-function faultNames({ sessionTimeoutMs, brokerCount, faults, folder, log }: TransactionRunOptions): readonly string[] {
+function faultNames({
+  sessionTimeoutMs,
+  brokerCount,
+  faults,
+  directory,
+  log,
+}: TransactionRunOptions): readonly string[] {
   const kinds = transactionFaults(sessionTimeoutMs)
   checkFaultNames(faults ?? [], Object.keys(kinds), (name) => name in kinds)
   const names = faults ?? Object.keys(kinds).filter((name) => (kinds[name]!.brokersMin ?? 1) <= brokerCount)
-  if (!names.some((name) => name in CLOCK_FAULTS) || FakeClocks.find(folder) !== null) return names
+  if (!names.some((name) => name in CLOCK_FAULTS) || FakeClocks.find(directory) !== null) return names
   const text = 'libfaketime is not installed (Debian: apt-get install faketime)'
   if (faults !== null) throw new Error(`clocks cannot be set: ${text}`)
   log(`NO CLOCK FAULTS: ${text}`)
@@ -169,7 +175,7 @@ class TransactionRun implements AsyncDisposable {
       const topic = { name, partitionCount: PARTITION_COUNT, replicationFactor }
       await run.cluster.client.admin.createTopic(topic, { timeoutMs: 30_000 })
     }
-    await this.#calm('the start')
+    await this.#recoverAndProbe('the start')
     const members = [...this.#writers, ...this.#copiers]
     await Promise.all(members.map((member) => member.start()))
     const reader = await run.startClient('reader', {
@@ -178,13 +184,13 @@ class TransactionRun implements AsyncDisposable {
       partitions: PARTITIONS,
       consumers: READERS,
     })
-    await run.inflictFaults<TransactionFaultContext>({
+    await run.injectFaults<TransactionFaultContext>({
       names: this.#faultNames,
       kinds: transactionFaults(sessionTimeoutMs),
       contextOf: (context) => {
         return { ...context, members, coordinator: () => this.#coordinator, clocks: this.#clocks }
       },
-      recovered: (after) => this.#calm(after),
+      recovered: (after) => this.#recoverAndProbe(after),
       history: this.#history,
     })
     await run.cluster.heal()
@@ -192,14 +198,14 @@ class TransactionRun implements AsyncDisposable {
       member.resume()
       await member.start()
     }
-    await this.#calm('the last fault')
-    const { committedCountMin, folder } = this.#options
-    if (committedCountMin !== undefined) await awaitCommitted(join(folder, 'history'), committedCountMin)
+    await this.#recoverAndProbe('the last fault')
+    const { committedCountMin, directory } = this.#options
+    if (committedCountMin !== undefined) await awaitCommitted(join(directory, 'history'), committedCountMin)
     await this.#readAll(reader)
     await run.stopCluster()
     this.#history.close()
     run.log('checking')
-    const { verdict, faults: gaps } = await checkHistories(join(folder, 'history'), 'fsynced')
+    const { verdict, faults: gaps } = await checkHistories(join(directory, 'history'), 'fsynced')
     return { ...run.report(verdict.valid), verdict, faults: gaps }
   }
 
@@ -213,11 +219,11 @@ class TransactionRun implements AsyncDisposable {
     // Java waits by the system clock, so it would hang for an hour when the clock is set back by one.
     const clock = { neverGoesBack: job.library === 'java' }
     return new GroupMember({
-      folder: this.#options.folder,
+      directory: this.#options.directory,
       // Changes to a client process are already recorded as faults.
       history: { append: () => {} },
       job: { ...job, bootstrap, name: `${name}-${client}`, client, partitions: PARTITIONS },
-      onUnexpectedEnd: (sentence) => this.#run.problems.push(sentence),
+      onUnexpectedExit: (message) => this.#run.problems.push(message),
       environment: this.#clocks?.environmentFor(`${name}-${client}`, clock) ?? {},
     })
   }
@@ -228,9 +234,9 @@ class TransactionRun implements AsyncDisposable {
     const coordinatorId = await this.#transactionCoordinatorId()
     const { group } = pick(this.#random, COPIES)
     const address = formatAddress(await client.groups.findCoordinator(group, {}))
-    const isOfGroup = this.#random() < 0.5
+    const isGroupCoordinator = this.#random() < 0.5
     this.#coordinator = brokers.find(({ brokerId, options }) => {
-      return isOfGroup ? options.address === address : brokerId === coordinatorId
+      return isGroupCoordinator ? options.address === address : brokerId === coordinatorId
     })!
   }
 
@@ -243,22 +249,22 @@ class TransactionRun implements AsyncDisposable {
       } catch (error) {
         if (!isStratalogError(error) || !error.retriable || performance.now() > untilMs) throw error
       }
-      await sleep(LOOK_EVERY_MS)
+      await sleep(POLL_INTERVAL_MS)
     }
   }
 
   /** Waits for full recovery from a fault, and commits a transaction, which must succeed. */
-  async #calm(after: string): Promise<void> {
+  async #recoverAndProbe(after: string): Promise<void> {
     const run = this.#run
     await run.clusterRecovered(after)
     await run.attempt(`finding a coordinator after ${after}`, () => this.#findCoordinator())
     await this.#commitEverywhere(after)
-    await this.#noneOpen(after, OVERDUE_MS)
-    await this.#clientsGoOn(after)
+    await this.#waitUntilNoneOpen(after, OVERDUE_MS)
+    await this.#waitForClientProgress(after)
   }
 
   /** Waits until all clients that run have written something to their histories. */
-  async #clientsGoOn(after: string): Promise<void> {
+  async #waitForClientProgress(after: string): Promise<void> {
     const waiting = [...this.#writers, ...this.#copiers].map((member) => ({ member, bytes: member.historyBytes }))
     const untilMs = performance.now() + CLIENT_STUCK_MS
     for (;;) {
@@ -269,7 +275,7 @@ class TransactionRun implements AsyncDisposable {
         this.#run.problems.push(`${names} did nothing for ${CLIENT_STUCK_MS} ms after ${after}`)
         return
       }
-      await sleep(LOOK_EVERY_MS)
+      await sleep(POLL_INTERVAL_MS)
     }
   }
 
@@ -287,7 +293,7 @@ class TransactionRun implements AsyncDisposable {
   }
 
   /** Waits until the cluster has by itself ended all transactions that are at least `ageMsMin` old. */
-  async #noneOpen(after: string, ageMsMin: number): Promise<void> {
+  async #waitUntilNoneOpen(after: string, ageMsMin: number): Promise<void> {
     const untilMs = performance.now() + OVERDUE_MS
     let last = ''
     while (performance.now() < untilMs) {
@@ -300,7 +306,7 @@ class TransactionRun implements AsyncDisposable {
         if (!isStratalogError(error)) throw error
         last = String(error)
       }
-      await sleep(LOOK_EVERY_MS)
+      await sleep(POLL_INTERVAL_MS)
     }
     this.#run.problems.push(`transactions are open ${OVERDUE_MS} ms after ${after}: ${last}`)
   }
@@ -309,13 +315,13 @@ class TransactionRun implements AsyncDisposable {
   async #readAll(reader: ClientProcess): Promise<void> {
     const run = this.#run
     for (const writer of this.#writers) await run.attempt(`stopping ${writer.name}`, () => writer.stop())
-    await this.#copiesGoOn()
+    await this.#waitForCopyProgress()
     for (const copier of this.#copiers) await run.attempt(`stopping ${copier.name}`, () => copier.stop())
-    await this.#noneOpen('the end of all clients', 0)
-    await run.attempt('a transaction after those of the clients', () => this.#commitBehindAll())
-    await run.attempt('reading the committed offsets', () => this.#noteGroupOffsets())
+    await this.#waitUntilNoneOpen('the end of all clients', 0)
+    await run.attempt('a transaction after those of the clients', () => this.#commitAndAwaitVisible())
+    await run.attempt('reading the committed offsets', () => this.#recordGroupOffsets())
     // Each partition must end with a value: a trailing abort marker would count towards the end but never be read.
-    await run.attempt('the last transaction', () => this.#commitBehindAll())
+    await run.attempt('the last transaction', () => this.#commitAndAwaitVisible())
     run.log('final reads')
     await run.attempt('final reads', async () => {
       const timeoutMs = this.#options.healthTimeoutMs
@@ -329,7 +335,7 @@ class TransactionRun implements AsyncDisposable {
    * Commits a transaction and waits until readers can see it. A killed client's transaction may block them although it
    * is not listed: a new coordinator learns of it only when its partitions query it again.
    */
-  async #commitBehindAll(): Promise<void> {
+  async #commitAndAwaitVisible(): Promise<void> {
     const before = await this.#ends()
     await this.#commitEverywhere('the end of all clients')
     const untilMs = performance.now() + STUCK_MS
@@ -339,7 +345,7 @@ class TransactionRun implements AsyncDisposable {
       if (held.length === 0) return
       if (performance.now() > untilMs)
         throw new Error(`readers still wait after ${STUCK_MS} ms: ${JSON.stringify(held)}`)
-      await sleep(LOOK_EVERY_MS)
+      await sleep(POLL_INTERVAL_MS)
     }
   }
 
@@ -355,7 +361,7 @@ class TransactionRun implements AsyncDisposable {
    * Waits until each partition with records left to copy has progressed or finished; copying everything may take
    * minutes.
    */
-  async #copiesGoOn(): Promise<void> {
+  async #waitForCopyProgress(): Promise<void> {
     const first = new Map<string, number | null>()
     let progress = { left: '', atMs: performance.now() }
     for (;;) {
@@ -366,7 +372,7 @@ class TransactionRun implements AsyncDisposable {
         this.#run.problems.push(`nothing was copied for ${STUCK_MS} ms: ${left}`)
         return
       }
-      await sleep(LOOK_EVERY_MS)
+      await sleep(POLL_INTERVAL_MS)
     }
   }
 
@@ -381,9 +387,9 @@ class TransactionRun implements AsyncDisposable {
       const behind = groups.flatMap(({ groupId, partitions }) => {
         return partitions.flatMap(({ partition, committedOffset, visibleEnd, lagRecords }) => {
           const name = `${groupId}: partition ${partition}`
-          const stoodAt = first.get(name)
-          if (stoodAt === undefined) first.set(name, committedOffset)
-          const isDone = lagRecords === 0 || (stoodAt !== undefined && stoodAt !== committedOffset)
+          const firstOffset = first.get(name)
+          if (firstOffset === undefined) first.set(name, committedOffset)
+          const isDone = lagRecords === 0 || (firstOffset !== undefined && firstOffset !== committedOffset)
           return isDone ? [] : [`${name} at ${committedOffset} of ${visibleEnd}`]
         })
       })
@@ -394,13 +400,13 @@ class TransactionRun implements AsyncDisposable {
     }
   }
 
-  async #noteGroupOffsets(): Promise<void> {
+  async #recordGroupOffsets(): Promise<void> {
     for (const { group } of COPIES) {
       for (const { topic, partition, offset, error } of await this.#run.cluster.client.admin.fetchOffsets(group)) {
         if (error !== null) throw error
-        const place = PARTITIONS.find((each) => each.topic === topic && each.partition === partition)
-        if (place === undefined || offset === null) continue
-        this.#history.append({ kind: 'group-offset', group, partition: place.number, offset })
+        const runPartition = PARTITIONS.find((each) => each.topic === topic && each.partition === partition)
+        if (runPartition === undefined || offset === null) continue
+        this.#history.append({ kind: 'group-offset', group, partition: runPartition.number, offset })
       }
     }
   }

@@ -48,7 +48,7 @@ export async function sendTransactions(job: SendTransactionsJob): Promise<Runnin
   const ended = Promise.all(Array.from({ length: laneCount }, (_, index) => run(index))).then(() => {})
   return {
     ended,
-    pauseAtCommit: () => pause.ask(),
+    pauseAtCommit: () => pause.request(),
     stop: async () => {
       stopping.abort()
       await ended

@@ -1,7 +1,7 @@
 /** Faults of a transaction run, which affect its clients, the coordinators, or brokers and their links and clocks. */
 import type { GroupFaultContext } from '../groups/group-faults.ts'
 import { CLOCK_FAULTS, type ClockFaultContext } from '../nemesis/clock-faults.ts'
-import { type FaultKind, killed, paused, pick, someLeader } from '../nemesis/fault.ts'
+import { type FaultKind, killed, paused, pick, randomLeader } from '../nemesis/fault.ts'
 import { queueFaults } from '../queues/queue-faults.ts'
 import { TRANSACTION_TIMEOUT_MS } from './transaction-lane.ts'
 
@@ -46,7 +46,7 @@ export function transactionFaults(
       text: 'kill -9 of a coordinator and of the leader of a partition simultaneously',
       holdMsMin: 500,
       holdMsMax: 6000,
-      begin: async (context) => killed(...new Set([context.coordinator(), await someLeader(context)])),
+      begin: async (context) => killed(...new Set([context.coordinator(), await randomLeader(context)])),
     },
   }
 }

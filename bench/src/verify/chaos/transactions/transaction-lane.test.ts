@@ -13,9 +13,9 @@ const NAME = laneNumber(3, 2, 1)
 
 /** Events of transactions whose commit ends like this, one after another. */
 async function eventsOf(ends: readonly (() => void)[]): Promise<unknown[]> {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-lane-'))
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-lane-'))
   try {
-    const path = join(folder, 'lane.ndjson')
+    const path = join(directory, 'lane.ndjson')
     const history = new HistoryFile(path)
     let next = 0
     const producer = {
@@ -41,7 +41,7 @@ async function eventsOf(ends: readonly (() => void)[]): Promise<unknown[]> {
     for await (const event of readHistory(path)) events.push(told(event))
     return events
   } finally {
-    await rm(folder, { recursive: true })
+    await rm(directory, { recursive: true })
   }
 }
 

@@ -84,7 +84,7 @@ export class TransactionLane<Tx extends SendingTransaction> {
       history.append({ kind: 'ended', ...name, outcome: 'ok' })
       return 'ok'
     } catch (error) {
-      if (error instanceof TransactionOutcomeError) return await this.#ask(name, error)
+      if (error instanceof TransactionOutcomeError) return await this.#queryOutcome(name, error)
       if (error instanceof OutcomeGivenUp) {
         history.append({ kind: 'ended', ...name, outcome: 'unknown', error: error.message })
         return 'unknown'
@@ -96,7 +96,7 @@ export class TransactionLane<Tx extends SendingTransaction> {
     }
   }
 
-  async #ask(name: TransactionName, error: TransactionOutcomeError): Promise<TransactionOutcome> {
+  async #queryOutcome(name: TransactionName, error: TransactionOutcomeError): Promise<TransactionOutcome> {
     const { history, signal } = this.#options
     history.append({ kind: 'ended', ...name, outcome: 'unknown', error: error.message })
     do {
@@ -104,9 +104,9 @@ export class TransactionLane<Tx extends SendingTransaction> {
         const outcome = (await error.outcome()) === 'committed' ? 'ok' : 'failed'
         history.append({ kind: 'ended', ...name, outcome })
         return outcome
-      } catch (again) {
-        if (!isStratalogError(again)) throw again
-        console.error(new Date().toISOString(), JSON.stringify(name), again.code, again.message)
+      } catch (queryError) {
+        if (!isStratalogError(queryError)) throw queryError
+        console.error(new Date().toISOString(), JSON.stringify(name), queryError.code, queryError.message)
       }
     } while (!signal.aborted)
     return 'unknown'

@@ -16,12 +16,12 @@ export interface HistoryFindings {
 const SETTLE_MS = 3000
 
 /** Checks all `.ndjson` files of the directory. Errors: HistoryFormatError. */
-export async function checkHistories(folder: string, durability: string | null): Promise<HistoryFindings> {
-  const names = (await readdir(folder)).filter((name) => name.endsWith('.ndjson')).sort()
+export async function checkHistories(directory: string, durability: string | null): Promise<HistoryFindings> {
+  const names = (await readdir(directory)).filter((name) => name.endsWith('.ndjson')).sort()
   const checker = new HistoryChecker(durability)
   const unavailability = new Unavailability(SETTLE_MS)
   const finalHighWatermarks = new Map<number, number>()
-  for await (const event of mergeEvents(names.map((name) => readHistory(join(folder, name))))) {
+  for await (const event of mergeEvents(names.map((name) => readHistory(join(directory, name))))) {
     checker.add(event)
     unavailability.add(event)
     if (event.kind === 'final') finalHighWatermarks.set(event.partition, event.highWatermark)

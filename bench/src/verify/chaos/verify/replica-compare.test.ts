@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { RecordBatchBuilder, stampBatch } from '@stratalog/proto/records'
-import { compareReplicas, type ReplicaFolder } from './replica-compare.ts'
+import { compareReplicas, type ReplicaDirectory } from './replica-compare.ts'
 
 async function batch(baseOffset: number, values: readonly string[]): Promise<Buffer> {
   const builder = new RecordBatchBuilder()
@@ -17,18 +17,18 @@ async function batch(baseOffset: number, values: readonly string[]): Promise<Buf
 /** Replicas with these segments each, by base offset. */
 async function replicas(
   contents: readonly Record<number, readonly Buffer[]>[],
-  body: (folders: ReplicaFolder[]) => Promise<void>,
+  body: (folders: ReplicaDirectory[]) => Promise<void>,
 ): Promise<void> {
   const root = await mkdtemp(join(tmpdir(), 'stratalog-compare-'))
   try {
-    const folders: ReplicaFolder[] = []
+    const folders: ReplicaDirectory[] = []
     for (const [index, segments] of contents.entries()) {
-      const folder = join(root, String(index + 1))
-      await mkdir(folder)
+      const directory = join(root, String(index + 1))
+      await mkdir(directory)
       for (const [base, batches] of Object.entries(segments)) {
-        await writeFile(join(folder, `${base.padStart(20, '0')}.log`), Buffer.concat(batches))
+        await writeFile(join(directory, `${base.padStart(20, '0')}.log`), Buffer.concat(batches))
       }
-      folders.push({ brokerId: index + 1, folder })
+      folders.push({ brokerId: index + 1, directory })
     }
     await body(folders)
   } finally {
@@ -55,7 +55,10 @@ test('batches above the high watermark may differ', async () => {
 
 test('a replica that differs, is short, or is gone is reported', async () => {
   await replicas([{ 0: [A, B, C] }, { 0: [A, await batch(2, ['x']), C] }, { 0: [A] }], async (folders) => {
-    const { problems } = await compareReplicas([...folders, { brokerId: 4, folder: `${folders[0]!.folder}-gone` }], 6)
+    const { problems } = await compareReplicas(
+      [...folders, { brokerId: 4, directory: `${folders[0]!.directory}-gone` }],
+      6,
+    )
     assert.equal(problems.filter((problem) => problem.includes('differs')).length, 3)
     assert.ok(problems.some((problem) => problem.includes('offset 2 of 6')))
     assert.ok(problems.some((problem) => problem.includes('the directory is missing')))

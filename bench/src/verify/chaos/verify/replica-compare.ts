@@ -7,9 +7,9 @@ import { join } from 'node:path'
 import { verifySegment } from '@stratalog/broker'
 import { iterateBatches } from '@stratalog/proto/records'
 
-export interface ReplicaFolder {
+export interface ReplicaDirectory {
   readonly brokerId: number
-  readonly folder: string
+  readonly directory: string
 }
 
 export interface ReplicaComparison {
@@ -29,50 +29,52 @@ interface Batch {
 
 /** Compares all replicas with the first in [0, highWatermark). A replica is left out after its first difference. */
 export async function compareReplicas(
-  replicas: readonly ReplicaFolder[],
+  replicas: readonly ReplicaDirectory[],
   highWatermark: number,
 ): Promise<ReplicaComparison> {
   const problems: string[] = []
   let comparedBatches = 0
   let comparedBytes = 0
-  const [first, ...others] = replicas.map((replica) => ({ ...replica, batches: batchesOf(replica.folder) }))
+  const [first, ...others] = replicas.map((replica) => ({ ...replica, batches: batchesOf(replica.directory) }))
   if (first === undefined) return { comparedBatches, comparedBytes, problems }
   const differing = new Set<number>()
   let offset = 0
   while (offset < highWatermark) {
     const batch = await next(first.batches)
     if (typeof batch === 'string' || batch.baseOffset !== offset) {
-      problems.push(`${first.folder} has no batch at offset ${offset} of ${highWatermark}: ${why(batch)}`)
+      problems.push(`${first.directory} has no batch at offset ${offset} of ${highWatermark}: ${describe(batch)}`)
       break
     }
-    for (const { brokerId, folder, batches } of others) {
+    for (const { brokerId, directory, batches } of others) {
       if (differing.has(brokerId)) continue
       const other = await next(batches)
       if (typeof other !== 'string' && other.bytes.equals(batch.bytes)) continue
       differing.add(brokerId)
-      problems.push(`${folder} differs from ${first.folder} at offset ${offset} of ${highWatermark}: ${why(other)}`)
+      problems.push(
+        `${directory} differs from ${first.directory} at offset ${offset} of ${highWatermark}: ${describe(other)}`,
+      )
     }
     comparedBatches++
     comparedBytes += batch.bytes.length
     offset = batch.nextOffset
   }
   for (const { batches } of [first, ...others]) await batches.return('')
-  for (const { folder } of replicas) problems.push(...(await unsound(folder)))
+  for (const { directory } of replicas) problems.push(...(await segmentProblems(directory)))
   return { comparedBatches, comparedBytes, problems }
 }
 
-async function unsound(folder: string): Promise<string[]> {
+async function segmentProblems(directory: string): Promise<string[]> {
   try {
-    const report = await verifySegment(folder)
+    const report = await verifySegment(directory)
     const problems = report.problems.map(({ path, position, reason }) => `${path} at byte ${position}: ${reason}`)
     const rest = problems.length - PROBLEMS_SHOWN_MAX
-    return rest > 0 ? [...problems.slice(0, PROBLEMS_SHOWN_MAX), `${folder}: and ${rest} more`] : problems
+    return rest > 0 ? [...problems.slice(0, PROBLEMS_SHOWN_MAX), `${directory}: and ${rest} more`] : problems
   } catch (error) {
-    return [`${folder} cannot be verified: ${String(error)}`]
+    return [`${directory} cannot be verified: ${String(error)}`]
   }
 }
 
-function why(batch: Batch | string): string {
+function describe(batch: Batch | string): string {
   if (typeof batch === 'string') return batch
   return `there is [${batch.baseOffset}, ${batch.nextOffset}) of ${batch.bytes.length} bytes`
 }
@@ -83,11 +85,11 @@ async function next(batches: AsyncGenerator<Batch, string>): Promise<Batch | str
 }
 
 /** Batches of all segments in order of offset. @returns why there are no more */
-async function* batchesOf(folder: string): AsyncGenerator<Batch, string> {
-  const names = await readdir(folder).catch(() => null)
+async function* batchesOf(directory: string): AsyncGenerator<Batch, string> {
+  const names = await readdir(directory).catch(() => null)
   if (names === null) return 'the directory is missing'
   for (const name of names.filter((each) => each.endsWith('.log')).sort()) {
-    const segment = await readFile(join(folder, name))
+    const segment = await readFile(join(directory, name))
     try {
       for (const { position, header } of iterateBatches(segment)) {
         const bytes = segment.subarray(position, position + header.sizeBytes)

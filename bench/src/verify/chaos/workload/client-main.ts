@@ -14,7 +14,7 @@ import { copyRecordsByJava } from '../transactions/copy-records-by-java.ts'
 import { sendTransactions } from '../transactions/send-transactions.ts'
 import { consume } from './consume-client.ts'
 import { finalRead } from './final-reader.ts'
-import type { ClientJob, ClientMessage, ClientOrder, RunningClient } from './job.ts'
+import type { ClientCommand, ClientJob, ClientMessage, RunningClient } from './job.ts'
 import { produce } from './produce-client.ts'
 
 process.once('disconnect', () => process.exit(0))
@@ -25,8 +25,8 @@ run(JSON.parse(process.argv[2] ?? '{}') as ClientJob).catch(fail)
 async function run(job: ClientJob): Promise<void> {
   const client = await start(job)
   const stopped = new Promise<void>((resolve) => {
-    process.on('message', (order: ClientOrder) => {
-      if (order === 'stop') resolve()
+    process.on('message', (command: ClientCommand) => {
+      if (command === 'stop') resolve()
       else client.pauseAtCommit?.()
     })
   })

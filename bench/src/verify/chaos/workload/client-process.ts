@@ -5,13 +5,13 @@ import { closeSync, mkdirSync, openSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isProcessStopped } from '../../../perf/host-usage/process-stats.ts'
-import type { ClientJob, ClientMessage, ClientOrder } from './job.ts'
+import type { ClientCommand, ClientJob, ClientMessage } from './job.ts'
 
 const EXTENSION = import.meta.filename.slice(-3)
 /** Maximum time for a transactional client to commit a transaction, whatever has happened to the brokers. */
-const COMMIT_MS = 60_000
+const COMMIT_TIMEOUT_MS = 60_000
 /** Longer than the longest delivery timeout. */
-const STOP_MS = 180_000
+const STOP_TIMEOUT_MS = 180_000
 
 export class ClientProcess {
   readonly name: string
@@ -63,30 +63,30 @@ export class ClientProcess {
 
   /** Stops the client and returns its counters. Throws if it fails, or if it does not exit in time and is killed. */
   async stop(): Promise<Readonly<Record<string, number>>> {
-    this.#order('stop')
-    const late = new AbortController()
-    const isLate = sleep(STOP_MS, undefined, { signal: late.signal }).then(() => {
+    this.#sendCommand('stop')
+    const cancelTimeout = new AbortController()
+    const timedOut = sleep(STOP_TIMEOUT_MS, undefined, { signal: cancelTimeout.signal }).then(() => {
       const state = isProcessStopped(this.#child.pid!) ? ': it is paused' : ''
-      throw new Error(`${this.name} has not exited ${STOP_MS} ms after the stop command${state}`)
+      throw new Error(`${this.name} has not exited ${STOP_TIMEOUT_MS} ms after the stop command${state}`)
     })
-    isLate.catch(() => {})
+    timedOut.catch(() => {})
     try {
-      return await Promise.race([this.done, isLate])
+      return await Promise.race([this.done, timedOut])
     } catch (error) {
       await this.kill()
       throw error
     } finally {
-      late.abort()
+      cancelTimeout.abort()
     }
   }
 
   /** Pauses the client during its next commit, and resolves when it is paused. Throws if it commits nothing in time. */
   async pauseAtCommit(): Promise<void> {
-    const signal = AbortSignal.timeout(COMMIT_MS)
+    const signal = AbortSignal.timeout(COMMIT_TIMEOUT_MS)
     const pausing = once(this.#child, 'message', { signal })
-    this.#order('pause-at-commit')
+    this.#sendCommand('pause-at-commit')
     await pausing.catch((error: unknown) => {
-      throw new Error(`${this.name} has committed no transaction for ${COMMIT_MS} ms`, { cause: error })
+      throw new Error(`${this.name} has committed no transaction for ${COMMIT_TIMEOUT_MS} ms`, { cause: error })
     })
     // The client reports before it stops itself. A SIGCONT in between would be lost, and it would stay paused
     // indefinitely.
@@ -108,8 +108,8 @@ export class ClientProcess {
     await exited
   }
 
-  #order(order: ClientOrder): void {
-    if (this.#child.connected) this.#child.send(order, () => {})
+  #sendCommand(command: ClientCommand): void {
+    if (this.#child.connected) this.#child.send(command, () => {})
   }
 
   #signalGroup(signal: NodeJS.Signals): void {

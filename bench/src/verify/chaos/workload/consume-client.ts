@@ -6,13 +6,13 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createClient, isStratalogError } from '@stratalog/client'
-import type { ClientLibrary, ReadBatch, Reading } from '../libraries/client-library.ts'
+import type { ClientLibrary, ReadBatch, Reader } from '../libraries/client-library.ts'
 import { HistoryFile } from './history-file.ts'
 import type { ConsumeJob, RunningClient, RunPartition } from './job.ts'
 import { appendBatch } from './value-runs.ts'
 
 const RETRY_MS = 200
-const ASK_EVERY_MS = 50
+const END_OFFSET_POLL_MS = 50
 /** Mean time between two seeks, and between two subscriptions, ms. */
 const SEEK_EVERY_MS = 4000
 const SUBSCRIBE_EVERY_MS = 15_000
@@ -20,17 +20,19 @@ const SEEK_RECORDS_MAX = 3000
 
 export function consume(job: ConsumeJob, library: ClientLibrary): RunningClient {
   const history = new HistoryFile(job.historyPath)
-  const ending = new AbortController()
+  const stopping = new AbortController()
   const counts = { batches: 0, records: 0, seeks: 0, subscriptions: 0, interruptions: 0, answers: 0 }
   const work = [
-    ...job.consumers.map((consumer) => new ConsumerLoad(job, library, consumer, history, ending.signal, counts).run()),
-    ask(job, history, ending.signal, counts),
+    ...job.consumers.map((consumer) =>
+      new ConsumerLoad(job, library, consumer, history, stopping.signal, counts).run(),
+    ),
+    pollEndOffsets(job, history, stopping.signal, counts),
   ]
   const flushing = setInterval(() => history.flush(), 200)
   return {
     ended: new Promise(() => {}),
     stop: async () => {
-      ending.abort()
+      stopping.abort()
       await Promise.all(work)
       clearInterval(flushing)
       history.close()
@@ -46,7 +48,7 @@ class ConsumerLoad {
   readonly #library: ClientLibrary
   readonly #consumer: number
   readonly #history: HistoryFile
-  readonly #ending: AbortSignal
+  readonly #stopping: AbortSignal
   readonly #counts: Counts
   readonly #partitions: Map<string, RunPartition>
   readonly #positions = new Map<number, number>()
@@ -56,25 +58,25 @@ class ConsumerLoad {
     library: ClientLibrary,
     consumer: number,
     history: HistoryFile,
-    ending: AbortSignal,
+    stopping: AbortSignal,
     counts: Counts,
   ) {
     this.#job = job
     this.#library = library
     this.#consumer = consumer
     this.#history = history
-    this.#ending = ending
+    this.#stopping = stopping
     this.#counts = counts
     this.#partitions = new Map(job.partitions.map((each) => [`${each.topic}/${each.partition}`, each]))
   }
 
   async run(): Promise<void> {
-    while (!this.#ending.aborted) {
+    while (!this.#stopping.aborted) {
       try {
         await this.#subscribe()
       } catch (error) {
-        if (this.#ending.aborted) return
-        this.#interrupted(error)
+        if (this.#stopping.aborted) return
+        this.#onError(error)
         await sleep(RETRY_MS)
       }
     }
@@ -85,28 +87,28 @@ class ConsumerLoad {
     const assignments = partitions.map(({ number, topic, partition }) => {
       return { topic, partition, offset: this.#positions.get(number) ?? 0 }
     })
-    await using reading = await this.#library.openReading({
+    await using reader = await this.#library.openReader({
       bootstrap,
       clientId: `chaos-consumer-${this.#consumer}`,
       partitions: assignments,
-      signal: this.#ending,
+      signal: this.#stopping,
     })
     this.#counts.subscriptions++
-    for (const { number } of partitions) this.#place(number, this.#positions.get(number) ?? 0)
-    let seekAtMs = soon(SEEK_EVERY_MS)
-    const endAtMs = soon(SUBSCRIBE_EVERY_MS)
-    for await (const batch of reading.batches()) {
-      this.#take(batch)
+    for (const { number } of partitions) this.#recordSeek(number, this.#positions.get(number) ?? 0)
+    let seekAtMs = randomDeadline(SEEK_EVERY_MS)
+    const endAtMs = randomDeadline(SUBSCRIBE_EVERY_MS)
+    for await (const batch of reader.batches()) {
+      this.#recordBatch(batch)
       const nowMs = performance.now()
       if (nowMs > endAtMs) return
       if (nowMs > seekAtMs) {
-        this.#seek(reading)
-        seekAtMs = soon(SEEK_EVERY_MS)
+        this.#seek(reader)
+        seekAtMs = randomDeadline(SEEK_EVERY_MS)
       }
     }
   }
 
-  #take(batch: ReadBatch): void {
+  #recordBatch(batch: ReadBatch): void {
     const { number } = this.#partitions.get(`${batch.topic}/${batch.partition}`)!
     this.#counts.records += appendBatch(this.#history, this.#consumer, number, batch)
     this.#counts.batches++
@@ -114,22 +116,22 @@ class ConsumerLoad {
   }
 
   /** Seeks backwards. Called between two batches, so that none is being delivered when the position changes. */
-  #seek(reading: Reading): void {
+  #seek(reader: Reader): void {
     const { number, topic, partition } = this.#job.partitions[Math.floor(Math.random() * this.#job.partitions.length)]!
     const back = Math.floor(Math.random() * SEEK_RECORDS_MAX)
     const offset = Math.max(0, (this.#positions.get(number) ?? 0) - back)
-    this.#place(number, offset)
+    this.#recordSeek(number, offset)
     this.#positions.set(number, offset)
     this.#counts.seeks++
-    reading.seek({ topic, partition }, offset).catch((error: unknown) => this.#interrupted(error))
+    reader.seek({ topic, partition }, offset).catch((error: unknown) => this.#onError(error))
   }
 
-  #place(partition: number, offset: number): void {
+  #recordSeek(partition: number, offset: number): void {
     this.#history.append({ kind: 'place', consumer: this.#consumer, partition, offset })
   }
 
   /** A transient error is not a violation; a missing offset that was reached by reading is. */
-  #interrupted(error: unknown): void {
+  #onError(error: unknown): void {
     this.#counts.interruptions++
     if (!isStratalogError(error)) throw error
     console.error(new Date().toISOString(), this.#consumer, error.code, error.message)
@@ -146,32 +148,32 @@ class ConsumerLoad {
 }
 
 /** Queries the end offsets of the partitions in turn. Failed calls are not recorded. */
-async function ask(
+async function pollEndOffsets(
   job: ConsumeJob,
   history: HistoryFile,
-  ending: AbortSignal,
+  stopping: AbortSignal,
   counts: { answers: number },
 ): Promise<void> {
   await using client = createClient({ bootstrap: job.bootstrap, clientId: 'chaos-asker' })
   const asker = job.consumers[0] ?? 0
-  for (let turn = 0; !ending.aborted; turn++) {
+  for (let turn = 0; !stopping.aborted; turn++) {
     const { number, topic, partition } = job.partitions[turn % job.partitions.length]!
     history.append({ kind: 'ask', asker, partition: number })
     try {
       const query = [{ topic, partition, position: 'latest' }] as const
-      const [answer] = await client.admin.listOffsets(query, { timeoutMs: 2000, signal: ending })
-      if (answer !== undefined && answer.error === null) {
-        const { leaderEpoch: epoch, logStartOffset: logStart, visibleEnd, highWatermark } = answer
+      const [response] = await client.admin.listOffsets(query, { timeoutMs: 2000, signal: stopping })
+      if (response !== undefined && response.error === null) {
+        const { leaderEpoch: epoch, logStartOffset: logStart, visibleEnd, highWatermark } = response
         history.append({ kind: 'bounds', asker, partition: number, epoch, logStart, visibleEnd, highWatermark })
         counts.answers++
       }
     } catch (error) {
       if (!isStratalogError(error)) throw error
     }
-    await sleep(ASK_EVERY_MS)
+    await sleep(END_OFFSET_POLL_MS)
   }
 }
 
-function soon(meanMs: number): number {
+function randomDeadline(meanMs: number): number {
   return performance.now() + meanMs * (0.5 + Math.random())
 }

@@ -154,7 +154,7 @@ export type ClientJob =
   | ServeOrdersJob
 
 /** A command to a client. */
-export type ClientOrder = 'stop' | 'pause-at-commit'
+export type ClientCommand = 'stop' | 'pause-at-commit'
 
 export type ClientMessage =
   | { readonly kind: 'started' }

@@ -8,7 +8,7 @@ const OUTSTANDING_MAX = 20_000
 const INTERVAL_MS = 1
 
 export class Probe {
-  readonly #place: { readonly topic: string; readonly partition: number }
+  readonly #partition: { readonly topic: string; readonly partition: number }
   readonly #producer: Producer
   readonly #timer: NodeJS.Timeout
   readonly counts = { sent: 0, ok: 0, failed: 0 }
@@ -19,8 +19,8 @@ export class Probe {
   #longestMs = 0
   #errorCodes: string[] = []
 
-  constructor(bootstrap: string, place: { readonly topic: string; readonly partition: number }) {
-    this.#place = place
+  constructor(bootstrap: string, target: { readonly topic: string; readonly partition: number }) {
+    this.#partition = target
     this.#producer = createProducer({ bootstrap, clientId: 'chaos-probe' }, { acks: 'all' })
     this.#timer = setInterval(() => this.#tick(), INTERVAL_MS)
   }
@@ -52,7 +52,7 @@ export class Probe {
   #send(): void {
     this.counts.sent++
     this.#outstanding++
-    this.#producer.send({ ...this.#place, value: this.#value }).then(
+    this.#producer.send({ ...this.#partition, value: this.#value }).then(
       () => {
         const nowMs = performance.now()
         if (this.#lastOkMs !== null) this.#longestMs = Math.max(this.#longestMs, nowMs - this.#lastOkMs)

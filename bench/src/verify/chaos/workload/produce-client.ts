@@ -85,7 +85,7 @@ class ProducerLoad {
   #create(): Sender {
     const { acks } = this.#spec
     const { bootstrap } = this.#job
-    const shortestMs = this.#library.bearsFailures ? 0 : DELIVERY_TIMEOUT_MS_MIN
+    const shortestMs = this.#library.toleratesFailures ? 0 : DELIVERY_TIMEOUT_MS_MIN
     const deliveryTimeoutMs = Math.max(shortestMs, this.#spec.deliveryTimeoutMs)
     return this.#library.openSender({ bootstrap, clientId: `chaos-${this.#number}`, acks, deliveryTimeoutMs })
   }
@@ -108,7 +108,7 @@ class ProducerLoad {
     this.#history.append({ kind: 'invoke', producer, partition, first, count })
     const { valueBytesMin, valueBytesMax } = this.#spec
     for (let sequence = first; sequence < first + count; sequence++) {
-      const isOversized = this.#library.bearsFailures && Math.random() < OVERSIZED_CHANCE
+      const isOversized = this.#library.toleratesFailures && Math.random() < OVERSIZED_CHANCE
       const length = isOversized
         ? this.#job.recordBytesMax + 1
         : valueBytesMin + Math.floor(Math.random() * (valueBytesMax - valueBytesMin + 1))

@@ -9,9 +9,9 @@ import { OutcomeRuns } from './outcome-runs.ts'
 import { batchContent } from './value-runs.ts'
 
 async function written(body: (history: HistoryFile) => void): Promise<HistoryEvent[]> {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-history-'))
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-history-'))
   try {
-    const path = join(folder, 'deep', 'a.ndjson')
+    const path = join(directory, 'deep', 'a.ndjson')
     const history = new HistoryFile(path)
     body(history)
     history.close()
@@ -19,7 +19,7 @@ async function written(body: (history: HistoryFile) => void): Promise<HistoryEve
     for await (const event of readHistory(path)) events.push(event)
     return events
   } finally {
-    await rm(folder, { recursive: true })
+    await rm(directory, { recursive: true })
   }
 }
 

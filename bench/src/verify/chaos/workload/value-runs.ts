@@ -14,11 +14,11 @@ export interface BatchContent {
 /** Appends a batch to the history and returns its value count. `partition` is the number used in the history. */
 export function appendBatch(history: HistoryFile, consumer: number, partition: number, batch: ReadBatch): number {
   const { runs, strange } = batchContent(partition, batch)
-  const place = { consumer, partition }
+  const source = { consumer, partition }
   const { leaderEpoch: epoch, servingEpoch: leader } = batch
   if (runs.length > 0)
-    history.append({ kind: 'poll', ...place, epoch, ...(leader === undefined ? {} : { leader }), runs })
-  for (const each of strange) history.append({ kind: 'strange', ...place, ...each })
+    history.append({ kind: 'poll', ...source, epoch, ...(leader === undefined ? {} : { leader }), runs })
+  for (const each of strange) history.append({ kind: 'strange', ...source, ...each })
   return runs.reduce((sum, run) => sum + run[3], 0)
 }
 

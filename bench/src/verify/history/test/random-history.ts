@@ -74,7 +74,7 @@ class RandomHistory {
       else if (choice < 0.9) this.#poll(partition, partition.readers[this.#below(partition.readers.length)]!)
       else if (choice < 0.94) this.#elect(partition)
       else if (choice < 0.97) this.#seek(partition, partition.readers[this.#below(partition.readers.length)]!)
-      else this.#ask(partition)
+      else this.#requestBounds(partition)
     }
     for (const partition of this.#partitions) this.#finish(partition)
     return this.#events
@@ -108,7 +108,7 @@ class RandomHistory {
     while (partition.log[reader.position] === null) reader.position++
     const runs: [number, number, number, number][] = []
     const epoch = partition.log[reader.position]?.epoch
-    for (let room = 1 + this.#below(8); room > 0; room--) {
+    for (let remaining = 1 + this.#below(8); remaining > 0; remaining--) {
       const slot = partition.log[reader.position]
       if (slot === undefined || slot === null || slot.epoch !== epoch) break
       const last = runs.at(-1)
@@ -130,7 +130,7 @@ class RandomHistory {
     this.#push({ kind: 'place', consumer: reader.consumer, ...at(partition), offset: reader.position })
   }
 
-  #ask(partition: RandomPartition): void {
+  #requestBounds(partition: RandomPartition): void {
     const asker = this.#below(2)
     this.#push({ kind: 'ask', asker, ...at(partition) })
     this.#push({ kind: 'bounds', asker, ...at(partition), epoch: partition.epoch, logStart: 0, ...ends(partition) })

@@ -105,15 +105,16 @@ class RandomTransactions {
       this.#push({ kind: 'invoke', at: 0, producer, transaction, partition, first, count })
       for (let added = 0; added < count; added++) sent.push({ partition, producer, sequence: first + added })
     }
-    const isAsked = this.#random() < 0.9
-    if (isAsked) this.#push({ kind: 'commit', at: 0, producer, transaction, reads, group })
-    const isCommitted = isAsked && this.#random() < 0.8
+    const isCommitRequested = this.#random() < 0.9
+    if (isCommitRequested) this.#push({ kind: 'commit', at: 0, producer, transaction, reads, group })
+    const isCommitted = isCommitRequested && this.#random() < 0.8
     for (const { partition, ...slot } of sent) this.#logs[partition]!.push(isCommitted ? slot : null)
     for (const partition of partitions) this.#logs[partition]!.push(null)
     if (this.#random() < 0.3) this.#poll(this.#below(READERS), this.#below(this.#logs.length))
     const fate = this.#random()
     if (fate < 0.1) this.#writers[index] = this.#newWriter()
-    else if (fate < 0.2 && isAsked) this.#push({ kind: 'ended', at: 0, producer, transaction, outcome: 'unknown' })
+    else if (fate < 0.2 && isCommitRequested)
+      this.#push({ kind: 'ended', at: 0, producer, transaction, outcome: 'unknown' })
     else this.#push({ kind: 'ended', at: 0, producer, transaction, outcome: isCommitted ? 'ok' : 'failed' })
     return isCommitted
   }

@@ -43,7 +43,7 @@ function createTopic(choices: Choices, name: string): Step {
     api: 'CreateTopics',
     input: { version, ...request },
     run: async ({ connection }) => {
-      const { topics } = await connection.ask(CreateTopics, version, { ...request, timeoutMs: TIMEOUT_MS })
+      const { topics } = await connection.call(CreateTopics, version, { ...request, timeoutMs: TIMEOUT_MS })
       return topics.map(({ errorCode, numPartitions, replicationFactor }) => [
         errorCode,
         numPartitions,
@@ -64,7 +64,7 @@ function createPartitions(choices: Choices, name: string): Step {
     api: 'CreatePartitions',
     input: request,
     run: async ({ connection }) =>
-      (await connection.ask(CreatePartitions, 3, { ...request, timeoutMs: TIMEOUT_MS })).results.map(
+      (await connection.call(CreatePartitions, 3, { ...request, timeoutMs: TIMEOUT_MS })).results.map(
         ({ errorCode }) => errorCode,
       ),
   }
@@ -88,7 +88,7 @@ function deleteRecords(choices: Choices, name: string): Step {
     api: 'DeleteRecords',
     input: { name, partitions },
     run: async ({ connection }) =>
-      (await connection.ask(DeleteRecords, 2, { topics: [{ name, partitions }], timeoutMs: TIMEOUT_MS })).topics[0]
+      (await connection.call(DeleteRecords, 2, { topics: [{ name, partitions }], timeoutMs: TIMEOUT_MS })).topics[0]
         ?.partitions[0],
   }
 }
@@ -107,7 +107,7 @@ function listOffsets(choices: Choices, name: string): Step {
     api: 'ListOffsets',
     input: { version, ...request },
     run: async ({ connection }) => {
-      const partition = (await connection.ask(ListOffsets, version, request)).topics[0]?.partitions[0]
+      const partition = (await connection.call(ListOffsets, version, request)).topics[0]?.partitions[0]
       return [partition?.errorCode, partition?.offset, partition?.timestamp]
     },
   }
@@ -119,7 +119,7 @@ function deleteTopic(choices: Choices, name: string): Step {
     api: 'DeleteTopics',
     input: { topicNames },
     run: async ({ connection }) =>
-      (await connection.ask(DeleteTopics, 5, { topicNames, timeoutMs: TIMEOUT_MS })).responses.map(
+      (await connection.call(DeleteTopics, 5, { topicNames, timeoutMs: TIMEOUT_MS })).responses.map(
         ({ errorCode }) => errorCode,
       ),
   }
@@ -134,7 +134,7 @@ function describe(choices: Choices, name: string): Step {
     run: async (target) => {
       await passBarrier(target)
       const request = { topics: [{ name }], allowAutoTopicCreation: false }
-      const [topic] = (await target.connection.ask(Metadata, version, request)).topics
+      const [topic] = (await target.connection.call(Metadata, version, request)).topics
       await awaitLeaders(target, name, topic?.partitions.length ?? 0)
       return [topic?.errorCode, topic?.isInternal, topic?.partitions.length]
     },
@@ -144,7 +144,7 @@ function describe(choices: Choices, name: string): Step {
 async function awaitLeaders({ connection }: RequestTarget, name: string, partitionCount: number): Promise<void> {
   const partitions = Array.from({ length: partitionCount }, (_, partitionIndex) => ({ partitionIndex, timestamp: -1 }))
   await retried(async () => {
-    const { topics } = await connection.ask(ListOffsets, 7, { replicaId: -1, topics: [{ name, partitions }] })
+    const { topics } = await connection.call(ListOffsets, 7, { replicaId: -1, topics: [{ name, partitions }] })
     if (topics[0]?.partitions.some(({ errorCode }) => errorCode !== 0)) throw new Error(`${name} has no leader`)
   })
 }

@@ -45,8 +45,8 @@ function prepare(groupId: string, hasMember: boolean, members: Members): Step {
     api: hasMember ? 'JoinGroup' : 'FindCoordinator',
     input: { groupId },
     run: async (target) => {
-      const refusal = await awaitCoordinator(target, groupId)
-      if (refusal !== 0 || !hasMember) return refusal
+      const rejection = await awaitCoordinator(target, groupId)
+      if (rejection !== 0 || !hasMember) return rejection
       using member = await GroupMember.open(target, groupId)
       const { errorCode } = await member.join({ sessionTimeoutMs: 120_000 })
       members.set(target.address, member)
@@ -58,8 +58,8 @@ function prepare(groupId: string, hasMember: boolean, members: Members): Step {
 /** Waits for the coordinator. Returns the error code if the group id is rejected, otherwise 0. */
 function awaitCoordinator({ connection }: RequestTarget, groupId: string): Promise<number> {
   return retried(async () => {
-    const found = await connection.ask(FindCoordinator, 2, { key: groupId })
-    const errorCode = found.errorCode || (await connection.ask(OffsetFetch, 7, { groupId, topics: [] })).errorCode
+    const found = await connection.call(FindCoordinator, 2, { key: groupId })
+    const errorCode = found.errorCode || (await connection.call(OffsetFetch, 7, { groupId, topics: [] })).errorCode
     if (COORDINATOR_NOT_READY.includes(errorCode)) throw new Error(`the coordinator responds with error ${errorCode}`)
     return errorCode
   })
@@ -88,7 +88,7 @@ function commit(choices: Choices, groupId: string, members: Members): Step {
     run: async ({ address, connection }) => {
       const { memberId = '', generationId = -1 } = members.get(address) ?? {}
       const request = { groupId, memberId, generationIdOrMemberEpoch: generationId, ...identity, topics }
-      return (await connection.ask(OffsetCommit, version, request)).topics[0]?.partitions[0]?.errorCode
+      return (await connection.call(OffsetCommit, version, request)).topics[0]?.partitions[0]?.errorCode
     },
   }
 }
@@ -102,7 +102,7 @@ function fetch(choices: Choices, groupId: string): Step {
     input: { version, isForAllTopics: topics === null },
     run: async ({ connection }) => {
       const request = version < 8 ? { groupId, topics } : { groups: [{ groupId, topics }] }
-      const response = await connection.ask(OffsetFetch, version, request)
+      const response = await connection.call(OffsetFetch, version, request)
       const group = version < 8 ? response : response.groups[0]!
       const rows = group.topics.flatMap(({ name, partitions }) =>
         partitions.map(({ partitionIndex, errorCode, committedOffset, committedLeaderEpoch, metadata }) =>
@@ -123,7 +123,7 @@ function deleteOffset(choices: Choices, groupId: string): Step {
     api: 'OffsetDelete',
     input: { topics },
     run: async ({ connection }) => {
-      const response = await connection.ask(OffsetDelete, 0, { groupId, topics })
+      const response = await connection.call(OffsetDelete, 0, { groupId, topics })
       return [response.errorCode, response.topics[0]?.partitions[0]?.errorCode]
     },
   }
@@ -134,7 +134,7 @@ function deleteGroup(groupId: string): Step {
     api: 'DeleteGroups',
     input: {},
     run: async ({ connection }) =>
-      (await connection.ask(DeleteGroups, 2, { groupsNames: [groupId] })).results[0]?.errorCode,
+      (await connection.call(DeleteGroups, 2, { groupsNames: [groupId] })).results[0]?.errorCode,
   }
 }
 
@@ -143,7 +143,7 @@ function describe(groupId: string): Step {
     api: 'DescribeGroups',
     input: {},
     run: async ({ connection }) => {
-      const [group] = (await connection.ask(DescribeGroups, 6, { groups: [groupId] })).groups
+      const [group] = (await connection.call(DescribeGroups, 6, { groups: [groupId] })).groups
       return [group?.errorCode, group?.groupState, group?.protocolType, group?.members.length]
     },
   }

@@ -19,7 +19,7 @@ export function topicConfigTrial(known: readonly KnownSetting[]): Trial {
       run: async (target) => {
         const topic = { name: choices.name, numPartitions: 1, replicationFactor: 1 }
         const send = async (topics: object[]): Promise<number | undefined> =>
-          (await target.connection.ask(CreateTopics, 7, { topics, timeoutMs: 10_000 })).topics[0]?.errorCode
+          (await target.connection.call(CreateTopics, 7, { topics, timeoutMs: 10_000 })).topics[0]?.errorCode
         const errorCode = await send([{ ...topic, configs }])
         if (errorCode !== 0) await send([topic])
         await passBarrier(target)
@@ -60,7 +60,7 @@ function alter(resource: Resource, configs: object[], validateOnly: boolean): St
   return {
     api: 'AlterConfigs',
     input: { ...resource, configs, validateOnly },
-    run: async ({ connection }) => (await connection.ask(AlterConfigs, 2, request)).responses[0]?.errorCode,
+    run: async ({ connection }) => (await connection.call(AlterConfigs, 2, request)).responses[0]?.errorCode,
   }
 }
 
@@ -69,7 +69,7 @@ function alterIncrementally(resource: Resource, configs: object[], validateOnly:
   return {
     api: 'IncrementalAlterConfigs',
     input: { ...resource, configs, validateOnly },
-    run: async ({ connection }) => (await connection.ask(IncrementalAlterConfigs, 1, request)).responses[0]?.errorCode,
+    run: async ({ connection }) => (await connection.call(IncrementalAlterConfigs, 1, request)).responses[0]?.errorCode,
   }
 }
 
@@ -80,7 +80,7 @@ function readBack(resource: Resource): Step {
     run: async (target) => {
       await passBarrier(target)
       const resources = [{ ...resource, configurationKeys: null }]
-      const [result] = (await target.connection.ask(DescribeConfigs, 4, { resources })).results
+      const [result] = (await target.connection.call(DescribeConfigs, 4, { resources })).results
       const own = (result?.configs ?? []).filter(({ configSource }) => OWN_SOURCES.includes(configSource))
       return [result?.errorCode, ...own.map(({ name, value }) => `${name}=${value}`).sort()]
     },

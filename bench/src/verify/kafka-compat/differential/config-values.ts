@@ -59,7 +59,7 @@ const FOR_ANY_TYPE = ['', ' ', 'other', null]
 
 /** The settings of a resource that can be changed. */
 export async function listSettings({ connection }: RequestTarget, resource: Resource): Promise<KnownSetting[]> {
-  const { results } = await connection.ask(DescribeConfigs, 4, {
+  const { results } = await connection.call(DescribeConfigs, 4, {
     resources: [{ ...resource, configurationKeys: null }],
   })
   const settings = (results[0]?.configs ?? []).filter(({ readOnly }) => !readOnly)

@@ -38,9 +38,9 @@ function acceptedOnlyHere(type: keyof typeof RESOURCE_TYPES, name: RegExp): Know
     isRejection(kafka) && stratalog === 0 && settingsOf(step, type).some((setting) => name.test(setting.name))
 }
 
-function brokerSettingRejectedOnlyHere(isMeant: (setting: Setting) => boolean): KnownDifference['matches'] {
+function brokerSettingRejectedOnlyHere(isSelected: (setting: Setting) => boolean): KnownDifference['matches'] {
   return ({ step, kafka, stratalog }) =>
-    kafka === 0 && isRejection(stratalog) && settingsOf(step, 'broker').some(isMeant)
+    kafka === 0 && isRejection(stratalog) && settingsOf(step, 'broker').some(isSelected)
 }
 
 function isAfterDeleteRecords({ step, earlier }: Difference): boolean {

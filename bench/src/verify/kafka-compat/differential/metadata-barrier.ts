@@ -19,9 +19,9 @@ export async function createBarrier(target: RequestTarget): Promise<void> {
 export async function passBarrier({ connection }: RequestTarget): Promise<void> {
   const value = String(++barrierCount)
   const configs = [{ name: KEY, configOperation: 0, value }]
-  await connection.ask(IncrementalAlterConfigs, 1, { resources: [{ ...RESOURCE, configs }] })
+  await connection.call(IncrementalAlterConfigs, 1, { resources: [{ ...RESOURCE, configs }] })
   await retried(async () => {
-    const { results } = await connection.ask(DescribeConfigs, 4, {
+    const { results } = await connection.call(DescribeConfigs, 4, {
       resources: [{ ...RESOURCE, configurationKeys: [KEY] }],
     })
     if (results[0]?.configs[0]?.value !== value) throw new Error('the broker does not apply metadata changes')

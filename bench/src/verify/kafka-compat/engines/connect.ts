@@ -16,20 +16,20 @@ const CONNECTORS = 'org.apache.kafka.connect.file'
 
 export async function checkConnect(report: Report): Promise<void> {
   const jars = await installConnect()
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-connect-'))
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-connect-'))
   try {
     await using server = await startStratalog(3)
     await report.check('Connect copies a file into a topic and into another file, and resumes after a restart', () =>
-      copies(jars, folder, server),
+      checkCopy(jars, directory, server),
     )
   } finally {
-    await rm(folder, { recursive: true, force: true })
+    await rm(directory, { recursive: true, force: true })
   }
 }
 
-async function copies(jars: string, folder: string, { brokers, cluster }: StratalogServer): Promise<void> {
-  const { command, configure } = await prepareWorker(jars, folder, brokers)
-  const [source, sink] = [join(folder, 'source'), join(folder, 'sink')]
+async function checkCopy(jars: string, directory: string, { brokers, cluster }: StratalogServer): Promise<void> {
+  const { command, configure } = await prepareWorker(jars, directory, brokers)
+  const [source, sink] = [join(directory, 'source'), join(directory, 'sink')]
   const lines = Array.from({ length: 2 * LINE_COUNT }, (_, number) => `line ${number}`)
   const copied = async () => (await readFile(sink, 'utf8')).split('\n').slice(0, -1)
   const textOf = (part: readonly string[]) => part.map((line) => `${line}\n`).join('')

@@ -46,13 +46,13 @@ export async function checkDebezium(report: Report): Promise<void> {
     await using stratalog = await startStratalog(3)
     await using client = createClient({ bootstrap: stratalog.brokers })
     const worker = await prepareWorker(jars, directory, stratalog.brokers)
-    await report.check(CHECK, () => captures({ worker, mysql, stratalog, client }))
+    await report.check(CHECK, () => checkCapture({ worker, mysql, stratalog, client }))
   } finally {
     await rm(directory, { recursive: true, force: true })
   }
 }
 
-async function captures(setup: Setup): Promise<void> {
+async function checkCapture(setup: Setup): Promise<void> {
   const { worker, mysql, stratalog, client } = setup
   const rows = Array.from({ length: ROW_COUNT }, (_, id) => `(${id}, 'product ${id}')`)
   await mysql.query(`CREATE DATABASE shop; CREATE TABLE shop.products (id INT PRIMARY KEY, name TEXT);

@@ -17,7 +17,7 @@ import {
   readFromStratalog,
   startMirrorMaker,
 } from './mirror-program.ts'
-import { keepsSettings } from './mirror-settings.ts'
+import { checkSettingsKept } from './mirror-settings.ts'
 import { FIRST_TIMESTAMP_MS, STEP_MS } from './numbered-records.ts'
 import { sameElements } from './same-elements.ts'
 
@@ -36,16 +36,16 @@ export async function checkMirrorMaker(report: Report): Promise<void> {
   await withClusters(async (setup) => {
     const records = await writeOrders(setup.kafka)
     await report.check('MirrorMaker 2 copies a topic and the offsets of its groups from Apache Kafka', () =>
-      movesIn(setup, records),
+      checkMirrorIn(setup, records),
     )
-    await report.check('MirrorMaker 2 copies them back', () => movesBack(setup, records))
+    await report.check('MirrorMaker 2 copies them back', () => checkMirrorBack(setup, records))
   })
 }
 
 export async function checkMigration(report: Report): Promise<void> {
   await withClusters((setup) =>
     report.check('a migration with MirrorMaker 2 keeps partitions, timestamps and settings', () =>
-      keepsSettings(setup),
+      checkSettingsKept(setup),
     ),
   )
 }
@@ -90,7 +90,7 @@ async function writeOrders(brokers: string): Promise<string[]> {
   return messages.map(lineOf)
 }
 
-async function movesIn(setup: MirrorSetup, records: readonly string[]): Promise<void> {
+async function checkMirrorIn(setup: MirrorSetup, records: readonly string[]): Promise<void> {
   const { stratalog } = setup
   await mirror(setup, stratalog, (text) => text)
   sameElements(await readFromStratalog(stratalog, TOPIC), records, 'the copied records')
@@ -100,7 +100,7 @@ async function movesIn(setup: MirrorSetup, records: readonly string[]): Promise<
 }
 
 /** Deletes the topic in Kafka first, as the migration guide instructs. */
-async function movesBack(setup: MirrorSetup, records: readonly string[]): Promise<void> {
+async function checkMirrorBack(setup: MirrorSetup, records: readonly string[]): Promise<void> {
   const { kafka } = setup
   const admin = clientOf(kafka).admin()
   await admin.connect()

@@ -63,14 +63,14 @@ const CANARY: SourceTopic = {
   settings: { 'retention.ms': '600000', 'segment.bytes': '1048576', 'min.insync.replicas': '2' },
 }
 
-export async function keepsSettings(setup: MirrorSetup): Promise<void> {
+export async function checkSettingsKept(setup: MirrorSetup): Promise<void> {
   const [source, target] = [clientOf(setup.kafka).admin(), clientOf(setup.stratalog).admin()]
   await Promise.all([source.connect(), target.connect()])
   try {
     const records = await fillSource(setup.kafka, source)
     const withTopics = (text: string): string =>
       text.replace('topics = orders', `topics = ${[...MIRRORED, CANARY].map(({ name }) => name).join(', ')}`)
-    await createByHand(setup, target)
+    await createCanary(setup, target)
     {
       await using program = await startMirrorMaker(setup, withTopics)
       await program.until('the records were copied', async () => {
@@ -131,7 +131,7 @@ async function fillSource(brokers: string, admin: Admin): Promise<ReadonlyMap<st
   return records
 }
 
-async function createByHand({ kafka }: MirrorSetup, target: Admin): Promise<void> {
+async function createCanary({ kafka }: MirrorSetup, target: Admin): Promise<void> {
   const { name, partitionCount } = CANARY
   const configEntries = entriesOf(await settingsOf(kafka, name))
   await target.createTopics({

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type Client, createClient } from '@stratalog/client'
-import { PEERS_FOLDER } from '../../../perf/competitors/peers-folder.ts'
+import { COMPETITORS_DIRECTORY } from '../../../perf/competitors/install-directory.ts'
 import { installPython } from '../python-packages.ts'
 import type { Report } from '../report.ts'
 import { outputOf } from '../run-process.ts'
@@ -16,29 +16,29 @@ import { sameElements } from './same-elements.ts'
 
 /** The version of the examples in docs/replay.md. */
 const SPARK = 'pyspark==4.3.0'
-const TOGETHER = fileURLToPath(new URL('../../../../programs/engines/spark_together.py', import.meta.url))
+const BATCH_RUNNER = fileURLToPath(new URL('../../../../programs/engines/spark_together.py', import.meta.url))
 const TOPIC = 'flights'
 const TIMEOUT_MS = 900_000
 const RECORD_COUNT = 6000
 const PARTITION_COUNT = 3
 const SPLIT_COUNT = 8
 /** The record numbers to replay by time, with an exclusive end. */
-const DAY = [1000, 4000] as const
+const TIME_RANGE = [1000, 4000] as const
 /** The offset range to replay in each partition. */
 const OFFSETS = [100, 900] as const
 
 interface Spark {
   /** Directory of the programs from the docs, and of their output. */
-  readonly folder: string
+  readonly directory: string
   readonly env: Readonly<Record<string, string>>
 }
 
 export async function checkSpark(report: Report): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), 'stratalog-spark-'))
+  const directory = await mkdtemp(join(tmpdir(), 'stratalog-spark-'))
   try {
-    const spark = { folder, env: await sparkEnvironment(folder) }
+    const spark = { directory, env: await sparkEnvironment(directory) }
     for (const name of ['spark_replay.py', 'spark_follow.py']) {
-      await writeFile(join(folder, name), await pageExample('replay.md', 'python', `# ${name}`))
+      await writeFile(join(directory, name), await pageExample('replay.md', 'python', `# ${name}`))
     }
     await using server = await startStratalog(3)
     await using client = createClient({ bootstrap: server.brokers })
@@ -53,24 +53,24 @@ export async function checkSpark(report: Report): Promise<void> {
       sameElements(rows.get('live') ?? [], records.map(lineOf), 'the files of the query'),
     )
     await report.check('Spark reads a topic in parallel, by time and by offsets, into Parquet', () =>
-      checkReplays(folder, rows, records),
+      checkReplays(directory, rows, records),
     )
   } finally {
-    await rm(folder, { recursive: true, force: true })
+    await rm(directory, { recursive: true, force: true })
   }
 }
 
 /** @returns the environment for Spark's programs: two cores, little memory, connectors kept for the next run. */
-async function sparkEnvironment(folder: string): Promise<Record<string, string>> {
+async function sparkEnvironment(directory: string): Promise<Record<string, string>> {
   const settings = {
-    'spark.jars.ivy': join(PEERS_FOLDER, 'ivy'),
+    'spark.jars.ivy': join(COMPETITORS_DIRECTORY, 'ivy'),
     // Spark already includes these.
     'spark.jars.excludes': 'org.apache.hadoop:hadoop-client-api,org.apache.hadoop:hadoop-client-runtime',
     'spark.ui.enabled': 'false',
     'spark.driver.bindAddress': '127.0.0.1',
     'spark.driver.host': '127.0.0.1',
     'spark.sql.shuffle.partitions': '2',
-    'spark.local.dir': folder,
+    'spark.local.dir': directory,
   }
   const java = '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC'
   const confs = Object.entries(settings).map(([name, value]) => `--conf ${name}=${value}`)
@@ -85,11 +85,11 @@ async function follow(spark: Spark, { brokers, cluster }: StratalogServer, clien
   await writeNumbered(client, TOPIC, 0, RECORD_COUNT / 2)
   const source = [`kafka.bootstrap.servers=${brokers}`, `subscribe=${TOPIC}`, 'startingOffsets=earliest']
   const command = ['python3', 'spark_follow.py', 'live', ...source]
-  await using query = new BackgroundProgram(command, { cwd: spark.folder, env: spark.env })
+  await using query = new BackgroundProgram(command, { cwd: spark.directory, env: spark.env })
   const positions = Array.from({ length: PARTITION_COUNT }, (_, partition) => ({ topic: TOPIC, partition }))
   const hasWrittenAll = () =>
     query.until('it has written all records', async () => {
-      const finished = await finishedOffsets(join(spark.folder, 'live.checkpoint'))
+      const finished = await finishedOffsets(join(spark.directory, 'live.checkpoint'))
       const ends = await client.admin.listOffsets(positions.map((each) => ({ ...each, position: 'latest' })))
       return ends.every(({ partition, visibleEnd }) => finished[partition] === visibleEnd)
     })
@@ -103,33 +103,35 @@ async function follow(spark: Spark, { brokers, cluster }: StratalogServer, clien
 /** The options of each replay, by output directory. */
 const REPLAYS: Readonly<Record<string, readonly string[]>> = {
   all: [`minPartitions=${SPLIT_COUNT}`],
-  'by-time': [`startingTimestamp=${timeOf(DAY[0])}`, `endingTimestamp=${timeOf(DAY[1])}`],
+  'by-time': [`startingTimestamp=${timeOf(TIME_RANGE[0])}`, `endingTimestamp=${timeOf(TIME_RANGE[1])}`],
   'by-offset': [`startingOffsets=${offsets(OFFSETS[0])}`, `endingOffsets=${offsets(OFFSETS[1])}`],
 }
 
 /** @returns lines in the format of {@link lineOf} by directory, including those of the streaming query. */
-async function replay({ folder, env }: Spark, brokers: string): Promise<Map<string, string[]>> {
+async function replay({ directory, env }: Spark, brokers: string): Promise<Map<string, string[]>> {
   const source = [`kafka.bootstrap.servers=${brokers}`, `subscribe=${TOPIC}`]
   const runs = Object.entries(REPLAYS).map(([name, options]) => ['spark_replay.py', name, ...source, ...options])
   const rows = new Map<string, string[]>(['live', ...Object.keys(REPLAYS)].map((name) => [name, []]))
   const input = JSON.stringify({ runs, folders: [...rows.keys()] })
-  const output = await outputOf(['python3', TOGETHER], { cwd: folder, env, input, timeoutMs: TIMEOUT_MS })
+  const output = await outputOf(['python3', BATCH_RUNNER], { cwd: directory, env, input, timeoutMs: TIMEOUT_MS })
   for (const [, name = '', row = ''] of output.matchAll(/^row (\S+) (.*)$/gm)) rows.get(name)?.push(row)
   return rows
 }
 
 async function checkReplays(
-  folder: string,
+  directory: string,
   rows: ReadonlyMap<string, readonly string[]>,
   records: readonly StoredRecord[],
 ): Promise<void> {
   const expected = {
     all: records,
-    'by-time': records.filter(({ timestamp }) => timestamp >= timeOf(DAY[0]) && timestamp < timeOf(DAY[1])),
+    'by-time': records.filter(
+      ({ timestamp }) => timestamp >= timeOf(TIME_RANGE[0]) && timestamp < timeOf(TIME_RANGE[1]),
+    ),
     'by-offset': records.filter(({ offset }) => offset >= OFFSETS[0] && offset < OFFSETS[1]),
   }
   for (const [name, part] of Object.entries(expected)) sameElements(rows.get(name) ?? [], part.map(lineOf), name)
-  const files = (await readdir(join(folder, 'all'))).filter((name) => name.endsWith('.parquet'))
+  const files = (await readdir(join(directory, 'all'))).filter((name) => name.endsWith('.parquet'))
   if (files.length < SPLIT_COUNT) throw new Error(`the topic was read in ${files.length} parts, not ${SPLIT_COUNT}`)
 }
 

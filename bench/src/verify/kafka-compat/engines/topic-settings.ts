@@ -11,7 +11,7 @@ const TOPIC_SOURCE = 1
 export async function settingsOf(brokers: string, topic: string): Promise<TopicSettings> {
   using connection = await RawConnection.open(brokers.split(',')[0] ?? '')
   const resources = [{ resourceType: TOPIC_RESOURCE, resourceName: topic, configurationKeys: null }]
-  const [result] = (await connection.ask(DescribeConfigs, 4, { resources })).results
+  const [result] = (await connection.call(DescribeConfigs, 4, { resources })).results
   if (result?.errorCode !== 0) throw new Error(`${topic}: ${result?.errorCode} ${result?.errorMessage}`)
   const overrides = result.configs.filter(({ configSource }) => configSource === TOPIC_SOURCE)
   return Object.fromEntries(overrides.map(({ name, value }) => [name, value ?? '']))

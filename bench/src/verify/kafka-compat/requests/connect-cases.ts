@@ -34,23 +34,23 @@ export const connectCases: readonly RequestCase[] = [
     const frame = frameOf('00120063')
     connection.sendBytes(frame)
     await connection.outcome()
-    const { errorCode } = await connection.ask(ApiVersions, 3, SOFTWARE)
+    const { errorCode } = await connection.call(ApiVersions, 3, SOFTWARE)
     return errorCode
   }),
   requestCase('ApiVersions: names of software', async ({ connection }) => {
     const names = ['raw', 'a.b-c', '', '-raw', 'raw client', 'raw.']
     const codes = []
     for (const clientSoftwareName of names) {
-      codes.push((await connection.ask(ApiVersions, 3, { ...SOFTWARE, clientSoftwareName })).errorCode)
+      codes.push((await connection.call(ApiVersions, 3, { ...SOFTWARE, clientSoftwareName })).errorCode)
     }
     return codes
   }),
   requestCase('ApiVersions: the cluster or the node is another one', async ({ connection }) => {
-    const ask = async (extra: object) => (await connection.ask(ApiVersions, 5, { ...SOFTWARE, ...extra })).errorCode
-    return [await ask({}), await ask({ clusterId: 'another' }), await ask({ nodeId: 77 }), await ask(ANOTHER)]
+    const send = async (extra: object) => (await connection.call(ApiVersions, 5, { ...SOFTWARE, ...extra })).errorCode
+    return [await send({}), await send({ clusterId: 'another' }), await send({ nodeId: 77 }), await send(ANOTHER)]
   }),
   requestCase('ApiVersions: version 0 has no features, version 3 has none of level 0', async ({ connection }) => {
-    const { supportedFeatures } = await connection.ask(ApiVersions, 3, SOFTWARE)
+    const { supportedFeatures } = await connection.call(ApiVersions, 3, SOFTWARE)
     return supportedFeatures.every(({ minVersion }) => minVersion >= 1)
   }),
   afterBytes('an API that does not exist', frameOf('03e70000')),
@@ -64,10 +64,10 @@ export const connectCases: readonly RequestCase[] = [
   ),
   requestCase('a connection may begin with any request', async ({ address }) => {
     using connection = await RawConnection.open(address)
-    return (await connection.ask(Metadata, 4, { topics: [] })).topics
+    return (await connection.call(Metadata, 4, { topics: [] })).topics
   }),
   requestCase('responses keep the order of the requests', async ({ address, connection }) => {
-    await connection.ask(Metadata, 4, { topics: [{ name: 'order' }] })
+    await connection.call(Metadata, 4, { topics: [{ name: 'order' }] })
     using other = await RawConnection.open(address)
     const fetch = { maxWaitMs: 500, minBytes: 1, topics: [{ topic: 'no-such-topic', partitions: [{ partition: 0 }] }] }
     other.send(Fetch, 11, fetch)

@@ -14,8 +14,8 @@ import { batchOf, createTopic, produce } from './topics.ts'
 
 const TOPIC = 'read'
 const BATCH_COUNT = 3
-const RECORDS_A_BATCH = 4
-const END = BATCH_COUNT * RECORDS_A_BATCH
+const RECORDS_PER_BATCH = 4
+const END = BATCH_COUNT * RECORDS_PER_BATCH
 const PARTITION_BYTES = 2 ** 20
 const UNKNOWN_ID = 'ab'.repeat(16)
 
@@ -23,7 +23,7 @@ type Partition = Draft<FetchRequest['topics'][number]['partitions'][number]>
 
 type EpochPartition = Draft<OffsetForLeaderEpochRequest['topics'][number]['partitions'][number]>
 
-interface Ask extends Partition {
+interface FetchSpec extends Partition {
   readonly version?: number
   readonly request?: Draft<FetchRequest>
   readonly topic?: string
@@ -32,11 +32,11 @@ interface Ask extends Partition {
 /** Fetches from partition 0. Returns the base offsets of the batches, and the partition's end offsets. */
 async function fetched(
   { connection }: RequestTarget,
-  { version = 11, request = {}, topic = TOPIC, ...partition }: Ask,
+  { version = 11, request = {}, topic = TOPIC, ...partition }: FetchSpec,
 ) {
   const partitions = [{ partition: 0, partitionMaxBytes: PARTITION_BYTES, ...partition }]
-  const asked = { maxWaitMs: 100, minBytes: 1, topics: [{ topic, partitions }], ...request }
-  const { errorCode, sessionId, responses } = await connection.ask(Fetch, version, asked)
+  const query = { maxWaitMs: 100, minBytes: 1, topics: [{ topic, partitions }], ...request }
+  const { errorCode, sessionId, responses } = await connection.call(Fetch, version, query)
   const found = responses[0]?.partitions[0]
   if (found === undefined) return { errorCode, sessionId }
   const { highWatermark, lastStableOffset, logStartOffset, abortedTransactions, preferredReadReplica } = found
@@ -55,13 +55,16 @@ async function listed(
   topic = TOPIC,
 ) {
   const topics = [{ name: topic, partitions: [{ partitionIndex: 0, timestamp }] }]
-  const answer = await connection.ask(ListOffsets, version, { replicaId: -1, isolationLevel, topics })
-  const found = answer.topics[0]?.partitions[0]
+  const response = await connection.call(ListOffsets, version, { replicaId: -1, isolationLevel, topics })
+  const found = response.topics[0]?.partitions[0]
   return [found?.errorCode, found?.offset, found?.timestamp]
 }
 
 /** Calls `call` for each item sequentially, and returns the results. */
-async function inTurn<Item, Result>(items: readonly Item[], call: (item: Item) => Promise<Result>): Promise<Result[]> {
+async function mapSequentially<Item, Result>(
+  items: readonly Item[],
+  call: (item: Item) => Promise<Result>,
+): Promise<Result[]> {
   const results = []
   for (const item of items) results.push(await call(item))
   return results
@@ -70,8 +73,8 @@ async function inTurn<Item, Result>(items: readonly Item[], call: (item: Item) =
 const fetches: readonly RequestCase[] = [
   requestCase('Fetch in its versions', async (target) => {
     await createTopic(target, TOPIC)
-    for (let batch = 0; batch < BATCH_COUNT; batch++) await produce(target, TOPIC, batchOf(RECORDS_A_BATCH))
-    return inTurn([4, 5, 7, 11, 12], (version) => fetched(target, { version, fetchOffset: 0 }))
+    for (let batch = 0; batch < BATCH_COUNT; batch++) await produce(target, TOPIC, batchOf(RECORDS_PER_BATCH))
+    return mapSequentially([4, 5, 7, 11, 12], (version) => fetched(target, { version, fetchOffset: 0 }))
   }),
   requestCase('an offset inside a batch gets the whole batch', (target) => fetched(target, { fetchOffset: 6 })),
   requestCase('the first batch is returned even if it exceeds the limit', async (target) => [
@@ -79,7 +82,7 @@ const fetches: readonly RequestCase[] = [
     await fetched(target, { fetchOffset: 0, request: { maxBytes: 1 } }),
   ]),
   requestCase('at the end, beyond it and below the beginning', (target) =>
-    inTurn([END, END + 1, -1, -5], (fetchOffset) => fetched(target, { fetchOffset })),
+    mapSequentially([END, END + 1, -1, -5], (fetchOffset) => fetched(target, { fetchOffset })),
   ),
   requestCase('committed records only', (target) =>
     fetched(target, { fetchOffset: 0, request: { isolationLevel: 1 } }),
@@ -109,58 +112,62 @@ const fetches: readonly RequestCase[] = [
 
 const validations: readonly RequestCase[] = [
   requestCase('Fetch with extreme limits', (target) =>
-    inTurn<Ask, unknown>(
+    mapSequentially<FetchSpec, unknown>(
       [
         { partitionMaxBytes: 0 },
         { request: { maxBytes: 0 } },
         { request: { minBytes: -1, maxWaitMs: -1 } },
         { request: { minBytes: 2 ** 31 - 1 } },
       ],
-      (ask) => fetched(target, { fetchOffset: 0, ...ask }),
+      (spec) => fetched(target, { fetchOffset: 0, ...spec }),
     ),
   ),
   requestCase(
     'Fetch with a negative byte limit',
     (target) =>
-      inTurn<Ask, unknown>([{ partitionMaxBytes: -1 }, { request: { maxBytes: -1 } }], (ask) => fetched(target, ask)),
+      mapSequentially<FetchSpec, unknown>([{ partitionMaxBytes: -1 }, { request: { maxBytes: -1 } }], (spec) =>
+        fetched(target, spec),
+      ),
     'a negative limit counts as 0',
   ),
   requestCase('ListOffsets with a negative current epoch', async ({ connection }) => {
     const topics = [{ name: TOPIC, partitions: [{ partitionIndex: 0, timestamp: -1, currentLeaderEpoch: -2 }] }]
-    return (await connection.ask(ListOffsets, 7, { replicaId: -1, topics })).topics[0]?.partitions[0]?.errorCode
+    return (await connection.call(ListOffsets, 7, { replicaId: -1, topics })).topics[0]?.partitions[0]?.errorCode
   }),
   requestCase('Fetch with a negative partition, an empty or invalid topic name, or the zero id', (target) =>
-    inTurn<Ask, unknown>([{ partition: -1 }, { topic: '' }, { topic: 'a b' }, { version: 13, topic: '' }], (ask) =>
-      fetched(target, ask),
+    mapSequentially<FetchSpec, unknown>(
+      [{ partition: -1 }, { topic: '' }, { topic: 'a b' }, { version: 13, topic: '' }],
+      (spec) => fetched(target, spec),
     ),
   ),
   requestCase('Fetch with negative epochs and with a last fetched epoch from the future', (target) =>
-    inTurn<Ask, unknown>([{ currentLeaderEpoch: -2 }, { lastFetchedEpoch: -2 }, { lastFetchedEpoch: 1000 }], (ask) =>
-      fetched(target, { version: 12, fetchOffset: 0, ...ask }),
+    mapSequentially<FetchSpec, unknown>(
+      [{ currentLeaderEpoch: -2 }, { lastFetchedEpoch: -2 }, { lastFetchedEpoch: 1000 }],
+      (spec) => fetched(target, { version: 12, fetchOffset: 0, ...spec }),
     ),
   ),
   requestCase('Fetch with a rack, a log start offset, a cluster id or the debugging replica id', (target) =>
-    inTurn<Ask, unknown>(
+    mapSequentially<FetchSpec, unknown>(
       [
         { request: { rackId: 'east' } },
         { logStartOffset: 99 },
         { request: { clusterId: 'other' } },
         { request: { replicaId: -2 } },
       ],
-      (ask) => fetched(target, { version: 12, fetchOffset: 0, ...ask }),
+      (spec) => fetched(target, { version: 12, fetchOffset: 0, ...spec }),
     ),
   ),
   requestCase('Fetch with an unknown isolation level', (target) => fetched(target, { request: { isolationLevel: 2 } })),
   requestCase('Fetch that lists a partition twice', async ({ connection }) => {
     const partitions = [0, 8].map((fetchOffset) => ({ partition: 0, fetchOffset, partitionMaxBytes: PARTITION_BYTES }))
-    const { responses } = await connection.ask(Fetch, 12, { topics: [{ topic: TOPIC, partitions }] })
+    const { responses } = await connection.call(Fetch, 12, { topics: [{ topic: TOPIC, partitions }] })
     return responses.flatMap((topic) => topic.partitions.map(({ records }) => records?.length))
   }),
 ]
 
 /** @returns error code, whether there is an epoch, and end offset of each partition in the response. */
 async function epochEnds({ connection }: RequestTarget, partitions: EpochPartition[], topic = TOPIC, version = 4) {
-  const { topics } = await connection.ask(OffsetForLeaderEpoch, version, { topics: [{ topic, partitions }] })
+  const { topics } = await connection.call(OffsetForLeaderEpoch, version, { topics: [{ topic, partitions }] })
   return topics.flatMap((each) =>
     each.partitions.map((found) => [found.errorCode, found.leaderEpoch >= 0, found.endOffset]),
   )
@@ -168,15 +175,15 @@ async function epochEnds({ connection }: RequestTarget, partitions: EpochPartiti
 
 async function currentEpoch({ connection }: RequestTarget): Promise<number> {
   const topics = [{ name: TOPIC, partitions: [{ partitionIndex: 0, timestamp: -1 }] }]
-  return (await connection.ask(ListOffsets, 7, { replicaId: -1, topics })).topics[0]!.partitions[0]!.leaderEpoch
+  return (await connection.call(ListOffsets, 7, { replicaId: -1, topics })).topics[0]!.partitions[0]!.leaderEpoch
 }
 
 const epochs: readonly RequestCase[] = [
   requestCase('OffsetForLeaderEpoch: the current epoch in each version, and listed twice', async (target) => {
-    const asked = { partition: 0, leaderEpoch: await currentEpoch(target) }
+    const query = { partition: 0, leaderEpoch: await currentEpoch(target) }
     return [
-      await inTurn([2, 3, 4], (version) => epochEnds(target, [asked], TOPIC, version)),
-      await epochEnds(target, [asked, asked]),
+      await mapSequentially([2, 3, 4], (version) => epochEnds(target, [query], TOPIC, version)),
+      await epochEnds(target, [query, query]),
     ]
   }),
   requestCase('OffsetForLeaderEpoch: the undefined epoch', (target) =>
@@ -184,7 +191,7 @@ const epochs: readonly RequestCase[] = [
   ),
   requestCase('OffsetForLeaderEpoch: a current epoch that is too high or negative', async (target) => {
     const leaderEpoch = await currentEpoch(target)
-    return inTurn([1000, -2], (currentLeaderEpoch) =>
+    return mapSequentially([1000, -2], (currentLeaderEpoch) =>
       epochEnds(target, [{ partition: 0, leaderEpoch, currentLeaderEpoch }]),
     )
   }),
@@ -198,7 +205,7 @@ const epochs: readonly RequestCase[] = [
 const offsets: readonly RequestCase[] = [
   requestCase('ListOffsets: ends, beginnings and times', async (target) => {
     const times = [-1, -2, -3, 0, 1_700_000_000_002, 1_700_000_000_003, 1_700_000_000_004, 1_800_000_000_000]
-    return inTurn(times, (timestamp) => listed(target, timestamp))
+    return mapSequentially(times, (timestamp) => listed(target, timestamp))
   }),
   requestCase('ListOffsets: local and tiered ends', async (target) => [
     await listed(target, -4, 8),
@@ -206,23 +213,23 @@ const offsets: readonly RequestCase[] = [
     await listed(target, -6, 11),
   ]),
   requestCase('ListOffsets: undefined negative timestamps', (target) =>
-    inTurn([-7, -100], (timestamp) => listed(target, timestamp, 11)),
+    mapSequentially([-7, -100], (timestamp) => listed(target, timestamp, 11)),
   ),
   requestCase('ListOffsets: committed records only', (target) => listed(target, -1, 7, 1)),
   requestCase('ListOffsets: an empty topic, and one that does not exist', async (target) => {
     await createTopic(target, 'empty')
     return [
-      await inTurn([-1, -2, -3, 5], (timestamp) => listed(target, timestamp, 7, 0, 'empty')),
+      await mapSequentially([-1, -2, -3, 5], (timestamp) => listed(target, timestamp, 7, 0, 'empty')),
       await listed(target, -1, 7, 0, 'no-such-topic'),
     ]
   }),
   requestCase('OffsetForLeaderEpoch: a future epoch, and one that never existed', async ({ connection }) => {
-    const ask = async (leaderEpoch: number, topic = TOPIC) => {
+    const spec = async (leaderEpoch: number, topic = TOPIC) => {
       const topics = [{ topic, partitions: [{ partition: 0, currentLeaderEpoch: -1, leaderEpoch }] }]
-      const found = (await connection.ask(OffsetForLeaderEpoch, 4, { topics })).topics[0]?.partitions[0]
+      const found = (await connection.call(OffsetForLeaderEpoch, 4, { topics })).topics[0]?.partitions[0]
       return [found?.errorCode, found?.leaderEpoch, found?.endOffset]
     }
-    return [await ask(1000), await ask(0, 'no-such-topic')]
+    return [await spec(1000), await spec(0, 'no-such-topic')]
   }),
 ]
 

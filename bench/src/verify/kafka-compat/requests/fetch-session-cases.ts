@@ -35,7 +35,7 @@ class Session {
       fetchOffset,
       partitionMaxBytes: 2 ** 20,
     }))
-    const { errorCode, sessionId, responses } = await this.#target.connection.ask(Fetch, version, {
+    const { errorCode, sessionId, responses } = await this.#target.connection.call(Fetch, version, {
       sessionId: this.#id,
       sessionEpoch,
       topics: partitions.length === 0 ? [] : [{ ...reference, partitions }],
@@ -57,7 +57,7 @@ class Session {
     const topicData = [
       { name: this.#topic, partitionData: partitions.map((index) => ({ index, records: batchOf(1) })) },
     ]
-    await this.#target.connection.ask(Produce, 9, { acks: -1, timeoutMs: 10_000, topicData })
+    await this.#target.connection.call(Produce, 9, { acks: -1, timeoutMs: 10_000, topicData })
   }
 }
 
@@ -106,7 +106,7 @@ export const sessionCases: readonly RequestCase[] = [
   requestCase('a session on a topic that is deleted and created again', async (target) => {
     const session = await Session.on(target, 'session-recreated')
     await session.fetch(0, { 0: 0 })
-    await target.connection.ask(DeleteTopics, 5, { topicNames: ['session-recreated'], timeoutMs: 10_000 })
+    await target.connection.call(DeleteTopics, 5, { topicNames: ['session-recreated'], timeoutMs: 10_000 })
     await createTopic(target, 'session-recreated')
     return [await session.fetch(1), await session.fetch(2)]
   }),

@@ -20,14 +20,14 @@ async function stableGroup(target: RequestTarget, groupId: string): Promise<Grou
 async function committed({ connection }: RequestTarget, groupId: string, version = 7) {
   const topics = [{ name: TOPIC, partitionIndexes: [0] }]
   const request = version < 8 ? { groupId, topics } : { groups: [{ groupId, topics }] }
-  const answer = await connection.ask(OffsetFetch, version, request)
-  const group = version < 8 ? answer : answer.groups[0]
+  const response = await connection.call(OffsetFetch, version, request)
+  const group = version < 8 ? response : response.groups[0]
   const partition = group?.topics[0]?.partitions[0]
   return [group?.errorCode, partition?.errorCode, partition?.committedOffset, partition?.metadata]
 }
 
 async function described({ connection }: RequestTarget, groupId: string, version = 5) {
-  const [group] = (await connection.ask(DescribeGroups, version, { groups: [groupId] })).groups
+  const [group] = (await connection.call(DescribeGroups, version, { groups: [groupId] })).groups
   const members = group?.members.map(({ clientId, memberMetadata, memberAssignment }) => [
     clientId,
     memberMetadata.toString(),
@@ -129,7 +129,7 @@ const members: readonly RequestCase[] = [
   requestCase('DescribeGroups, ListGroups: a group with a member, and one without', async (target) => {
     using member = await stableGroup(target, 'seen')
     const listedAs = async () => {
-      const { groups } = await target.connection.ask(ListGroups, 5, {})
+      const { groups } = await target.connection.call(ListGroups, 5, {})
       return groups
         .filter(({ groupId }) => groupId === 'seen')
         .map(({ groupState, groupType, protocolType }) => [groupState, groupType, protocolType])
@@ -142,7 +142,7 @@ const members: readonly RequestCase[] = [
     await described(target, 'no-such-group'),
     await described(target, 'no-such-group', 6),
     await committed(target, 'no-such-group'),
-    (await target.connection.ask(DeleteGroups, 2, { groupsNames: ['no-such-group'] })).results[0]?.errorCode,
+    (await target.connection.call(DeleteGroups, 2, { groupsNames: ['no-such-group'] })).results[0]?.errorCode,
   ]),
 ]
 
@@ -164,8 +164,8 @@ const offsets: readonly RequestCase[] = [
     await member.commit(TOPIC, 1)
     const topics = [{ name: TOPIC, partitions: [{ partitionIndex: 0 }] }]
     const remove = async () => {
-      const offset = await target.connection.ask(OffsetDelete, 0, { groupId: 'deleted', topics })
-      const group = await target.connection.ask(DeleteGroups, 2, { groupsNames: ['deleted'] })
+      const offset = await target.connection.call(OffsetDelete, 0, { groupId: 'deleted', topics })
+      const group = await target.connection.call(DeleteGroups, 2, { groupsNames: ['deleted'] })
       return [offset.errorCode, offset.topics[0]?.partitions[0]?.errorCode, group.results[0]?.errorCode]
     }
     const before = await remove()
@@ -173,11 +173,11 @@ const offsets: readonly RequestCase[] = [
     return [before, await remove()]
   }),
   requestCase('FindCoordinator: several keys, and unknown key types', async ({ connection }) => {
-    const ask = async (keyType: number, coordinatorKeys: readonly string[]) =>
-      (await connection.ask(FindCoordinator, 4, { keyType, coordinatorKeys })).coordinators.map(
+    const send = async (keyType: number, coordinatorKeys: readonly string[]) =>
+      (await connection.call(FindCoordinator, 4, { keyType, coordinatorKeys })).coordinators.map(
         ({ key, errorCode }) => [key, errorCode],
       )
-    return [await ask(0, ['a', 'b']), await ask(0, ['']), await ask(7, ['a'])]
+    return [await send(0, ['a', 'b']), await send(0, ['']), await send(7, ['a'])]
   }),
 ]
 

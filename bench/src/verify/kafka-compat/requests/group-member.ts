@@ -47,9 +47,9 @@ export class GroupMember implements Disposable {
   /** Waits for the coordinator: a new cluster first creates the offsets topic. */
   static async open({ address, connection }: RequestTarget, groupId: string): Promise<GroupMember> {
     await retried(async () => {
-      const { errorCode } = await connection.ask(FindCoordinator, 2, { key: groupId })
+      const { errorCode } = await connection.call(FindCoordinator, 2, { key: groupId })
       if (errorCode !== 0) throw new Error(`FindCoordinator: ${errorCode}`)
-      const beat = await connection.ask(Heartbeat, 0, { groupId, generationId: 0, memberId: 'nobody' })
+      const beat = await connection.call(Heartbeat, 0, { groupId, generationId: 0, memberId: 'nobody' })
       if (beat.errorCode !== UNKNOWN_MEMBER_ID) throw new Error(`Heartbeat: ${beat.errorCode}`)
     })
     return new GroupMember(await RawConnection.open(address), groupId)
@@ -60,7 +60,7 @@ export class GroupMember implements Disposable {
     const timeouts = { sessionTimeoutMs: SESSION_TIMEOUT_MS, rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS }
     const identity = { groupId: this.#groupId, memberId: this.memberId }
     const kind = { protocolType: 'consumer', protocols: [PROTOCOL] }
-    const joined = await this.#connection.ask(JoinGroup, version, { ...timeouts, ...identity, ...kind, ...request })
+    const joined = await this.#connection.call(JoinGroup, version, { ...timeouts, ...identity, ...kind, ...request })
     if (joined.memberId !== '') this.memberId = joined.memberId
     if (joined.errorCode === 0) this.generationId = joined.generationId
     return joined
@@ -75,24 +75,24 @@ export class GroupMember implements Disposable {
   /** Returns the error code and this member's assignment. The leader passes `assignments`, by member id. */
   async sync(assignments: Readonly<Record<string, string>> = {}): Promise<readonly [number, string]> {
     const list = Object.entries(assignments).map(([memberId, text]) => ({ memberId, assignment: Buffer.from(text) }))
-    const answer = await this.#connection.ask(SyncGroup, 3, { ...this.#identity(), assignments: list })
-    return [answer.errorCode, answer.assignment.toString()]
+    const response = await this.#connection.call(SyncGroup, 3, { ...this.#identity(), assignments: list })
+    return [response.errorCode, response.assignment.toString()]
   }
 
   async heartbeat(change: { readonly memberId?: string; readonly generationId?: number } = {}): Promise<number> {
-    return (await this.#connection.ask(Heartbeat, 3, { ...this.#identity(), ...change })).errorCode
+    return (await this.#connection.call(Heartbeat, 3, { ...this.#identity(), ...change })).errorCode
   }
 
   async commit(topic: string, committedOffset: number, change: object = {}): Promise<number | undefined> {
     const { generationId, ...identity } = this.#identity()
     const topics = [{ name: topic, partitions: [{ partitionIndex: 0, committedOffset, committedMetadata: 'note' }] }]
     const request = { ...identity, generationIdOrMemberEpoch: generationId, topics, ...change }
-    return (await this.#connection.ask(OffsetCommit, 7, request)).topics[0]?.partitions[0]?.errorCode
+    return (await this.#connection.call(OffsetCommit, 7, request)).topics[0]?.partitions[0]?.errorCode
   }
 
   async leave(memberId: string = this.memberId): Promise<readonly [number, number | undefined]> {
-    const answer = await this.#connection.ask(LeaveGroup, 3, { groupId: this.#groupId, members: [{ memberId }] })
-    return [answer.errorCode, answer.members[0]?.errorCode]
+    const response = await this.#connection.call(LeaveGroup, 3, { groupId: this.#groupId, members: [{ memberId }] })
+    return [response.errorCode, response.members[0]?.errorCode]
   }
 
   [Symbol.dispose](): void {

@@ -16,12 +16,12 @@ type Change = readonly [name: string, value: string | null, operation?: number]
 async function alter({ connection }: RequestTarget, resourceName: string, ...changes: readonly Change[]) {
   const configs = changes.map(([name, value, configOperation = SET]) => ({ name, value, configOperation }))
   const resources = [{ resourceType: GROUP, resourceName, configs }]
-  return (await connection.ask(IncrementalAlterConfigs, 1, { resources })).responses[0]?.errorCode
+  return (await connection.call(IncrementalAlterConfigs, 1, { resources })).responses[0]?.errorCode
 }
 
 async function describe({ connection }: RequestTarget, resourceName: string) {
   const resources = [{ resourceType: GROUP, resourceName, configurationKeys: null }]
-  return (await connection.ask(DescribeConfigs, 4, { resources })).results[0]
+  return (await connection.call(DescribeConfigs, 4, { resources })).results[0]
 }
 
 async function ownSettings(target: RequestTarget, groupId: string): Promise<Record<string, string | null>> {
@@ -111,12 +111,12 @@ export const groupSettingCases: readonly RequestCase[] = [
     await alter(target, groupId, ['consumer.heartbeat.interval.ms', '7000'])
     await sleep(APPLY_MS)
     const remove = async () => {
-      return (await target.connection.ask(DeleteGroups, 2, { groupsNames: [groupId] })).results[0]?.errorCode
+      return (await target.connection.call(DeleteGroups, 2, { groupsNames: [groupId] })).results[0]?.errorCode
     }
     const unused = await remove()
     const join = { groupId, memberId: 'm', rebalanceTimeoutMs: 1000, subscribedTopicNames: [], topicPartitions: [] }
-    const { heartbeatIntervalMs } = await target.connection.ask(ConsumerGroupHeartbeat, 1, join)
-    await target.connection.ask(ConsumerGroupHeartbeat, 1, { groupId, memberId: 'm', memberEpoch: -1 })
+    const { heartbeatIntervalMs } = await target.connection.call(ConsumerGroupHeartbeat, 1, join)
+    await target.connection.call(ConsumerGroupHeartbeat, 1, { groupId, memberId: 'm', memberEpoch: -1 })
     return [unused, heartbeatIntervalMs, await remove(), await ownSettings(target, groupId)]
   }),
 ]

@@ -56,21 +56,21 @@ function groupCase(name: string, run: (requests: GroupRequests) => Promise<unkno
 /** Single requests that return their error codes. */
 class GroupRequests {
   readonly target: RequestTarget
-  readonly ask: RequestTarget['connection']['ask']
+  readonly call: RequestTarget['connection']['call']
 
   constructor(target: RequestTarget) {
     this.target = target
-    this.ask = target.connection.ask.bind(target.connection)
+    this.call = target.connection.call.bind(target.connection)
   }
 
   async commit(groupId: string, request: Draft<OffsetCommitRequest> = {}, offset: Commit = {}, version = 9) {
     const topics = [{ name: TOPIC, partitions: [{ partitionIndex: 0, committedOffset: 1, ...offset }] }]
-    return (await this.ask(OffsetCommit, version, { groupId, topics, ...request })).topics[0]?.partitions[0]?.errorCode
+    return (await this.call(OffsetCommit, version, { groupId, topics, ...request })).topics[0]?.partitions[0]?.errorCode
   }
 
   async fetch(groupId: string, request: object = {}) {
     const topics = [{ name: TOPIC, partitionIndexes: [0] }]
-    const [group] = (await this.ask(OffsetFetch, 9, { groups: [{ groupId, topics, ...request }] })).groups
+    const [group] = (await this.call(OffsetFetch, 9, { groups: [{ groupId, topics, ...request }] })).groups
     const offsets = group?.topics.flatMap(({ partitions }) => partitions)
     return [
       group?.errorCode,
@@ -79,19 +79,19 @@ class GroupRequests {
   }
 
   async deleteOffset(groupId: string, name = TOPIC, partitionIndex = 0) {
-    const response = await this.ask(OffsetDelete, 0, { groupId, topics: [{ name, partitions: [{ partitionIndex }] }] })
+    const response = await this.call(OffsetDelete, 0, { groupId, topics: [{ name, partitions: [{ partitionIndex }] }] })
     return [response.errorCode, response.topics[0]?.partitions[0]?.errorCode]
   }
 
   async deleteGroup(groupId: string) {
-    return (await this.ask(DeleteGroups, 2, { groupsNames: [groupId] })).results[0]?.errorCode
+    return (await this.call(DeleteGroups, 2, { groupsNames: [groupId] })).results[0]?.errorCode
   }
 
   /** Describes the group, including the type and state that ListGroups reports. */
   async describe(groupId: string) {
-    const [classic] = (await this.ask(DescribeGroups, 6, { groups: [groupId] })).groups
-    const [consumer] = (await this.ask(ConsumerGroupDescribe, 1, { groupIds: [groupId] })).groups
-    const listed = (await this.ask(ListGroups, 5, {})).groups.find((each) => each.groupId === groupId)
+    const [classic] = (await this.call(DescribeGroups, 6, { groups: [groupId] })).groups
+    const [consumer] = (await this.call(ConsumerGroupDescribe, 1, { groupIds: [groupId] })).groups
+    const listed = (await this.call(ListGroups, 5, {})).groups.find((each) => each.groupId === groupId)
     // DescribeGroups has a case of its own for consumer groups.
     const state = listed?.groupType === 'consumer' ? null : [classic?.errorCode, classic?.groupState]
     return [state, consumer?.errorCode, listed?.groupType, listed?.protocolType]
@@ -100,11 +100,11 @@ class GroupRequests {
   /** Sends a ConsumerGroupHeartbeat whose defaults are those of a joining member. */
   join(groupId: string, request: Draft<ConsumerGroupHeartbeatRequest> = {}, version = 1) {
     const first = { rebalanceTimeoutMs: 10_000, subscribedTopicNames: [TOPIC], topicPartitions: [] }
-    return this.ask(ConsumerGroupHeartbeat, version, { groupId, memberId: 'm', memberEpoch: 0, ...first, ...request })
+    return this.call(ConsumerGroupHeartbeat, version, { groupId, memberId: 'm', memberEpoch: 0, ...first, ...request })
   }
 
   async heartbeat(groupId: string, memberEpoch: number, request: Draft<ConsumerGroupHeartbeatRequest> = {}) {
-    return (await this.ask(ConsumerGroupHeartbeat, 1, { groupId, memberId: 'm', memberEpoch, ...request })).errorCode
+    return (await this.call(ConsumerGroupHeartbeat, 1, { groupId, memberId: 'm', memberEpoch, ...request })).errorCode
   }
 }
 
@@ -198,15 +198,15 @@ function identitySteps(requests: GroupRequests, groupId: string, memberId: strin
   })
 }
 
-async function classicCodes({ ask }: GroupRequests, groupId: string) {
+async function classicCodes({ call }: GroupRequests, groupId: string) {
   const identity = { groupId, memberId: 'unknown', generationId: 1 }
-  const left = await ask(LeaveGroup, 4, { groupId, members: [{ memberId: 'unknown' }] })
+  const left = await call(LeaveGroup, 4, { groupId, members: [{ memberId: 'unknown' }] })
   return {
-    heartbeat: (await ask(Heartbeat, 4, identity)).errorCode,
-    sync: (await ask(SyncGroup, 4, identity)).errorCode,
-    syncWithoutProtocol: (await ask(SyncGroup, 5, identity)).errorCode,
+    heartbeat: (await call(Heartbeat, 4, identity)).errorCode,
+    sync: (await call(SyncGroup, 4, identity)).errorCode,
+    syncWithoutProtocol: (await call(SyncGroup, 5, identity)).errorCode,
     leave: [left.errorCode, left.members.map(({ errorCode }) => errorCode)],
-    leaveV1: (await ask(LeaveGroup, 1, { groupId, memberId: 'unknown' })).errorCode,
+    leaveV1: (await call(LeaveGroup, 1, { groupId, memberId: 'unknown' })).errorCode,
   }
 }
 
@@ -219,7 +219,7 @@ function stateSteps(requests: GroupRequests, groupId: string, memberId = 'm', ep
     leave: () => requests.heartbeat(groupId, -1, { memberId: 'unknown' }),
     deleteUnknownOffset: () => requests.deleteOffset(groupId, 'unknown'),
     deleteUnknownPartition: () => requests.deleteOffset(groupId, TOPIC, 9),
-    deleteNoOffsets: async () => (await requests.ask(OffsetDelete, 0, { groupId, topics: [] })).errorCode,
+    deleteNoOffsets: async () => (await requests.call(OffsetDelete, 0, { groupId, topics: [] })).errorCode,
     identities: () => identitySteps(requests, groupId, memberId, epoch),
     commitOther: () => requests.commit(groupId, {}, { partitionIndex: 1 }),
     deleteOffset: () => requests.deleteOffset(groupId),
@@ -245,7 +245,7 @@ export const groupValidationCases: readonly RequestCase[] = [
   groupCase('unusual group ids', (requests) =>
     runEach(IDS, (groupId) =>
       runSteps({
-        find: async () => (await requests.ask(FindCoordinator, 3, { key: groupId })).errorCode,
+        find: async () => (await requests.call(FindCoordinator, 3, { key: groupId })).errorCode,
         absent: async () => [await requests.fetch(groupId), await requests.deleteGroup(groupId)],
         commit: () => requests.commit(groupId),
         commitOther: () => requests.commit(groupId, {}, { partitionIndex: 1 }),
@@ -285,7 +285,7 @@ export const groupValidationCases: readonly RequestCase[] = [
     async (requests) => {
       await requests.join('described-consumer')
       await requests.heartbeat('described-consumer', -1)
-      return (await requests.ask(DescribeGroups, 5, { groups: ['described-consumer'] })).groups[0]?.groupState
+      return (await requests.call(DescribeGroups, 5, { groups: ['described-consumer'] })).groups[0]?.groupState
     },
     'older tools can describe and reset such a group',
   ),

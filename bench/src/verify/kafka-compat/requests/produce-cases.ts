@@ -19,7 +19,7 @@ async function codesOf(target: RequestTarget, records: Buffer | null, version?: 
 /** Allocates an unused producer id. */
 async function newProducer({ connection }: RequestTarget): Promise<number> {
   return retried(async () => {
-    const { errorCode, producerId } = await connection.ask(InitProducerId, 4, { transactionalId: null })
+    const { errorCode, producerId } = await connection.call(InitProducerId, 4, { transactionalId: null })
     if (errorCode !== 0) throw new Error(`InitProducerId: ${errorCode}`)
     return producerId
   })
@@ -47,7 +47,7 @@ function changed(batch: Buffer, change: (batch: Buffer) => void): Buffer {
   return batch
 }
 
-const refusedCases: readonly RequestCase[] = [
+const rejectionCases: readonly RequestCase[] = [
   requestCase('acks: 1 and -1 are answered, others refused', async (target) => {
     await createTopic(target, TOPIC, { 'max.message.bytes': '1048588' })
     const outcomes = []
@@ -58,7 +58,7 @@ const refusedCases: readonly RequestCase[] = [
     using connection = await RawConnection.open(target.address)
     const topicData = [{ name: TOPIC, partitionData: [{ index: 0, records: batchOf(1) }] }]
     connection.send(Produce, 9, { acks: 0, timeoutMs: TIMEOUT_MS, topicData })
-    return (await connection.ask(Metadata, 4, { topics: [] })).topics
+    return (await connection.call(Metadata, 4, { topics: [] })).topics
   }),
   requestCase('acks 0: a rejection closes the connection', async ({ address }) => {
     using connection = await RawConnection.open(address)
@@ -96,14 +96,14 @@ const refusedCases: readonly RequestCase[] = [
   ]),
   requestCase('a topic or partition that does not exist, by name and by id', async ({ connection }) => {
     const partitionData = [{ index: 0, records: batchOf(1) }]
-    const ask = async (version: number, topic: object) => {
+    const send = async (version: number, topic: object) => {
       const request = { acks: -1, timeoutMs: TIMEOUT_MS, topicData: [{ partitionData, ...topic }] }
-      return (await connection.ask(Produce, version, request)).responses[0]?.partitionResponses[0]?.errorCode
+      return (await connection.call(Produce, version, request)).responses[0]?.partitionResponses[0]?.errorCode
     }
     return [
-      await ask(12, { name: 'no-such-topic' }),
-      await ask(12, { name: TOPIC, partitionData: [{ index: 7, records: batchOf(1) }] }),
-      await ask(13, { topicId: 'ab'.repeat(16) }),
+      await send(12, { name: 'no-such-topic' }),
+      await send(12, { name: TOPIC, partitionData: [{ index: 7, records: batchOf(1) }] }),
+      await send(13, { topicId: 'ab'.repeat(16) }),
     ]
   }),
 ]
@@ -115,7 +115,7 @@ const offsetCases: readonly RequestCase[] = [
     for (let round = 0; round < 50; round++) {
       const { baseOffset } = await produce(target, 'acks-1', batchOf(1), 9, 1)
       const topics = [{ name: 'acks-1', partitions: [{ partitionIndex: 0, timestamp: -1 }] }]
-      const response = await target.connection.ask(ListOffsets, 7, { replicaId: -1, topics })
+      const response = await target.connection.call(ListOffsets, 7, { replicaId: -1, topics })
       if (response.topics[0]!.partitions[0]!.offset <= baseOffset) behindCount++
     }
     return behindCount
@@ -134,7 +134,7 @@ const offsetCases: readonly RequestCase[] = [
       ] as const) {
         for (const timestamp of [0, -1, -2, -3, -4, -5, -6, -7]) {
           const topics = [{ name: topic, partitions: [{ partitionIndex, timestamp }] }]
-          const response = await target.connection.ask(ListOffsets, version, { replicaId: -1, topics })
+          const response = await target.connection.call(ListOffsets, version, { replicaId: -1, topics })
           const found = response.topics[0]!.partitions[0]!
           results.push(`${partitionIndex} ${timestamp}: ${found.errorCode} ${found.offset >= 0} ${found.timestamp}`)
         }
@@ -145,7 +145,7 @@ const offsetCases: readonly RequestCase[] = [
   requestCase('ListOffsets: a partition that is named twice', async (target) => {
     await createTopic(target, 'twice', {}, 2)
     const partitions = [0, 1, 0].map((partitionIndex) => ({ partitionIndex, timestamp: -1 }))
-    const { topics } = await target.connection.ask(ListOffsets, 7, {
+    const { topics } = await target.connection.call(ListOffsets, 7, {
       replicaId: -1,
       topics: [{ name: 'twice', partitions }],
     })
@@ -154,7 +154,7 @@ const offsetCases: readonly RequestCase[] = [
 ]
 
 export const produceCases: readonly RequestCase[] = [
-  ...refusedCases,
+  ...rejectionCases,
   ...offsetCases,
   requestCase('InitProducerId: a producer id without an epoch, and the reverse', async ({ connection }) => {
     const codes = []
@@ -163,7 +163,7 @@ export const produceCases: readonly RequestCase[] = [
       [-1, 5],
     ] as const) {
       codes.push(
-        (await connection.ask(InitProducerId, 4, { transactionalId: null, producerId, producerEpoch })).errorCode,
+        (await connection.call(InitProducerId, 4, { transactionalId: null, producerId, producerEpoch })).errorCode,
       )
     }
     return codes
@@ -202,7 +202,7 @@ export const produceCases: readonly RequestCase[] = [
     const batch = batchOf(3, { codec: 'gzip' })
     await produce(target, 'same', batch)
     const topics = [{ topic: 'same', partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 2 ** 20 }] }]
-    const answer = await target.connection.ask(Fetch, 11, { maxWaitMs: 1000, minBytes: 1, topics })
-    return answer.responses[0]?.partitions[0]?.records?.subarray(17).equals(batch.subarray(17))
+    const fetched = await target.connection.call(Fetch, 11, { maxWaitMs: 1000, minBytes: 1, topics })
+    return fetched.responses[0]?.partitions[0]?.records?.subarray(17).equals(batch.subarray(17))
   }),
 ]

@@ -10,15 +10,15 @@ export class RawConnection implements Disposable {
   #received: Buffer = Buffer.alloc(0)
   #correlationId = 0
   /** Called when data arrives or the connection closes. */
-  #onNews: () => void = () => {}
+  #onActivity: () => void = () => {}
 
   private constructor(socket: Socket) {
     this.#socket = socket
     socket.on('error', () => {})
-    socket.on('close', () => this.#onNews())
+    socket.on('close', () => this.#onActivity())
     socket.on('data', (chunk) => {
       this.#received = Buffer.concat([this.#received, chunk])
-      this.#onNews()
+      this.#onActivity()
     })
   }
 
@@ -31,16 +31,16 @@ export class RawConnection implements Disposable {
   }
 
   /** Rejects when the broker closes the connection instead of responding. */
-  async ask<Request, Response>(
+  async call<Request, Response>(
     api: Api<Request, Response>,
     version: number,
     request: Draft<Request>,
-    answeredAs: number = version,
+    responseVersion: number = version,
   ): Promise<Response> {
     this.send(api, version, request)
     const frame = await this.#nextFrame()
     if (frame === null) throw new Error('closed')
-    const { correlationId, message } = decodeResponse(api, answeredAs, frame)
+    const { correlationId, message } = decodeResponse(api, responseVersion, frame)
     if (correlationId !== this.#correlationId)
       throw new Error(`response ${correlationId} to request ${this.#correlationId}`)
     return message
@@ -74,14 +74,14 @@ export class RawConnection implements Disposable {
         return frame
       }
       if (this.#socket.closed) return null
-      await this.#news()
+      await this.#nextActivity()
     }
   }
 
-  #news(): Promise<void> {
+  #nextActivity(): Promise<void> {
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => reject(new Error(`no response within ${DEADLINE_MS} ms`)), DEADLINE_MS)
-      this.#onNews = () => {
+      this.#onActivity = () => {
         clearTimeout(timer)
         resolve()
       }

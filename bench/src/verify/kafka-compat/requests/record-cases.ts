@@ -39,7 +39,7 @@ function timedBatch(timestamps: readonly number[], codec: CompressionName = 'non
 
 async function storedCodecs({ connection }: RequestTarget, topic: string): Promise<readonly CompressionName[]> {
   const topics = [{ topic, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 2 ** 20 }] }]
-  const { responses } = await connection.ask(Fetch, 11, { maxWaitMs: 1000, minBytes: 1, topics })
+  const { responses } = await connection.call(Fetch, 11, { maxWaitMs: 1000, minBytes: 1, topics })
   const records = responses[0]!.partitions[0]!.records!
   const codecs: CompressionName[] = []
   for (let at = 0; at < records.length; at += readBatchHeader(records, at).sizeBytes) {

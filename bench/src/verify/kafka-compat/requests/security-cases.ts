@@ -24,12 +24,12 @@ const ACL = {
 }
 
 async function createdAcls({ connection }: RequestTarget, creations: readonly object[]): Promise<number[]> {
-  const { results } = await connection.ask(CreateAcls, 3, { creations })
+  const { results } = await connection.call(CreateAcls, 3, { creations })
   return results.map(({ errorCode }) => errorCode)
 }
 
 async function aclNames({ connection }: RequestTarget, filter: object) {
-  const { errorCode, resources } = await connection.ask(DescribeAcls, 3, { ...EVERY_ACL, ...filter })
+  const { errorCode, resources } = await connection.call(DescribeAcls, 3, { ...EVERY_ACL, ...filter })
   return [errorCode, resources.map(({ resourceName, acls }) => `${resourceName} ${acls.length}`).sort()]
 }
 
@@ -72,7 +72,7 @@ const acls: readonly RequestCase[] = [
       found.push(await aclNames(target, filter))
     }
     const filters = [{ ...EVERY_ACL, ...guarded }, EVERY_ACL, { ...EVERY_ACL, principalFilter: 'User:nobody' }]
-    const { filterResults } = await target.connection.ask(DeleteAcls, 3, { filters })
+    const { filterResults } = await target.connection.call(DeleteAcls, 3, { filters })
     const deleted = filterResults.map(({ errorCode, matchingAcls }) => [errorCode, matchingAcls.length])
     return [created, found, deleted, await aclNames(target, {})]
   }),
@@ -85,7 +85,7 @@ async function changedUsers(
   upsertions: readonly object[],
   deletions: readonly object[],
 ) {
-  const { results } = await connection.ask(AlterUserScramCredentials, 0, { upsertions, deletions })
+  const { results } = await connection.call(AlterUserScramCredentials, 0, { upsertions, deletions })
   return results.map(({ user, errorCode }) => `${user}: ${errorCode}`).sort()
 }
 
@@ -106,13 +106,13 @@ const users: readonly RequestCase[] = [
     ),
   ),
   requestCase('DescribeUserScramCredentials: all, and by name', async (target) => {
-    const ask = async (names: readonly string[] | null) => {
+    const send = async (names: readonly string[] | null) => {
       const request = { users: names?.map((name) => ({ name })) ?? null }
-      const { errorCode, results } = await target.connection.ask(DescribeUserScramCredentials, 0, request)
+      const { errorCode, results } = await target.connection.call(DescribeUserScramCredentials, 0, request)
       const found = results.map((each) => JSON.stringify([each.user, each.errorCode, each.credentialInfos]))
       return [errorCode, found.sort()]
     }
-    return [await ask(null), await ask(['good', 'nobody', 'nobody', 'other'])]
+    return [await send(null), await send(['good', 'nobody', 'nobody', 'other'])]
   }),
   requestCase('AlterUserScramCredentials: a user is deleted', async (target) => {
     const removal = [{ name: 'good', mechanism: 1 }]
@@ -130,8 +130,8 @@ async function changedQuotas(
   const entries = changes.map(([entity, key, value]) => {
     return { entity, ops: [{ key, value: value ?? 0, remove: value === null }] }
   })
-  const answer = await connection.ask(AlterClientQuotas, 1, { entries, validateOnly: false })
-  return answer.entries
+  const response = await connection.call(AlterClientQuotas, 1, { entries, validateOnly: false })
+  return response.entries
     .map(({ entity, errorCode }) => `${entity.map((part) => JSON.stringify(part)).sort()}: ${errorCode}`)
     .sort()
 }
@@ -170,15 +170,15 @@ const quotas: readonly RequestCase[] = [
       [false, { entityType: 'user', matchType: 0, match: null }],
       [false, { entityType: 'user', matchType: 2, match: null }, { entityType: 'ip', matchType: 2, match: null }],
     ] as const) {
-      const answer = await target.connection.ask(DescribeClientQuotas, 1, { components, strict })
-      const values = answer.entries?.flatMap((entry) => entry.values.map(({ value }) => value)).sort()
-      found.push([answer.errorCode, values ?? null])
+      const response = await target.connection.call(DescribeClientQuotas, 1, { components, strict })
+      const values = response.entries?.flatMap((entry) => entry.values.map(({ value }) => value)).sort()
+      found.push([response.errorCode, values ?? null])
     }
-    const gone = await changedQuotas(
+    const removed = await changedQuotas(
       target,
       entities.map((entity) => [entity, RATE, null]),
     )
-    return [set, found, gone]
+    return [set, found, removed]
   }),
 ]
 

@@ -40,11 +40,11 @@ const BROKER_CHANGES: readonly (readonly [string, number, string | null])[] = [
 /** The value that a new topic reports as its own, or the error code of its creation. */
 async function readBack({ connection }: RequestTarget, topic: string, name: string, value: string): Promise<unknown> {
   const topics = [{ name: topic, numPartitions: 1, replicationFactor: 1, configs: [{ name, value }] }]
-  const errorCode = (await connection.ask(CreateTopics, 7, { topics, timeoutMs: TIMEOUT_MS })).topics[0]?.errorCode
+  const errorCode = (await connection.call(CreateTopics, 7, { topics, timeoutMs: TIMEOUT_MS })).topics[0]?.errorCode
   if (errorCode !== 0) return errorCode
   const resources = [{ resourceType: TOPIC, resourceName: topic, configurationKeys: [name] }]
   return await retried(async () => {
-    const [config] = (await connection.ask(DescribeConfigs, 4, { resources })).results[0]?.configs ?? []
+    const [config] = (await connection.call(DescribeConfigs, 4, { resources })).results[0]?.configs ?? []
     if (config === undefined) throw new Error(`${topic} is not known yet`)
     return [config.value, config.configSource, config.configType, config.readOnly]
   })
@@ -63,7 +63,7 @@ export const settingValueCases: readonly RequestCase[] = [
     const outcomes = []
     for (const [name, configOperation, value] of BROKER_CHANGES) {
       const resources = [{ resourceType: BROKER, resourceName: '1', configs: [{ name, configOperation, value }] }]
-      const { responses } = await connection.ask(IncrementalAlterConfigs, 1, { resources, validateOnly: true })
+      const { responses } = await connection.call(IncrementalAlterConfigs, 1, { resources, validateOnly: true })
       outcomes.push([name, responses[0]?.errorCode])
     }
     return outcomes

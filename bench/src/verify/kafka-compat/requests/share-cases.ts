@@ -46,7 +46,7 @@ async function reader(
 async function consumerGroup(target: RequestTarget, name: string): Promise<string> {
   const topicId = await filledTopic(target, name)
   const topics = [{ name, partitions: [{ partitionIndex: 0, committedOffset: 1 }] }]
-  await target.connection.ask(OffsetCommit, 8, { groupId: name, generationIdOrMemberEpoch: -1, topics })
+  await target.connection.call(OffsetCommit, 8, { groupId: name, generationIdOrMemberEpoch: -1, topics })
   return topicId
 }
 
@@ -62,16 +62,16 @@ async function alter({ connection }: RequestTarget, groupId: string, starts: Sta
     topicName,
     partitions: Object.entries(offsets).map(([index, startOffset]) => ({ partitionIndex: Number(index), startOffset })),
   }))
-  const { errorCode, responses } = await connection.ask(AlterShareGroupOffsets, 0, { groupId, topics })
+  const { errorCode, responses } = await connection.call(AlterShareGroupOffsets, 0, { groupId, topics })
   const results = responses.flatMap(({ topicName, topicId, partitions }) =>
     partitions.map((each) => `${topicName} ${hasId(topicId)} ${each.partitionIndex}: ${each.errorCode}`),
   )
   return [errorCode, ...results.sort()]
 }
 
-async function offsets({ connection }: RequestTarget, groupId: string, asked: Record<string, number[]> | null) {
-  const topics = asked && Object.entries(asked).map(([topicName, partitions]) => ({ topicName, partitions }))
-  const [group] = (await connection.ask(DescribeShareGroupOffsets, 1, { groups: [{ groupId, topics }] })).groups
+async function offsets({ connection }: RequestTarget, groupId: string, requested: Record<string, number[]> | null) {
+  const topics = requested && Object.entries(requested).map(([topicName, partitions]) => ({ topicName, partitions }))
+  const [group] = (await connection.call(DescribeShareGroupOffsets, 1, { groups: [{ groupId, topics }] })).groups
   const results = group?.topics.flatMap(({ topicName, topicId, partitions }) =>
     partitions.map(({ partitionIndex, errorCode, startOffset }) => {
       return `${topicName} ${hasId(topicId)} ${partitionIndex}: ${errorCode} at ${startOffset}`
@@ -82,12 +82,12 @@ async function offsets({ connection }: RequestTarget, groupId: string, asked: Re
 
 async function remove({ connection }: RequestTarget, groupId: string, names: readonly string[]) {
   const topics = names.map((topicName) => ({ topicName }))
-  const { errorCode, responses } = await connection.ask(DeleteShareGroupOffsets, 0, { groupId, topics })
+  const { errorCode, responses } = await connection.call(DeleteShareGroupOffsets, 0, { groupId, topics })
   return [errorCode, ...responses.map((each) => `${each.topicName} ${hasId(each.topicId)}: ${each.errorCode}`).sort()]
 }
 
 async function described({ connection }: RequestTarget, groupId: string) {
-  const [group] = (await connection.ask(ShareGroupDescribe, 1, { groupIds: [groupId] })).groups
+  const [group] = (await connection.call(ShareGroupDescribe, 1, { groupIds: [groupId] })).groups
   const members = group?.members.map(({ memberId, rackId, subscribedTopicNames }) => {
     return [memberId, rackId, subscribedTopicNames]
   })
@@ -202,7 +202,7 @@ const fetching: readonly RequestCase[] = [
     using member = (await reader(target, 'share-deleted'))[0]
     const first = await member.records({ maxRecords: 2 })
     const topics = [{ name: 'share-deleted', partitions: [{ partitionIndex: 0, offset: 4 }] }]
-    await target.connection.ask(DeleteRecords, 2, { topics, timeoutMs: 10_000 })
+    await target.connection.call(DeleteRecords, 2, { topics, timeoutMs: 10_000 })
     return [first, await member.records({ maxRecords: 2 })]
   }),
   requestCase('ShareAcknowledge: invalid batches', async (target) => {
@@ -262,7 +262,7 @@ const operating: readonly RequestCase[] = [
     const name = 'share-started'
     const topicId = await filledTopic(target, name)
     const altered = await alter(target, name, { [name]: { 0: 4 } })
-    const { groups } = await target.connection.ask(ListGroups, 5, { typesFilter: ['share'] })
+    const { groups } = await target.connection.call(ListGroups, 5, { typesFilter: ['share'] })
     const before = [await described(target, name), await offsets(target, name, null)]
     using member = await ShareMember.open(target, name, topicId)
     await member.join(name)

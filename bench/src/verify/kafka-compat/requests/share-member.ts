@@ -31,8 +31,8 @@ const GROUP_RESOURCE = 32
 /** Resolves when the group's coordinator serves requests. */
 export async function awaitCoordinator({ connection }: RequestTarget, groupId: string): Promise<void> {
   await retried(async () => {
-    const { coordinators } = await connection.ask(FindCoordinator, 4, { coordinatorKeys: [groupId] })
-    const left = await connection.ask(ShareGroupHeartbeat, 1, { groupId, memberId: 'probe', memberEpoch: -1 })
+    const { coordinators } = await connection.call(FindCoordinator, 4, { coordinatorKeys: [groupId] })
+    const left = await connection.call(ShareGroupHeartbeat, 1, { groupId, memberId: 'probe', memberEpoch: -1 })
     const errorCode = coordinators[0]?.errorCode || left.errorCode
     if ([14, 15, 16].includes(errorCode)) throw new Error(`no coordinator: ${errorCode}`)
   })
@@ -45,7 +45,7 @@ export async function configureGroup(
 ): Promise<void> {
   const configs = Object.entries(settings).map(([name, value]) => ({ name, configOperation: 0, value }))
   const resources = [{ resourceType: GROUP_RESOURCE, resourceName: groupId, configs }]
-  await connection.ask(IncrementalAlterConfigs, 1, { resources })
+  await connection.call(IncrementalAlterConfigs, 1, { resources })
 }
 
 export class ShareMember implements Disposable {
@@ -68,7 +68,7 @@ export class ShareMember implements Disposable {
 
   async heartbeat(fields: Draft<ShareGroupHeartbeatRequest> = {}): Promise<ShareGroupHeartbeatResponse> {
     const request = { ...this.#identity, memberEpoch: this.memberEpoch, ...fields }
-    const response = await this.#connection.ask(ShareGroupHeartbeat, 1, request)
+    const response = await this.#connection.call(ShareGroupHeartbeat, 1, request)
     if (response.errorCode === 0) this.memberEpoch = Math.max(0, response.memberEpoch)
     return response
   }
@@ -85,7 +85,7 @@ export class ShareMember implements Disposable {
   async fetch(fields: Draft<ShareFetchRequest> = {}, acks: readonly Acknowledgement[] = []): Promise<FetchOutcome> {
     const limits = { maxWaitMs: 200, minBytes: 1, maxBytes: 1_000_000, maxRecords: 100, batchSize: 100 }
     const request = { ...this.#request(acks), ...limits, ...fields }
-    const { errorCode, responses } = await this.#connection.ask(ShareFetch, 2, request)
+    const { errorCode, responses } = await this.#connection.call(ShareFetch, 2, request)
     if (errorCode === 0) this.sessionEpoch = (request.shareSessionEpoch ?? 0) + 1
     const partition = responses[0]?.partitions[0]
     const acquired: number[][] = []
@@ -109,7 +109,7 @@ export class ShareMember implements Disposable {
   /** @returns the error code of the request, then those of its partitions. */
   async acknowledge(acks: readonly Acknowledgement[], fields: Draft<ShareAcknowledgeRequest> = {}): Promise<number[]> {
     const request = { ...this.#request(acks), ...fields }
-    const { errorCode, responses } = await this.#connection.ask(ShareAcknowledge, 2, request)
+    const { errorCode, responses } = await this.#connection.call(ShareAcknowledge, 2, request)
     if (errorCode === 0) this.sessionEpoch = (request.shareSessionEpoch ?? 0) + 1
     return [errorCode, ...responses.flatMap(({ partitions }) => partitions.map((partition) => partition.errorCode))]
   }

@@ -23,8 +23,8 @@ const SET = 0
 const DELETE = 1
 
 async function metadataOf({ connection }: RequestTarget, version: number, topics: readonly object[] | null) {
-  const answer = await connection.ask(Metadata, version, { topics, allowAutoTopicCreation: version < 4 })
-  return answer.topics
+  const response = await connection.call(Metadata, version, { topics, allowAutoTopicCreation: version < 4 })
+  return response.topics
     .filter(({ name }) => name === TOPIC || (topics !== null && topics.length > 0))
     .sort((a, b) => String(a.name).localeCompare(String(b.name)))
     .map(({ errorCode, name, isInternal, partitions, topicAuthorizedOperations }) => ({
@@ -42,8 +42,8 @@ async function metadataOf({ connection }: RequestTarget, version: number, topics
 
 async function created({ connection }: RequestTarget, topic: object, validateOnly = false) {
   const topics = [{ numPartitions: 1, replicationFactor: 1, ...topic }]
-  const answer = await connection.ask(CreateTopics, 7, { topics, timeoutMs: TIMEOUT_MS, validateOnly })
-  return answer.topics.map(({ errorCode, numPartitions, replicationFactor }) => [
+  const response = await connection.call(CreateTopics, 7, { topics, timeoutMs: TIMEOUT_MS, validateOnly })
+  return response.topics.map(({ errorCode, numPartitions, replicationFactor }) => [
     errorCode,
     numPartitions,
     replicationFactor,
@@ -70,10 +70,10 @@ const metadata: readonly RequestCase[] = [
   requestCase(
     'Metadata auto-creates a topic if allowed',
     async ({ connection }) => {
-      const ask = () => connection.ask(Metadata, 9, { topics: [{ name: 'made' }], allowAutoTopicCreation: true })
-      const first = (await ask()).topics[0]?.errorCode
+      const send = () => connection.call(Metadata, 9, { topics: [{ name: 'made' }], allowAutoTopicCreation: true })
+      const first = (await send()).topics[0]?.errorCode
       return retried(async () => {
-        const topic = (await ask()).topics[0]
+        const topic = (await send()).topics[0]
         if (topic?.errorCode !== 0) throw new Error(`still ${topic?.errorCode}`)
         return [first, topic.partitions.length]
       })
@@ -115,30 +115,31 @@ const creation: readonly RequestCase[] = [
       ['no-such-topic', 5],
     ] as const) {
       const request = { topics: [{ name, count, assignments: null }], timeoutMs: TIMEOUT_MS, validateOnly: false }
-      outcomes.push((await target.connection.ask(CreatePartitions, 3, request)).results[0]?.errorCode)
+      outcomes.push((await target.connection.call(CreatePartitions, 3, request)).results[0]?.errorCode)
     }
     return outcomes
   }),
   requestCase('DeleteTopics: by name and by id', async (target) => {
     const byId = await createTopic(target, 'deleted-by-id')
     await createTopic(target, 'deleted-by-name')
-    const ask = async (topic: object) =>
-      (await target.connection.ask(DeleteTopics, 6, { topics: [topic], timeoutMs: TIMEOUT_MS })).responses[0]?.errorCode
+    const send = async (topic: object) =>
+      (await target.connection.call(DeleteTopics, 6, { topics: [topic], timeoutMs: TIMEOUT_MS })).responses[0]
+        ?.errorCode
     return [
-      await ask({ topicId: byId }),
-      await ask({ name: 'deleted-by-name' }),
-      await ask({ name: 'no-such-topic' }),
-      await ask({ topicId: 'ab'.repeat(16) }),
-      await ask({ name: TOPIC, topicId: NO_UUID }),
+      await send({ topicId: byId }),
+      await send({ name: 'deleted-by-name' }),
+      await send({ name: 'no-such-topic' }),
+      await send({ topicId: 'ab'.repeat(16) }),
+      await send({ name: TOPIC, topicId: NO_UUID }),
     ]
   }),
   requestCase('a topic that is named twice, or not at all', async ({ connection }) => {
     const twice = [{ name: TOPIC }, { name: TOPIC }]
     const deleted = async (topics: readonly object[]) =>
-      (await connection.ask(DeleteTopics, 6, { topics, timeoutMs: TIMEOUT_MS })).responses.map(
+      (await connection.call(DeleteTopics, 6, { topics, timeoutMs: TIMEOUT_MS })).responses.map(
         ({ errorCode }) => errorCode,
       )
-    const { topics } = await connection.ask(Metadata, 12, { topics: twice, allowAutoTopicCreation: false })
+    const { topics } = await connection.call(Metadata, 12, { topics: twice, allowAutoTopicCreation: false })
     return [await deleted(twice), await deleted([{ name: null }]), topics.length]
   }),
   requestCase('DeleteRecords: up to an offset, to the end, beyond it', async (target) => {
@@ -147,8 +148,8 @@ const creation: readonly RequestCase[] = [
     const outcomes = []
     for (const offset of [4, 2, -1, 50]) {
       const topics = [{ name: 'shortened', partitions: [{ partitionIndex: 0, offset }] }]
-      const answer = await target.connection.ask(DeleteRecords, 2, { topics, timeoutMs: TIMEOUT_MS })
-      outcomes.push(answer.topics[0]?.partitions[0])
+      const response = await target.connection.call(DeleteRecords, 2, { topics, timeoutMs: TIMEOUT_MS })
+      outcomes.push(response.topics[0]?.partitions[0])
     }
     return outcomes
   }),
@@ -160,7 +161,7 @@ const settings: readonly RequestCase[] = [
     async (target) => {
       await createTopic(target, 'settings', { 'retention.ms': '1000' })
       const resources = [{ resourceType: TOPIC_RESOURCE, resourceName: 'settings', configurationKeys: null }]
-      const [result] = (await target.connection.ask(DescribeConfigs, 4, { resources })).results
+      const [result] = (await target.connection.call(DescribeConfigs, 4, { resources })).results
       return result?.configs.map(({ name }) => name).sort()
     },
     '`flush.policy` is one more',
@@ -168,7 +169,7 @@ const settings: readonly RequestCase[] = [
   requestCase('DescribeConfigs: values and where they come from', async ({ connection }) => {
     const configurationKeys = ['retention.ms', 'cleanup.policy', 'no.such.setting']
     const resources = [{ resourceType: TOPIC_RESOURCE, resourceName: 'settings', configurationKeys }]
-    const [result] = (await connection.ask(DescribeConfigs, 4, { resources })).results
+    const [result] = (await connection.call(DescribeConfigs, 4, { resources })).results
     return result?.configs
       .map(({ name, value, readOnly, configSource, isSensitive, configType }) => [
         name,
@@ -184,7 +185,7 @@ const settings: readonly RequestCase[] = [
     const resource = { resourceType: TOPIC_RESOURCE, resourceName: 'settings' }
     const one = async (name: string, configOperation: number, value: string | null) => {
       const resources = [{ ...resource, configs: [{ name, configOperation, value }] }]
-      return (await connection.ask(IncrementalAlterConfigs, 1, { resources })).responses[0]?.errorCode
+      return (await connection.call(IncrementalAlterConfigs, 1, { resources })).responses[0]?.errorCode
     }
     const resources = [{ ...resource, configs: [{ name: 'retention.ms', value: '3000' }] }]
     return [
@@ -192,12 +193,12 @@ const settings: readonly RequestCase[] = [
       await one('retention.ms', DELETE, null),
       await one('no.such.setting', SET, '1'),
       await one('retention.ms', SET, 'long'),
-      (await connection.ask(AlterConfigs, 2, { resources })).responses[0]?.errorCode,
+      (await connection.call(AlterConfigs, 2, { resources })).responses[0]?.errorCode,
     ]
   }),
   requestCase('settings of a topic that does not exist', async ({ connection }) => {
     const resources = [{ resourceType: TOPIC_RESOURCE, resourceName: 'no-such-topic', configurationKeys: null }]
-    return (await connection.ask(DescribeConfigs, 4, { resources })).results[0]?.errorCode
+    return (await connection.call(DescribeConfigs, 4, { resources })).results[0]?.errorCode
   }),
 ]
 

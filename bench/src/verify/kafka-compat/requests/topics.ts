@@ -15,12 +15,12 @@ export async function createTopic(
 ): Promise<string> {
   const settings = Object.entries(configs).map(([key, value]) => ({ name: key, value }))
   const topics = [{ name, numPartitions, replicationFactor: 1, configs: settings }]
-  const [created] = (await connection.ask(CreateTopics, 7, { topics, timeoutMs: TIMEOUT_MS })).topics
+  const [created] = (await connection.call(CreateTopics, 7, { topics, timeoutMs: TIMEOUT_MS })).topics
   if (created?.errorCode !== 0) throw new Error(`${name}: ${created?.errorCode} ${created?.errorMessage}`)
   await retried(async () => {
     for (let partitionIndex = 0; partitionIndex < numPartitions; partitionIndex++) {
       const partitions = [{ partitionIndex, timestamp: -1 }]
-      const listed = await connection.ask(ListOffsets, 7, { replicaId: -1, topics: [{ name, partitions }] })
+      const listed = await connection.call(ListOffsets, 7, { replicaId: -1, topics: [{ name, partitions }] })
       const errorCode = listed.topics[0]?.partitions[0]?.errorCode
       if (errorCode !== 0) throw new Error(`${name} ${partitionIndex}: ${errorCode}`)
     }
@@ -54,7 +54,7 @@ export async function produce(
   acks = -1,
 ): Promise<ProduceResponse['responses'][number]['partitionResponses'][number]> {
   const topicData = [{ name, topicId: NO_UUID, partitionData: [{ index: 0, records }] }]
-  const { responses } = await connection.ask(Produce, version, { acks, timeoutMs: TIMEOUT_MS, topicData })
+  const { responses } = await connection.call(Produce, version, { acks, timeoutMs: TIMEOUT_MS, topicData })
   const partition = responses[0]?.partitionResponses[0]
   if (partition === undefined) throw new Error('the response has no partition')
   return partition

@@ -16,7 +16,7 @@ import { batchOf, createTopic } from './topics.ts'
 
 const TIMEOUT_MS = 10_000
 /** Transient errors, which clients retry. */
-const MOMENTARY: ReadonlySet<number> = new Set([
+const TRANSIENT_ERRORS: ReadonlySet<number> = new Set([
   KAFKA_ERRORS.COORDINATOR_LOAD_IN_PROGRESS,
   KAFKA_ERRORS.COORDINATOR_NOT_AVAILABLE,
   KAFKA_ERRORS.NOT_COORDINATOR,
@@ -30,10 +30,10 @@ interface Identity {
 }
 
 /** Returns the first response that is not a transient error. */
-async function lasting(ask: () => Promise<number>): Promise<number> {
+async function retryTransient(attempt: () => Promise<number>): Promise<number> {
   return await retried(async () => {
-    const errorCode = await ask()
-    if (MOMENTARY.has(errorCode)) throw new Error(`refused with ${errorCode}`)
+    const errorCode = await attempt()
+    if (TRANSIENT_ERRORS.has(errorCode)) throw new Error(`refused with ${errorCode}`)
     return errorCode
   })
 }
@@ -53,8 +53,8 @@ class TransactionalProducer {
   static async start(target: RequestTarget, name: string): Promise<TransactionalProducer> {
     await createTopic(target, name)
     const producer = new TransactionalProducer(target, name)
-    await lasting(async () => {
-      const found = await target.connection.ask(FindCoordinator, 4, { keyType: 1, coordinatorKeys: [name] })
+    await retryTransient(async () => {
+      const found = await target.connection.call(FindCoordinator, 4, { keyType: 1, coordinatorKeys: [name] })
       return found.coordinators[0]!.errorCode
     })
     await producer.init()
@@ -64,8 +64,8 @@ class TransactionalProducer {
   /** Sends InitProducerId and returns the error code. */
   async init(known: Identity | null = null): Promise<number> {
     const request = { transactionalId: this.#name, transactionTimeoutMs: 60_000, ...known }
-    return await lasting(async () => {
-      const { errorCode, producerId, producerEpoch } = await this.#target.connection.ask(InitProducerId, 5, request)
+    return await retryTransient(async () => {
+      const { errorCode, producerId, producerEpoch } = await this.#target.connection.call(InitProducerId, 5, request)
       if (errorCode === 0) this.identity = { producerId, producerEpoch }
       return errorCode
     })
@@ -77,8 +77,8 @@ class TransactionalProducer {
     const records = batchOf(1, { ...identity, baseSequence, transactional: true })
     const topicData = [{ name: this.#name, partitionData: [{ index: 0, records }] }]
     const request = { transactionalId: this.#name, acks: -1, timeoutMs: TIMEOUT_MS, topicData }
-    return await lasting(async () => {
-      const { responses } = await this.#target.connection.ask(Produce, version, request)
+    return await retryTransient(async () => {
+      const { responses } = await this.#target.connection.call(Produce, version, request)
       return responses[0]!.partitionResponses[0]!.errorCode
     })
   }
@@ -90,8 +90,8 @@ class TransactionalProducer {
       v3AndBelowProducerEpoch: identity.producerEpoch,
       v3AndBelowTopics: [{ name: this.#name, partitions: [0] }],
     }
-    return await lasting(async () => {
-      const { resultsByTopicV3AndBelow } = await this.#target.connection.ask(AddPartitionsToTxn, 3, request)
+    return await retryTransient(async () => {
+      const { resultsByTopicV3AndBelow } = await this.#target.connection.call(AddPartitionsToTxn, 3, request)
       return resultsByTopicV3AndBelow[0]!.resultsByPartition[0]!.partitionErrorCode
     })
   }
@@ -100,34 +100,34 @@ class TransactionalProducer {
   async end(version: number, committed: boolean, identity = this.identity): Promise<string> {
     const request = { transactionalId: this.#name, ...identity, committed }
     let next = identity
-    const errorCode = await lasting(async () => {
-      const answer = await this.#target.connection.ask(EndTxn, version, request)
-      if (answer.errorCode === 0 && version >= 5) next = answer
-      return answer.errorCode
+    const errorCode = await retryTransient(async () => {
+      const result = await this.#target.connection.call(EndTxn, version, request)
+      if (result.errorCode === 0 && version >= 5) next = result
+      return result.errorCode
     })
     if (errorCode !== 0) return String(errorCode)
     this.identity = { producerId: next.producerId, producerEpoch: next.producerEpoch }
     return `+${next.producerEpoch - identity.producerEpoch}`
   }
 
-  async stage(version: number, identity = this.identity): Promise<number> {
+  async commitOffset(version: number, identity = this.identity): Promise<number> {
     const topics = [{ name: this.#name, partitions: [{ partitionIndex: 0, committedOffset: 1 }] }]
     const request = { transactionalId: this.#name, groupId: this.#name, ...identity, topics }
-    return await lasting(async () => {
-      return (await this.#target.connection.ask(TxnOffsetCommit, version, request)).topics[0]!.partitions[0]!.errorCode
+    return await retryTransient(async () => {
+      return (await this.#target.connection.call(TxnOffsetCommit, version, request)).topics[0]!.partitions[0]!.errorCode
     })
   }
 
   /** The timestamp of the record that ListOffsets finds, or -1. */
   async find(timestamp: number, isolationLevel: number): Promise<number> {
     const topics = [{ name: this.#name, partitions: [{ partitionIndex: 0, timestamp }] }]
-    const response = await this.#target.connection.ask(ListOffsets, 7, { replicaId: -1, isolationLevel, topics })
+    const response = await this.#target.connection.call(ListOffsets, 7, { replicaId: -1, isolationLevel, topics })
     return response.topics[0]!.partitions[0]!.timestamp
   }
 
   async addGroup(identity = this.identity): Promise<number> {
     const request = { transactionalId: this.#name, groupId: this.#name, ...identity }
-    return await lasting(async () => (await this.#target.connection.ask(AddOffsetsToTxn, 3, request)).errorCode)
+    return await retryTransient(async () => (await this.#target.connection.call(AddOffsetsToTxn, 3, request)).errorCode)
   }
 }
 
@@ -151,8 +151,8 @@ const IDENTITY_REQUESTS: Readonly<Record<string, IdentityRequest>> = {
   AddOffsetsToTxn: (producer, identity) => producer.addGroup(identity),
   'Produce 9': (producer, identity) => producer.write(9, identity),
   'Produce 12': (producer, identity) => producer.write(12, identity),
-  'TxnOffsetCommit 3': (producer, identity) => producer.stage(3, identity),
-  'TxnOffsetCommit 5': (producer, identity) => producer.stage(5, identity),
+  'TxnOffsetCommit 3': (producer, identity) => producer.commitOffset(3, identity),
+  'TxnOffsetCommit 5': (producer, identity) => producer.commitOffset(5, identity),
   'EndTxn 1': (producer, identity) => producer.end(1, false, identity),
   'EndTxn 3': (producer, identity) => producer.end(3, false, identity),
   'EndTxn 5': (producer, identity) => producer.end(5, false, identity),
@@ -169,8 +169,8 @@ function wrongIdentityCase(name: string, send: IdentityRequest): RequestCase {
     const other = await TransactionalProducer.start(target, `${id}-other`)
     const producer = await TransactionalProducer.start(target, id)
     for (let count = 0; count < 3; count++) await producer.init()
-    await lasting(async () => {
-      const found = await target.connection.ask(FindCoordinator, 4, { keyType: 0, coordinatorKeys: [id] })
+    await retryTransient(async () => {
+      const found = await target.connection.call(FindCoordinator, 4, { keyType: 0, coordinatorKeys: [id] })
       return found.coordinators[0]!.errorCode
     })
     const { producerId, producerEpoch } = producer.identity
@@ -247,14 +247,14 @@ export const transactionCases: readonly RequestCase[] = [
   }),
   requestCase('TxnOffsetCommit: the group is added explicitly, or implicitly from version 5', async (target) => {
     const producer = await TransactionalProducer.start(target, 'offsets')
-    await lasting(async () => {
-      const found = await target.connection.ask(FindCoordinator, 4, { keyType: 0, coordinatorKeys: ['offsets'] })
+    await retryTransient(async () => {
+      const found = await target.connection.call(FindCoordinator, 4, { keyType: 0, coordinatorKeys: ['offsets'] })
       return found.coordinators[0]!.errorCode
     })
-    const refused = await producer.stage(3)
-    const older = [await producer.addGroup(), await producer.stage(3), await producer.end(3, true)]
+    const refused = await producer.commitOffset(3)
+    const older = [await producer.addGroup(), await producer.commitOffset(3), await producer.end(3, true)]
     await producer.init()
-    return [refused, older, await producer.stage(5), await producer.end(5, true)]
+    return [refused, older, await producer.commitOffset(5), await producer.end(5, true)]
   }),
   requestCase('InitProducerId: with the epoch that the client has, again, and with an older one', async (target) => {
     const producer = await TransactionalProducer.start(target, 'renewed')

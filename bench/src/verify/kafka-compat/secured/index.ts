@@ -1,10 +1,10 @@
 /** Every client writes and reads on a secured cluster, and reports the reason when it is rejected. */
 import { TokenIssuer } from '@stratalog/broker/testing'
 import { type ClientProgram, ownProgram, prepareClient } from '../client-programs.ts'
-import { readsItself, WRITTEN_PREFIX } from '../clients.ts'
+import { checkRoundTrip, WRITTEN_PREFIX } from '../clients.ts'
 import { goGrpcProgram, pythonGrpcProgram } from '../grpc-programs.ts'
 import type { Report } from '../report.ts'
-import { environmentOf, type Login, type Mechanism } from './login.ts'
+import { type Credentials, environmentOf, type Mechanism } from './credentials.ts'
 import { runUntil } from './run-until.ts'
 import { SecuredCluster } from './secured-cluster.ts'
 
@@ -21,7 +21,7 @@ export interface SecuredClient {
   /** The client authenticates as the administrator, with the `client.properties` that `security init` wrote. */
   readonly isAdmin?: true
   /** The client's error messages where {@link REASONS} does not match. */
-  readonly reasons?: Partial<Readonly<Record<Refusal, RegExp>>>
+  readonly reasons?: Partial<Readonly<Record<Rejection, RegExp>>>
 }
 
 export const USER = 'app'
@@ -31,7 +31,7 @@ const PRIVATE_TOPIC = 'private'
 const ORDERS_TOPIC = 'orders'
 const LAST_ORDER = /order-99 99 cents/
 /** Maximum time for a client to report an error on a busy machine. */
-const ANSWER_MS = 120_000
+const RESPONSE_TIMEOUT_MS = 120_000
 /** Token lifetime, longer than all client checks together. */
 const TOKEN_MS = 3_600_000
 
@@ -41,8 +41,8 @@ const REASONS = {
   'a wrong host name': /host ?name|altname|alternative DNS name|valid for/i,
   'no right to the topic': /topic.?authorization.?failed|not authorized|has no right/i,
 } as const
-type Refusal = keyof typeof REASONS
-const REFUSALS = Object.keys(REASONS) as Refusal[]
+type Rejection = keyof typeof REASONS
+const REJECTIONS = Object.keys(REASONS) as Rejection[]
 
 const CLIENTS: readonly SecuredClient[] = [
   { name: 'kafka-clients 4.4.0', mechanism: 'SCRAM-SHA-512', isAdmin: true },
@@ -99,44 +99,49 @@ export async function checkSecured(report: Report, isChosen: (name: string) => b
   for (const topic of [PRIVATE_TOPIC, ORDERS_TOPIC]) await cluster.run(['topic', 'create', topic])
   for (const [client, program] of programs) {
     await report.check(`${client.name} writes and reads with ${client.mechanism}`, () =>
-      writesAndReads(cluster, client, program),
+      checkWriteAndRead(cluster, client, program),
     )
-    for (const refusal of REFUSALS) await checkRefusal(report, cluster, client, program, refusal)
+    for (const rejection of REJECTIONS) await checkRejection(report, cluster, client, program, rejection)
   }
 }
 
-async function writesAndReads(cluster: SecuredCluster, client: SecuredClient, program: ClientProgram): Promise<void> {
+async function checkWriteAndRead(
+  cluster: SecuredCluster,
+  client: SecuredClient,
+  program: ClientProgram,
+): Promise<void> {
   const admin = await cluster.admin()
-  const login = client.isAdmin === true ? { mechanism: client.mechanism, ...admin.auth } : loginOf(cluster, client)
+  const login =
+    client.isAdmin === true ? { mechanism: client.mechanism, ...admin.auth } : credentialsOf(cluster, client)
   const env = { ...program.env, ...(await environmentOf(cluster, login)) }
   if (client.target !== undefined) {
     const command = [...program.command, client.target(cluster.addresses())]
-    await runUntil({ command, env, expected: LAST_ORDER, timeoutMs: ANSWER_MS })
-  } else await readsItself({ ...program, env }, admin)
+    await runUntil({ command, env, expected: LAST_ORDER, timeoutMs: RESPONSE_TIMEOUT_MS })
+  } else await checkRoundTrip({ ...program, env }, admin)
 }
 
-async function checkRefusal(
+async function checkRejection(
   report: Report,
   cluster: SecuredCluster,
   client: SecuredClient,
   program: ClientProgram,
-  refusal: Refusal,
+  rejection: Rejection,
 ): Promise<void> {
-  const own = loginOf(cluster, client)
-  const strangers: Partial<Record<Refusal, Partial<Login>>> = {
+  const own = credentialsOf(cluster, client)
+  const wrongCredentials: Partial<Record<Rejection, Partial<Credentials>>> = {
     'a wrong password': {
       password: own.mechanism === 'OAUTHBEARER' ? new TokenIssuer().tokenFor(USER, TOKEN_MS) : 'wrong',
     },
     'a foreign authority': { authority: 'foreign' },
   }
-  const env = { ...program.env, ...(await environmentOf(cluster, { ...own, ...strangers[refusal] })) }
-  const brokers = cluster.addresses(refusal === 'a wrong host name' ? 'localhost' : undefined)
-  const name = `${client.name} is rejected for ${refusal}`
+  const env = { ...program.env, ...(await environmentOf(cluster, { ...own, ...wrongCredentials[rejection] })) }
+  const brokers = cluster.addresses(rejection === 'a wrong host name' ? 'localhost' : undefined)
+  const name = `${client.name} is rejected for ${rejection}`
   try {
     const args = client.target === undefined ? ['write', brokers, PRIVATE_TOPIC, '1'] : [client.target(brokers)]
     const command = [...program.command, ...args]
-    const expected = client.reasons?.[refusal] ?? REASONS[refusal]
-    const { tookMs, text } = await runUntil({ command, env, expected, timeoutMs: ANSWER_MS })
+    const expected = client.reasons?.[rejection] ?? REASONS[rejection]
+    const { tookMs, text } = await runUntil({ command, env, expected, timeoutMs: RESPONSE_TIMEOUT_MS })
     report.passed(name, `${(tookMs / 1000).toFixed(1)} s: ${text}`)
   } catch (error) {
     report.failed(name, (error as Error).message)
@@ -148,6 +153,6 @@ function firstOf(brokers: string): string {
   return brokers.split(',')[0]!
 }
 
-export function loginOf({ tokens }: SecuredCluster, { mechanism }: SecuredClient): Login {
+export function credentialsOf({ tokens }: SecuredCluster, { mechanism }: SecuredClient): Credentials {
   return { mechanism, user: USER, password: mechanism === 'OAUTHBEARER' ? tokens.tokenFor(USER, TOKEN_MS) : PASSWORD }
 }

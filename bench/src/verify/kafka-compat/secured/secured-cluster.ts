@@ -18,29 +18,29 @@ const STOP_MS = 20_000
 
 export class SecuredCluster implements AsyncDisposable {
   readonly tokens = new TokenIssuer()
-  readonly #folder: string
+  readonly #directory: string
   readonly #ports: readonly number[]
   readonly #brokers: ChildProcess[] = []
   readonly #kill = () => {
     for (const broker of this.#brokers) broker.kill('SIGKILL')
   }
 
-  private constructor(folder: string, ports: readonly number[]) {
-    this.#folder = folder
+  private constructor(directory: string, ports: readonly number[]) {
+    this.#directory = directory
     this.#ports = ports
   }
 
-  /** @param more additional broker settings */
-  static async start(more: Readonly<Record<string, string>> = {}): Promise<SecuredCluster> {
-    const folder = await mkdtemp(join(tmpdir(), 'stratalog-secured-'))
-    const cluster = new SecuredCluster(folder, await freePorts(BROKER_IDS.length))
+  /** @param extraSettings additional broker settings */
+  static async start(extraSettings: Readonly<Record<string, string>> = {}): Promise<SecuredCluster> {
+    const directory = await mkdtemp(join(tmpdir(), 'stratalog-secured-'))
+    const cluster = new SecuredCluster(directory, await freePorts(BROKER_IDS.length))
     process.once('exit', cluster.#kill)
     try {
       await cluster.#init('security')
       // A CA that the brokers do not trust.
       await cluster.#init('foreign')
-      await writeFile(join(folder, 'keys.json'), cluster.tokens.keys)
-      await Promise.all(BROKER_IDS.map((brokerId) => cluster.#startBroker(brokerId, more)))
+      await writeFile(join(directory, 'keys.json'), cluster.tokens.keys)
+      await Promise.all(BROKER_IDS.map((brokerId) => cluster.#startBroker(brokerId, extraSettings)))
       return cluster
     } catch (error) {
       await cluster[Symbol.asyncDispose]()
@@ -55,7 +55,7 @@ export class SecuredCluster implements AsyncDisposable {
 
   /** Returns the path of a file that `security init` wrote. `foreign` selects the files of another CA. */
   path(name: string, authority: 'security' | 'foreign' = 'security'): string {
-    return join(this.#folder, authority, name)
+    return join(this.#directory, authority, name)
   }
 
   /** Runs `stratalog` as the administrator. @returns what it printed. */
@@ -78,22 +78,22 @@ export class SecuredCluster implements AsyncDisposable {
     const timer = setTimeout(this.#kill, STOP_MS)
     await ended
     clearTimeout(timer)
-    await rm(this.#folder, { recursive: true, force: true })
+    await rm(this.#directory, { recursive: true, force: true })
   }
 
-  async #init(folder: string): Promise<void> {
+  async #init(directory: string): Promise<void> {
     const brokers = this.#ports.flatMap((port, index) => ['--broker', `${BROKER_IDS[index]}=${HOST}:${port}`])
-    await outputOf([...COMMAND, 'security', 'init', '--dir', join(this.#folder, folder), ...brokers])
+    await outputOf([...COMMAND, 'security', 'init', '--dir', join(this.#directory, directory), ...brokers])
   }
 
   /** Starts a broker and resolves when it is ready. */
-  async #startBroker(brokerId: number, more: Readonly<Record<string, string>>): Promise<void> {
-    const settings = { ...more, ...this.tokens.settings(join(this.#folder, 'keys.json')) }
-    const logPath = join(this.#folder, `broker-${brokerId}.log`)
+  async #startBroker(brokerId: number, extraSettings: Readonly<Record<string, string>>): Promise<void> {
+    const settings = { ...extraSettings, ...this.tokens.settings(join(this.#directory, 'keys.json')) }
+    const logPath = join(this.#directory, `broker-${brokerId}.log`)
     const log = await open(logPath, 'w')
     const [program = '', ...args] = [
       ...[...COMMAND, 'broker', '--config', this.path(`broker-${brokerId}/broker.toml`)],
-      ...['--data', join(this.#folder, `data-${brokerId}`)],
+      ...['--data', join(this.#directory, `data-${brokerId}`)],
       ...Object.entries(settings).flatMap(([name, value]) => ['--set', `${name}=${value}`]),
     ]
     const broker = spawn(program, args, { stdio: ['ignore', 'pipe', log.fd] })

@@ -4,8 +4,8 @@ import { createConsumer, stringDeserializer } from '@stratalog/consumer'
 import type { ClientProgram } from '../client-programs.ts'
 import type { Report } from '../report.ts'
 import { outputOf } from '../run-process.ts'
-import { loginOf, PASSWORD, type SecuredClient, securedClients, USER } from './index.ts'
-import { environmentOf } from './login.ts'
+import { environmentOf } from './credentials.ts'
+import { credentialsOf, PASSWORD, type SecuredClient, securedClients, USER } from './index.ts'
 import { SecuredCluster } from './secured-cluster.ts'
 
 /** The shortest session lifetime that brokers accept. */
@@ -34,7 +34,7 @@ export async function checkSessions(report: Report, isChosen: (name: string) => 
   const check = async ([client, program]: [SecuredClient, ClientProgram]): Promise<void> => {
     const topic = PREFIX + client.name.replace(/\W+/g, '-')
     await admin.admin.createTopic({ name: topic, partitionCount: 1, replicationFactor: 3 })
-    const env = { ...program.env, ...(await environmentOf(cluster, loginOf(cluster, client))) }
+    const env = { ...program.env, ...(await environmentOf(cluster, credentialsOf(cluster, client))) }
     const startMs = performance.now()
     const command = [...program.command, 'write', cluster.addresses(), topic, String(RECORD_COUNT)]
     await outputOf(command, { env, timeoutMs: TIMEOUT_MS })

@@ -146,8 +146,8 @@ export const MUTANTS: readonly Mutant[] = [
     'misses-a-folder-before-it-is-made',
     'this project (open-replica.ts)',
     'partition/open-replica.ts',
-    '    await claimFolder(fileSystem, this.#spec, true)\n',
-    '    await this.#state.folderMade()\n    await claimFolder(fileSystem, this.#spec, true)\n',
+    '    await claimDirectory(fileSystem, this.#spec, true)\n',
+    '    await this.#state.markDirectoryCreated()\n    await claimDirectory(fileSystem, this.#spec, true)\n',
     { faults: ['topics', 'power-loss-all', 'power-loss-all'], disk: SLOW_DISK },
   ),
   plant(
@@ -231,9 +231,9 @@ export const MUTANTS: readonly Mutant[] = [
     'acknowledges-what-is-only-written',
     'KAFKA-9144',
     'partition/append-path.ts',
-    '    this.#writeWaiters.reach(endOffset, this.#parts.log.flushedEndOffset)\n',
-    '    this.#writeWaiters.reach(endOffset, this.#parts.log.flushedEndOffset)\n' +
-      '    this.#commitWaiters.reach(endOffset, this.#parts.log.flushedEndOffset)\n',
+    '    this.#writeWaiters.advanceTo(endOffset, this.#parts.log.flushedEndOffset)\n',
+    '    this.#writeWaiters.advanceTo(endOffset, this.#parts.log.flushedEndOffset)\n' +
+      '    this.#commitWaiters.advanceTo(endOffset, this.#parts.log.flushedEndOffset)\n',
   ),
   plant(
     'repeat-goes-with-first-entry',
@@ -347,7 +347,7 @@ export const MUTANTS: readonly Mutant[] = [
     'wakes-only-some-groups-of-a-lost-broker',
     'this project (raft-group-table.ts)',
     'replication/raft-group-table.ts',
-    '      if (++count % SLICE_COUNT === 0) await pauseOn(this.#clock, pauseMs)\n',
+    '      if (++count % SLICE_COUNT === 0) await sleepOn(this.#clock, pauseMs)\n',
     '      if (++count === 64) break\n',
     MANY_GROUPS,
   ),

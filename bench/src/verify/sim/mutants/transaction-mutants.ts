@@ -35,8 +35,8 @@ export const TRANSACTION_MUTANTS: readonly Mutant[] = [
     'a-late-marker-ends-the-next-transaction',
     'KAFKA-17754',
     'partition/transaction-path.ts',
-    'stand.openFrom !== null && stand.producerEpoch <= ending.producerEpoch',
-    'stand.openFrom !== null',
+    'status.openFrom !== null && status.producerEpoch <= request.producerEpoch',
+    'status.openFrom !== null',
     TRANSACTIONS,
   ),
   plant(

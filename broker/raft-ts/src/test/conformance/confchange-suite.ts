@@ -35,7 +35,7 @@ export class ConfChangeSuite {
   #lastIndex = 0
 
   constructor() {
-    this.#tracker.lead(0)
+    this.#tracker.startLeading(0)
   }
 
   run(directive: Directive): string {

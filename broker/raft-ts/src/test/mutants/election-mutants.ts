@@ -194,7 +194,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
       {
         file: 'core/follower.ts',
         find: '    reportLongerLog(raft, message)\n',
-        replace: '    answerHeartbeat(raft, message.from, 0)\n',
+        replace: '    sendHeartbeatResponse(raft, message.from, 0)\n',
       },
     ],
     focus: {

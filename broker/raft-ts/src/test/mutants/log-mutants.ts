@@ -69,15 +69,15 @@ export const LOG_MUTANTS: readonly Mutant[] = [
     'commits-beyond-what-was-checked',
     'Raft figure 2, AppendEntries 5',
     'core/follower.ts',
-    'commitAsTold(raft, Math.min(message.commit, end))',
-    'commitAsTold(raft, Math.min(message.commit, log.lastEnd()))',
+    'commitToBoundary(raft, Math.min(message.commit, end))',
+    'commitToBoundary(raft, Math.min(message.commit, log.lastEnd()))',
   ),
   plant(
     'commits-beyond-the-own-end',
     'Raft figure 2, AppendEntries 5',
     'core/follower.ts',
-    'commitAsTold(raft, Math.min(message.commit, end))',
-    'commitAsTold(raft, message.commit)',
+    'commitToBoundary(raft, Math.min(message.commit, end))',
+    'commitToBoundary(raft, message.commit)',
   ),
   plant(
     'heartbeat-commits-what-the-follower-may-not-have',
@@ -90,7 +90,7 @@ export const LOG_MUTANTS: readonly Mutant[] = [
     'truncation-not-passed-to-storage',
     'KAFKA-16541',
     'core/log.ts',
-    'const truncateTo = base < this.#handedEnd ? base : null',
+    'const truncateTo = base < this.#submittedEnd ? base : null',
     'const truncateTo = null',
   ),
   plant(

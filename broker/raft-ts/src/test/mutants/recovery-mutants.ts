@@ -40,7 +40,7 @@ export const RECOVERY_MUTANTS: readonly Mutant[] = [
     'recovers-by-an-answer-to-an-earlier-life',
     'this project (recovery.ts)',
     'core/recovery.ts',
-    ' || answer.round !== recovery.round',
+    ' || response.round !== recovery.round',
     '',
     { ...FOCUS, link: { loss: 0, duplication: 0.3, delayMaxMs: 200, late: 0.05, ordered: false } },
   ),

@@ -22,15 +22,15 @@ export class Clients {
   }
 
   start(): void {
-    this.#planProposal()
-    this.#planRead()
+    this.#scheduleProposal()
+    this.#scheduleRead()
   }
 
   stop(): void {
     this.#running = false
   }
 
-  #planProposal(): void {
+  #scheduleProposal(): void {
     const { timeline, options } = this.#cluster
     timeline.after(this.#random.between(1, 2 * options.proposeEveryMs), () => {
       if (!this.#running) return
@@ -38,7 +38,7 @@ export class Clients {
       // Bursts fill windows and make appends of several entries.
       const count = this.#random.chance(0.1) ? this.#random.between(2, 12) : 1
       for (let i = 0; i < count; i++) if (node !== null) this.propose(node)
-      this.#planProposal()
+      this.#scheduleProposal()
     })
   }
 
@@ -57,13 +57,13 @@ export class Clients {
     return payload
   }
 
-  #planRead(): void {
+  #scheduleRead(): void {
     const { timeline, options } = this.#cluster
     timeline.after(this.#random.between(1, 2 * options.readEveryMs), () => {
       if (!this.#running) return
       const node = this.#random.chance(0.5) ? this.#target() : this.#any()
       if (node !== null) this.#read(node)
-      this.#planRead()
+      this.#scheduleRead()
     })
   }
 

@@ -23,12 +23,12 @@ import { SimDisk } from './sim-disk.ts'
 import { SimNetwork } from './sim-network.ts'
 import { SimNode, STATE_BYTES_MAX } from './sim-node.ts'
 import type { SimOptions } from './sim-options.ts'
-import { SnapshotTransfer, type TransferEnds } from './sim-snapshots.ts'
+import { SnapshotTransfer, type TransferHost } from './sim-snapshots.ts'
 import { SimStorage } from './sim-storage.ts'
 import { Timeline } from './timeline.ts'
 import { messageDigest, type SimTrace } from './trace.ts'
 import { TraceHash } from './trace-hash.ts'
-import { hold, InvariantViolation } from './violation.ts'
+import { assertInvariant, InvariantViolation } from './violation.ts'
 
 /** Consecutive Readys after which a node counts as livelocked. */
 const READY_ROUNDS_MAX = 100_000
@@ -58,15 +58,15 @@ export class Cluster {
   /** True once all faults have ended: disks are fast and nothing is delayed. */
   healed = false
   readonly trace: SimTrace | null
-  readonly #weather: Random
+  readonly #faultRandom: Random
   readonly #elections: Random
-  readonly #transferEnds: TransferEnds
+  readonly #transferEnds: TransferHost
 
   constructor(options: SimOptions, trace: SimTrace | null) {
     this.options = options
     this.trace = trace
     this.random = new Random(options.seed, 2)
-    this.#weather = new Random(options.seed, 3)
+    this.#faultRandom = new Random(options.seed, 3)
     this.#elections = new Random(options.seed, 12)
     this.observer = new Observer(this.ledger, this.nodes, options)
     this.network = new SimNetwork(this.timeline, new Random(options.seed, 4), options.link, {
@@ -77,12 +77,12 @@ export class Cluster {
     this.#transferEnds = this.#makeTransferEnds()
   }
 
-  #makeTransferEnds(): TransferEnds {
+  #makeTransferEnds(): TransferHost {
     return {
       network: this.network,
       random: new Random(this.options.seed, 9),
       node: (id) => this.nodes.get(id),
-      at: (node, run) => this.#now(node, node.life, run),
+      at: (node, run) => this.#runOrDefer(node, node.incarnation, run),
       after: (node, delayMs, run) => this.after(node, delayMs, run),
       complete: (message) => this.#arrived(message),
       done: (message, ok) => this.#snapshotDone(message, ok),
@@ -93,7 +93,7 @@ export class Cluster {
   /** Adds a node with an empty disk and starts it. */
   add(id: NodeId, confState: ConfState, priority: number): SimNode {
     const disk = new SimDisk(new MemoryStorage<number>({ confState }), this.options.memoryAcks)
-    const skew = 0.85 + this.#weather.next() * 0.3
+    const skew = 0.85 + this.#faultRandom.next() * 0.3
     const node = new SimNode(id, disk, confState, Math.round(this.options.tickMs * skew), priority)
     this.nodes.set(id, node)
     this.start(node)
@@ -115,9 +115,9 @@ export class Cluster {
   /** Starts a node from its disk. */
   start(node: SimNode): void {
     const { written, durable } = node.disk
-    node.life++
+    node.incarnation++
     node.diskFails = false
-    node.states = new SnapshotReceiver(STATE_BYTES_MAX)
+    node.snapshotReceiver = new SnapshotReceiver(STATE_BYTES_MAX)
     this.#loadApp(node)
     const log = this.options.readsSeeCache ? written : durable
     const storage = new SimStorage({
@@ -135,7 +135,7 @@ export class Cluster {
         electionTicks: this.options.electionTicks,
         heartbeatTicks: this.options.heartbeatTicks,
         priority: node.priority,
-        random: () => this.#weather.next(),
+        random: () => this.#faultRandom.next(),
         mayStand: () => !this.#elections.chance(this.options.heldBack),
         applied: node.app.position,
         // Recovery never times out, so everything that is committed must survive.
@@ -151,7 +151,7 @@ export class Cluster {
     this.hash.add(node.writtenEnd)
     this.observer.started(node)
     this.pump(node)
-    this.#planTick(node, node.life)
+    this.#scheduleTick(node, node.incarnation)
   }
 
   /** Loads the application's state: at the start of the log, or at its durably applied position. */
@@ -174,12 +174,12 @@ export class Cluster {
   }
 
   #makeSnapshot(node: SimNode, log: MemoryStorage<number>): Snapshot | 'unavailable' {
-    return this.#weather.chance(0.1) ? 'unavailable' : node.snapshot(log)
+    return this.#faultRandom.chance(0.1) ? 'unavailable' : node.snapshot(log)
   }
 
   #mustLoad(node: SimNode): boolean {
-    if (this.healed || !this.#weather.chance(this.options.coldReads)) return false
-    this.after(node, this.#weather.between(1, 50), () => {
+    if (this.healed || !this.#faultRandom.chance(this.options.coldReads)) return false
+    this.after(node, this.#faultRandom.between(1, 50), () => {
       node.storage!.loaded()
       this.note(node.id, () => 'entries are loaded')
       this.input(node, (raw) => raw.storageReady())
@@ -190,21 +190,21 @@ export class Cluster {
 
   /** Schedules a task for the current incarnation of a node; it is deferred while the node is paused. */
   after(node: SimNode, delayMs: number, run: () => void): void {
-    const { life } = node
-    this.timeline.after(delayMs, () => this.#now(node, life, run))
+    const { incarnation } = node
+    this.timeline.after(delayMs, () => this.#runOrDefer(node, incarnation, run))
   }
 
-  #now(node: SimNode, life: number, run: () => void): void {
-    if (node.life !== life || !node.up) return
-    if (node.backlog !== null) node.backlog.push(() => this.#now(node, life, run))
+  #runOrDefer(node: SimNode, incarnation: number, run: () => void): void {
+    if (node.incarnation !== incarnation || !node.up) return
+    if (node.backlog !== null) node.backlog.push(() => this.#runOrDefer(node, incarnation, run))
     else run()
   }
 
-  #planTick(node: SimNode, life: number): void {
+  #scheduleTick(node: SimNode, incarnation: number): void {
     this.timeline.after(node.tickMs, () => {
-      if (node.life !== life || !node.up) return
-      this.#planTick(node, life)
-      this.#now(node, life, () => this.input(node, (raw) => this.#tick(node, raw)))
+      if (node.incarnation !== incarnation || !node.up) return
+      this.#scheduleTick(node, incarnation)
+      this.#runOrDefer(node, incarnation, () => this.input(node, (raw) => this.#tick(node, raw)))
     })
   }
 
@@ -212,7 +212,11 @@ export class Cluster {
     const silent = (this.options.raft.quiesceAfterTicks ?? 0) > 0 && raw.status().quiescent
     raw.tick()
     if (!silent) this.observer.ticked(node)
-    hold(!silent || !raw.hasReady(), 'quiescent-silence', () => `${node.id} is quiescent, but a tick makes it work`)
+    assertInvariant(
+      !silent || !raw.hasReady(),
+      'quiescent-silence',
+      () => `${node.id} is quiescent, but a tick makes it work`,
+    )
     if (silent) this.observer.silent(node)
   }
 
@@ -241,7 +245,7 @@ export class Cluster {
   /** Handles all pending Readys of a node, like the loop in the README. */
   pump(node: SimNode): void {
     for (let round = 0; node.raw?.hasReady() === true; round++) {
-      hold(round < READY_ROUNDS_MAX, 'ready-terminates', () => `${node.id} never runs out of work`)
+      assertInvariant(round < READY_ROUNDS_MAX, 'ready-terminates', () => `${node.id} never runs out of work`)
       this.#handle(node, node.raw.ready())
     }
     if (node.raw === null) return
@@ -267,7 +271,7 @@ export class Cluster {
       this.network.send(message)
     }
     const { sentCount } = this.network
-    hold(
+    assertInvariant(
       sentCount < MESSAGE_COUNT_MAX,
       'answers-die-out',
       () => `${sentCount} messages were sent, which indicates a feedback loop`,
@@ -280,7 +284,7 @@ export class Cluster {
     if (applyMaxMs === 0 || this.healed) this.#applyAll(node)
     else if (!node.applyPlanned) {
       node.applyPlanned = true
-      this.after(node, this.#weather.between(0, applyMaxMs), () => {
+      this.after(node, this.#faultRandom.between(0, applyMaxMs), () => {
         node.applyPlanned = false
         this.input(node, () => this.#applyAll(node))
       })
@@ -308,7 +312,7 @@ export class Cluster {
     const { disk } = node
     if (disk.busy || !disk.pending) return
     disk.beginSync(this.options.groupCommit)
-    this.after(node, this.#weather.between(1, this.#syncMaxMs(node)), () => this.#synced(node))
+    this.after(node, this.#faultRandom.between(1, this.#syncMaxMs(node)), () => this.#synced(node))
   }
 
   #syncMaxMs(node: SimNode): number {
@@ -323,18 +327,18 @@ export class Cluster {
       return
     }
     // Each write is reported at the moment when it, and nothing after it, has just become durable.
-    for (const request of node.disk.endSync()) this.#hardened(node, request)
+    for (const request of node.disk.endSync()) this.#onDurable(node, request)
     this.#sync(node)
   }
 
-  #hardened(node: SimNode, request: PersistRequest<number>): void {
+  #onDurable(node: SimNode, request: PersistRequest<number>): void {
     const { disk } = node
-    disk.harden(request)
+    disk.makeDurable(request)
     this.note(node.id, () => `has synced up to ${disk.durable.endPosition()}`)
     if (request.snapshot !== null) this.#installSnapshot(node, request.snapshot)
     this.input(node, (raw) => {
       const result = raw.persisted(request)
-      hold(result.kind === 'accepted', 'no-impossible-message', () => `${node.id} refuses a finished write`)
+      assertInvariant(result.kind === 'accepted', 'no-impossible-message', () => `${node.id} refuses a finished write`)
     })
     if (node.up) this.observer.persisted(node)
   }
@@ -373,8 +377,8 @@ export class Cluster {
     node.disk.written.saveConfState(confState, end)
     // The configuration must not be durable before its entry, or a restart would treat an older, uncommitted log as
     // committed up to that position.
-    const mayLast = raw.status().persistedPosition >= end
-    if (this.#weather.chance(0.7) && mayLast) node.disk.durable.saveConfState(confState, end)
+    const mayPersist = raw.status().persistedPosition >= end
+    if (this.#faultRandom.chance(0.7) && mayPersist) node.disk.durable.saveConfState(confState, end)
     this.observer.commit(node)
   }
 
@@ -400,14 +404,14 @@ export class Cluster {
   #crash(node: SimNode, left: SimDisk['crash']): void {
     if (!node.up) return
     this.note(node.id, () => `crashes with ${node.disk.durable.endPosition()} of ${node.writtenEnd} durable`)
-    node.life++
+    node.incarnation++
     node.raw = null
     node.leads = false
     node.backlog = null
     node.applying = []
     node.applyPlanned = false
     node.proposals = []
-    node.disk = left.call(node.disk, this.#weather, this.options.survival)
+    node.disk = left.call(node.disk, this.#faultRandom, this.options.survival)
     this.note(node.id, () => `has ${node.writtenEnd} left`)
   }
 
@@ -427,12 +431,12 @@ export class Cluster {
       return
     }
     this.hash.add(messageDigest(message))
-    this.#now(node, node.life, () => {
+    this.#runOrDefer(node, node.incarnation, () => {
       this.trace?.(this.timeline.now, node.id, `receives ${this.trace.describe(message)}`)
       this.input(node, (raw) => {
         const result = raw.step(message)
         this.observer.heard(node, message)
-        hold(
+        assertInvariant(
           result.kind === 'accepted' || result.reason !== 'impossible',
           'no-impossible-message',
           () => `${node.id} refuses ${message.type}: ${result.kind === 'refused' ? result.detail : ''}`,
@@ -443,7 +447,7 @@ export class Cluster {
 
   #lost(message: Message<number>): void {
     this.trace?.(this.timeline.now, message.from, `loses ${this.trace.describe(message)}`)
-    if (!this.options.reportsUnreachable || !this.#weather.chance(0.1)) return
+    if (!this.options.reportsUnreachable || !this.#faultRandom.chance(0.1)) return
     const sender = this.nodes.get(message.from)
     if (sender?.up === true) this.after(sender, 1, () => this.input(sender, (raw) => raw.reportUnreachable(message.to)))
   }

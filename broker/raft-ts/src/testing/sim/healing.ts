@@ -12,7 +12,7 @@ import type { Cluster } from './cluster.ts'
 import type { Operator } from './operator.ts'
 import { LATE_MAX_MS } from './sim-network.ts'
 import type { SimNode } from './sim-node.ts'
-import { hold, InvariantViolation } from './violation.ts'
+import { assertInvariant, InvariantViolation } from './violation.ts'
 
 /** Time in which a healed group must have recovered, in milliseconds: about thirty of the longest election timeouts. */
 const RECOVERY_MS = 120_000
@@ -38,20 +38,21 @@ export class Healing {
     const from = this.#cluster.timeline.now
     // Sometimes restart all nodes, so that the election depends only on their durable state.
     if (this.#cluster.random.chance(0.3)) for (const node of this.#cluster.running()) this.#cluster.crash(node)
-    this.#mend()
-    if (this.#cluster.options.restsFirst) this.#await('quiesce without new proposals', () => this.#isAtRest())
+    this.#clearFaults()
+    if (this.#cluster.options.restsFirst)
+      this.#await('quiesce without new proposals', () => this.#isQuiescedAndCaughtUp())
     this.#await('recover', () => this.#recovered())
     const tookMs = this.#cluster.timeline.now - from
     if (this.#cluster.random.chance(0.5)) this.#removeLeader()
-    if ((this.#cluster.options.raft.quiesceAfterTicks ?? 0) > 0) this.#goQuiet()
-    else this.#stayStable()
+    if ((this.#cluster.options.raft.quiesceAfterTicks ?? 0) > 0) this.#checkQuiescence()
+    else this.#checkStableLeader()
     return tookMs
   }
 
-  #mend(): void {
+  #clearFaults(): void {
     const { network, nodes, options } = this.#cluster
     this.#cluster.healed = true
-    network.mend()
+    network.heal()
     network.link = {
       loss: 0,
       duplication: 0,
@@ -75,7 +76,7 @@ export class Healing {
     const { timeline } = this.#cluster
     const deadline = timeline.now + RECOVERY_MS
     for (;;) {
-      this.#pass(STEP_MS)
+      this.#advance(STEP_MS)
       this.#watchNodes()
       if (done()) return
       if (timeline.now > deadline) {
@@ -85,7 +86,7 @@ export class Healing {
   }
 
   /** Advances time. */
-  #pass(durationMs: number): void {
+  #advance(durationMs: number): void {
     const { timeline } = this.#cluster
     const until = timeline.now + durationMs
     while (timeline.now < until && timeline.step()) {
@@ -95,7 +96,7 @@ export class Healing {
 
   /** Acts as the operator and failure detector: detects lost nodes and retires those that are no longer members. */
   #watchNodes(): void {
-    this.#bringBack()
+    this.#restartRetiredMembers()
     const leader = this.#operator.leader()
     if (leader === null) return
     const { confState } = leader.app
@@ -109,7 +110,7 @@ export class Healing {
   }
 
   /** Restarts a node that was retired too early, while a change that makes it a member was still in flight. */
-  #bringBack(): void {
+  #restartRetiredMembers(): void {
     const { nodes } = this.#cluster
     const running = this.#cluster.running()
     for (const node of nodes.values()) {
@@ -129,11 +130,11 @@ export class Healing {
       return false
     }
     if (leader.app.confState.votersOutgoing.length > 0) return false
-    return this.#members(leader).every((node) => isLevelWith(node, leader))
+    return this.#members(leader).every((node) => isCaughtUpWith(node, leader))
   }
 
   /** Whether all voters are quiescent with equal logs. Not required of a group that waits for a lost member. */
-  #isAtRest(): boolean {
+  #isQuiescedAndCaughtUp(): boolean {
     const leader = this.#operator.leader()
     if (leader === null || !leader.raw!.status().leaderReady) return false
     this.#operator.leaveJoint(leader)
@@ -141,7 +142,7 @@ export class Healing {
     if (votersOutgoing.length > 0) return false
     const members = this.#members(leader)
     if (members.length < voters.length + learners.length) return true
-    return members.every((node) => !voters.includes(node.id) || (isSilent(node) && isLevelWith(node, leader)))
+    return members.every((node) => !voters.includes(node.id) || (isQuiescent(node) && isCaughtUpWith(node, leader)))
   }
 
   #isCommitted(payload: number): boolean {
@@ -161,57 +162,61 @@ export class Healing {
     if (!alive || voters.length < 3 || votersOutgoing.length > 0) return
     const transition = this.#cluster.random.pick(['auto', 'implicit'] as const)
     if (!this.#operator.propose(old, { transition, steps: [{ kind: 'remove', id: old.id }] })) return
-    this.#startOver()
+    this.#requireNewCommit()
     this.#await('replace its leader', () => this.#operator.leader() !== old && this.#recovered())
   }
 
   /** Makes the next recovery check require a newly committed proposal. */
-  #startOver(): void {
+  #requireNewCommit(): void {
     this.#freshCommitted = false
     this.#freshPayload = 0
   }
 
   /** Checks that leadership is stable without faults. */
-  #stayStable(): void {
+  #checkStableLeader(): void {
     const { tickMs, electionTicks } = this.#cluster.options
     // Messages delayed from before the healing may still cause one more election.
-    this.#pass(LATE_MAX_MS)
+    this.#advance(LATE_MAX_MS)
     this.#await('recover', () => this.#recovered())
     const term = this.#operator.leader()!.term
-    this.#pass(4 * electionTicks * tickMs)
+    this.#advance(4 * electionTicks * tickMs)
     const leader = this.#operator.leader()
-    hold(leader?.term === term, 'stable-after-healing', () => `the leader of term ${term} was lost without a reason`)
+    assertInvariant(
+      leader?.term === term,
+      'stable-after-healing',
+      () => `the leader of term ${term} was lost without a reason`,
+    )
   }
 
   /** Checks that an idle group quiesces, and that a lost leader or a new proposal wakes it. */
-  #goQuiet(): void {
+  #checkQuiescence(): void {
     const leader = this.#operator.leader()!
     const members = this.#members(leader)
     const { voters, learners } = leader.app.confState
     if (members.length < voters.length + learners.length) return
     // A learner woken by a delayed message stays awake but sends nothing, because it does not campaign.
-    const isQuiet = (): boolean => members.every((node) => !isVoter(leader.app.confState, node.id) || isSilent(node))
+    const isQuiet = (): boolean => members.every((node) => !isVoter(leader.app.confState, node.id) || isQuiescent(node))
     // Delayed messages from before the healing, and messages that crossed the last `quiesce`, may wake the group again.
-    this.#pass(LATE_MAX_MS)
+    this.#advance(LATE_MAX_MS)
     this.#await('quiesce', isQuiet)
-    this.#pass(STEP_MS)
+    this.#advance(STEP_MS)
     this.#await('quiesce', isQuiet)
-    this.#staySilent()
+    this.#checkNoMessages()
     if (voters.length < 3) return
-    this.#doWithout(this.#operator.leader()!, members)
+    this.#checkFollowerLoss(this.#operator.leader()!, members)
     const last = this.#operator.leader()!
     this.#cluster.crash(last)
-    this.#startOver()
+    this.#requireNewCommit()
     const others = members.filter((node) => node !== last)
     for (const node of others) this.#cluster.input(node, (raw) => raw.peerLost(last.id))
     this.#await('wake without its leader', () => this.#recoveredWithout(last, others))
   }
 
-  #staySilent(): void {
+  #checkNoMessages(): void {
     const { network } = this.#cluster
     const sent = network.sentCount
-    this.#pass(SILENCE_MS)
-    hold(
+    this.#advance(SILENCE_MS)
+    assertInvariant(
       network.sentCount === sent,
       'quiescent-silence',
       () => `${network.sentCount - sent} messages in a quiescent group`,
@@ -222,28 +227,28 @@ export class Healing {
    * Checks that losing one follower wakes no node, and that a group that has made progress without it quiesces without
    * it.
    */
-  #doWithout(leader: SimNode, members: readonly SimNode[]): void {
+  #checkFollowerLoss(leader: SimNode, members: readonly SimNode[]): void {
     const lost = members.find((node) => node !== leader)!
     const others = members.filter((node) => node !== lost)
     this.#cluster.crash(lost)
     for (const node of others) this.#cluster.input(node, (raw) => raw.peerLost(lost.id))
-    this.#staySilent()
+    this.#checkNoMessages()
     this.#clients.propose(leader, 1)
-    this.#pass(STEP_MS)
-    this.#await('quiesce without a follower', () => isSilent(leader))
-    this.#find(lost, others)
-    this.#startOver()
+    this.#advance(STEP_MS)
+    this.#await('quiesce without a follower', () => isQuiescent(leader))
+    this.#restartLost(lost, others)
+    this.#requireNewCommit()
     this.#await('recover after a follower returns', () => this.#recovered())
   }
 
   #recoveredWithout(lost: SimNode, others: readonly SimNode[]): boolean {
     const leader = this.#operator.leader()
-    if (!lost.up && leader !== null && leader.raw!.status().leaderReady) this.#find(lost, others)
+    if (!lost.up && leader !== null && leader.raw!.status().leaderReady) this.#restartLost(lost, others)
     return this.#recovered()
   }
 
   /** Restarts a lost node and reports it to the others as reachable. */
-  #find(lost: SimNode, others: readonly SimNode[]): void {
+  #restartLost(lost: SimNode, others: readonly SimNode[]): void {
     this.#cluster.start(lost)
     for (const node of others) this.#cluster.input(node, (raw) => raw.peerFound(lost.id))
   }
@@ -262,22 +267,22 @@ export function canRecover(cluster: Cluster): boolean {
   for (const node of cluster.nodes.values()) if (!node.wiped) confStates.push(node.app.confState)
   return confStates.every(({ voters, votersOutgoing }) =>
     [voters, votersOutgoing].every((ids) => {
-      const alive = ids.filter((id) => isWhole(cluster.nodes.get(id)))
+      const alive = ids.filter((id) => hasIntactLog(cluster.nodes.get(id)))
       return ids.length === 0 || alive.length >= majorityOf(ids.length)
     }),
   )
 }
 
 /** Whether a node's vote counts towards a majority: some nodes become voters only after they have lost entries. */
-function isWhole(node: SimNode | undefined): boolean {
+function hasIntactLog(node: SimNode | undefined): boolean {
   return node?.wiped === false && !node.disk.durable.isRecovering
 }
 
-function isSilent(node: SimNode): boolean {
+function isQuiescent(node: SimNode): boolean {
   return node.raw?.status().quiescent === true
 }
 
-function isLevelWith(node: SimNode, leader: SimNode): boolean {
+function isCaughtUpWith(node: SimNode, leader: SimNode): boolean {
   const end = leader.writtenEnd
   return node.up && node.commit === end && node.writtenEnd === end && node.app.position === end
 }

@@ -33,7 +33,7 @@ export class Nemesis {
     timeline.after(this.#random.between(1, 2 * options.faultEveryMs), () => {
       if (!this.#running) return
       const kind = this.#random.pick(options.faults)
-      if (this.#strike(kind)) {
+      if (this.#inject(kind)) {
         this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1)
         this.#cluster.note(null, () => `---- ${kind}`)
       }
@@ -48,7 +48,7 @@ export class Nemesis {
   }
 
   /** Injects one fault. Returns whether it took effect. */
-  #strike(kind: FaultKind): boolean {
+  #inject(kind: FaultKind): boolean {
     switch (kind) {
       case 'crash':
       case 'stall':
@@ -60,7 +60,7 @@ export class Nemesis {
       case 'priority':
       case 'wipe':
       case 'compaction':
-        return this.#strikeNode(kind)
+        return this.#injectNodeFault(kind)
       case 'power-loss':
         return this.#powerLoss()
       case 'membership':
@@ -68,11 +68,11 @@ export class Nemesis {
       case 'transfer':
         return this.#operator.transfer()
       case 'loss':
-        return this.#weather({ loss: this.#random.pick([0.1, 0.3, 0.6]) })
+        return this.#degradeLinks({ loss: this.#random.pick([0.1, 0.3, 0.6]) })
       case 'delay':
-        return this.#weather({ delayMaxMs: this.#random.pick([300, 1000, 2500]), ordered: false })
+        return this.#degradeLinks({ delayMaxMs: this.#random.pick([300, 1000, 2500]), ordered: false })
       case 'duplication':
-        return this.#weather({ duplication: this.#random.pick([0.3, 1]), late: 0.05 })
+        return this.#degradeLinks({ duplication: this.#random.pick([0.3, 1]), late: 0.05 })
       case 'flapping':
         return this.#flap()
       default:
@@ -88,7 +88,7 @@ export class Nemesis {
     return leading.length > 0 && this.#random.chance(0.4) ? this.#random.pick(leading) : this.#random.pick(nodes)
   }
 
-  #strikeNode(kind: FaultKind): boolean {
+  #injectNodeFault(kind: FaultKind): boolean {
     const node = this.#victim()
     if (node === null) return false
     const { timeline } = this.#cluster
@@ -167,7 +167,7 @@ export class Nemesis {
     })
   }
 
-  #weather(change: Partial<LinkOptions>): boolean {
+  #degradeLinks(change: Partial<LinkOptions>): boolean {
     const { network, timeline, options } = this.#cluster
     network.link = { ...network.link, ...change }
     timeline.after(this.#random.between(500, 6000), () => {
@@ -194,7 +194,7 @@ export class Nemesis {
     const random = this.#random
     const ids = [...this.#cluster.nodes.values()].filter((node) => !node.wiped).map((node) => node.id)
     if (ids.length < 2) return false
-    network.mend()
+    network.heal()
     const cut = (from: number, to: number): void => network.cut(from, to)
     const victim = this.#victim()?.id ?? ids[0]!
     if (kind === 'isolate') isolate(ids, victim, cut)
@@ -204,7 +204,7 @@ export class Nemesis {
     else oneWay(ids, victim, random, cut)
     const partition = ++this.#partition
     timeline.after(durationMs, () => {
-      if (this.#partition === partition) network.mend()
+      if (this.#partition === partition) network.heal()
     })
     return true
   }

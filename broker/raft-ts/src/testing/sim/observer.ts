@@ -14,7 +14,7 @@ import {
   commitIsHeldByMajority,
   commitMonotonic,
   committedIsImmutable,
-  quiescentIsLevel,
+  quiescentIsCaughtUp,
   stateIsTheSame,
   stateMachineSafety,
 } from './invariants/commits.ts'
@@ -29,7 +29,7 @@ import {
   preVoteKeepsTerm,
   termAndVoteMonotonic,
   termHasCandidate,
-  transferIsLevel,
+  transferTargetIsCaughtUp,
   voteIsDurable,
   voteOncePerTerm,
   votesInMessage,
@@ -49,7 +49,7 @@ import { oneChangeAtATime } from './invariants/membership.ts'
 import type { Ledger } from './ledger.ts'
 import type { SimNode } from './sim-node.ts'
 import type { SimOptions } from './sim-options.ts'
-import { hold } from './violation.ts'
+import { assertInvariant } from './violation.ts'
 
 /** The checks that look at single events. */
 export class Observer {
@@ -112,7 +112,7 @@ export class Observer {
     if (leader === undefined || leader === node || leader.raw === null || leader.term !== node.term) return
     // A node that was removed while unreachable may stay quiescent permanently.
     if (!leader.leads || !isMember(leader.app.confState, node.id)) return
-    if (leader.raw.status().quiescent) quiescentIsLevel(node, leader)
+    if (leader.raw.status().quiescent) quiescentIsCaughtUp(node, leader)
   }
 
   /** A finished write has been reported. */
@@ -165,7 +165,7 @@ export class Observer {
     promiseIsDurable(this.#ledger, node, message, this.#nodes.get(message.to))
     boundedWindow(node, message, this.#messageMaxBytes)
     candidacyIsDurable(node, message)
-    transferIsLevel(node, message, this.#nodes.get(message.to))
+    transferTargetIsCaughtUp(node, message, this.#nodes.get(message.to))
   }
 
   /** Checks the commit position, which any event may have moved. */
@@ -183,21 +183,21 @@ export class Observer {
     const ledger = this.#ledger
     const { written } = node.disk
     const status = node.raw!.status()
-    hold(
+    assertInvariant(
       status.role === 'leader',
       'commit-held-by-majority',
       () => `${node.id}, a ${status.role}, commits ${commit} before any leader has`,
     )
     commitIsHeldByMajority(this.#nodes, node, status.confState, commit)
     const entries = written.entries(ledger.committedEnd, commit, Number.POSITIVE_INFINITY)
-    hold(
+    assertInvariant(
       typeof entries !== 'string' && entries.length > 0 && entries[0]!.base === ledger.committedEnd,
       'committed-immutable',
       () => `${node.id} commits ${commit} without the entries from ${ledger.committedEnd}`,
     )
     for (const entry of entries) {
       const isNew = ledger.commit(entry)
-      hold(isNew || this.#proposalsMayRepeat, 'applied-once', () => `#${entry.data} is committed twice`)
+      assertInvariant(isNew || this.#proposalsMayRepeat, 'applied-once', () => `#${entry.data} is committed twice`)
     }
     ledger.commits.push({ term: status.term, end: commit })
     laterLeadersHaveIt(ledger, this.#nodes.values(), status.term, commit)

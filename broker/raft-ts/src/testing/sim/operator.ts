@@ -14,14 +14,14 @@ import { Random } from './random.ts'
 import type { SimNode } from './sim-node.ts'
 
 const MEMBER_COUNT_MAX = 7
-const PLAUSIBLE_COUNT = 12
+const PROPOSED_COUNT_MAX = 12
 
 /** Administers one group. */
 export class Operator {
   readonly #cluster: Cluster
   readonly #random: Random
   /** Recently proposed configurations, any of which may still take effect. */
-  #plausible: ConfState[] = []
+  #proposed: ConfState[] = []
   #nextId: NodeId
 
   constructor(cluster: Cluster) {
@@ -52,17 +52,17 @@ export class Operator {
   /** Proposes a change at a node, if it leaves enough voters that can recover. */
   propose(leader: SimNode, change: ConfChange): boolean {
     const result = changeMembership(leader.app.confState, change)
-    if (result.kind === 'refused' || !this.#canDecide(result.confState, null)) return false
-    for (const id of [...result.confState.voters, ...result.confState.learners]) this.#provide(id)
+    if (result.kind === 'refused' || !this.#hasQuorum(result.confState, null)) return false
+    for (const id of [...result.confState.voters, ...result.confState.learners]) this.#ensureNode(id)
     let accepted = false
     const before = leader.app.confState
     this.#cluster.input(leader, (raw) => {
-      const answer = raw.proposeConfChange(change)
-      accepted = answer.kind === 'accepted'
+      const proposeResult = raw.proposeConfChange(change)
+      accepted = proposeResult.kind === 'accepted'
       if (accepted) removalKeepsLiveMajority(leader, before, result.confState, this.#cluster.options.electionTicks)
-      this.#cluster.note(leader.id, () => `is asked for ${showConf(result.confState)}: ${answer.kind}`)
+      this.#cluster.note(leader.id, () => `is asked for ${showConf(result.confState)}: ${proposeResult.kind}`)
     })
-    if (accepted) this.#plausible = [...this.#plausible, result.confState].slice(-PLAUSIBLE_COUNT)
+    if (accepted) this.#proposed = [...this.#proposed, result.confState].slice(-PROPOSED_COUNT_MAX)
     return accepted
   }
 
@@ -105,14 +105,14 @@ export class Operator {
   mayLose(id: NodeId): boolean {
     const nodes = [...this.#cluster.nodes.values()]
     const confStates = nodes.filter((node) => !node.wiped).map((node) => node.app.confState)
-    return [...confStates, ...this.#plausible].every((confState) => this.#canDecide(confState, id))
+    return [...confStates, ...this.#proposed].every((confState) => this.#hasQuorum(confState, id))
   }
 
   /** Replaces a node whose disk is lost by a new one, which joins as a learner first. */
   replace(lost: NodeId): void {
     const id = this.#nextId++
-    this.#provide(id)
-    this.#pursue(() => this.#replaceStep(lost, id), 60)
+    this.#ensureNode(id)
+    this.#retry(() => this.#replaceStep(lost, id), 60)
   }
 
   /** Does the next step of a replacement. Returns true once nothing is left to do. */
@@ -128,15 +128,15 @@ export class Operator {
     return false
   }
 
-  #pursue(step: () => boolean, attempts: number): void {
+  #retry(step: () => boolean, attempts: number): void {
     if (attempts === 0) return
     this.#cluster.timeline.after(this.#random.between(300, 1500), () => {
       // In a healed group, `Healing` decides the next step.
-      if (!this.#cluster.healed && !step()) this.#pursue(step, attempts - 1)
+      if (!this.#cluster.healed && !step()) this.#retry(step, attempts - 1)
     })
   }
 
-  #canDecide(confState: ConfState, lostToo: NodeId | null): boolean {
+  #hasQuorum(confState: ConfState, lostToo: NodeId | null): boolean {
     return [confState.voters, confState.votersOutgoing].every((voters) => {
       const left = voters.filter((id) => id !== lostToo && !this.#isLost(id, lostToo !== null))
       return voters.length === 0 || left.length >= majorityOf(voters.length)
@@ -149,7 +149,7 @@ export class Operator {
   }
 
   /** Starts a node for an id that has none yet. */
-  #provide(id: NodeId): void {
+  #ensureNode(id: NodeId): void {
     if (!this.#cluster.nodes.has(id)) this.#cluster.add(id, confStateOf([]), 10)
   }
 
@@ -171,10 +171,12 @@ export class Operator {
   #drawStep(confState: ConfState): ConfChangeStep | null {
     const random = this.#random
     const { voters, learners } = confState
-    const room = voters.length + learners.length < MEMBER_COUNT_MAX
+    const canAdd = voters.length + learners.length < MEMBER_COUNT_MAX
     switch (random.pick(['add', 'add', 'promote', 'promote', 'demote', 'remove', 'update'] as const)) {
       case 'add':
-        return room ? { kind: random.chance(0.5) ? 'add-learner' : 'add-voter', id: this.#outsider(confState) } : null
+        return canAdd
+          ? { kind: random.chance(0.5) ? 'add-learner' : 'add-voter', id: this.#pickNonMember(confState) }
+          : null
       case 'promote':
         return learners.length > 0 ? { kind: 'add-voter', id: random.pick(learners) } : null
       case 'demote':
@@ -187,7 +189,7 @@ export class Operator {
   }
 
   /** Picks a non-member: a former member or a new node. */
-  #outsider(confState: ConfState): NodeId {
+  #pickNonMember(confState: ConfState): NodeId {
     const former = [...this.#cluster.nodes.values()].filter((node) => !node.wiped && !isMember(confState, node.id))
     return former.length > 0 && this.#random.chance(0.6) ? this.#random.pick(former).id : this.#nextId++
   }

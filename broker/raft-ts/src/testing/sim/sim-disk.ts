@@ -71,7 +71,7 @@ export class SimDisk {
   }
 
   /** Makes one completed write durable; to be called for each, in order. */
-  harden(request: PersistRequest<number>): void {
+  makeDurable(request: PersistRequest<number>): void {
     if (!request.mustSync) {
       if (request.hardState !== null) this.#unsynced = request.hardState
       return
@@ -79,8 +79,8 @@ export class SimDisk {
     if (this.#unsynced !== null) this.durable.hardState = this.#unsynced
     this.#unsynced = null
     this.durable.write(request)
-    const mustLast = request.snapshot !== null || request.entries.some(({ kind }) => kind === 'config')
-    if (mustLast) this.#syncedEnd = this.durable.endPosition()
+    const mustSurvivePowerLoss = request.snapshot !== null || request.entries.some(({ kind }) => kind === 'config')
+    if (mustSurvivePowerLoss) this.#syncedEnd = this.durable.endPosition()
     else if (request.truncateTo !== null) this.#syncedEnd = Math.min(this.#syncedEnd, request.truncateTo)
   }
 

@@ -16,7 +16,7 @@ export const LATE_MAX_MS = 10_000
 const ID_RANGE = 1024
 
 /** Callbacks for messages that arrive, or that the sender learns are lost. */
-export interface NetworkEnds {
+export interface NetworkCallbacks {
   arrived(message: Message<number>): void
   lost(message: Message<number>): void
   /** A snapshot message with state is sent. */
@@ -30,16 +30,16 @@ export class SimNetwork {
   sentCount = 0
   readonly #timeline: Timeline
   readonly #random: Random
-  readonly #ends: NetworkEnds
+  readonly #callbacks: NetworkCallbacks
   readonly #cut: Set<number> = new Set()
   /** When the last message of each ordered link arrives. */
   readonly #lastArrival: Map<number, number> = new Map()
 
-  constructor(timeline: Timeline, random: Random, link: LinkOptions, ends: NetworkEnds) {
+  constructor(timeline: Timeline, random: Random, link: LinkOptions, callbacks: NetworkCallbacks) {
     this.#timeline = timeline
     this.#random = random
     this.link = link
-    this.#ends = ends
+    this.#callbacks = callbacks
   }
 
   /** True if nothing sent by `from` reaches `to`. */
@@ -53,7 +53,7 @@ export class SimNetwork {
   }
 
   /** Every link works again. */
-  mend(): void {
+  heal(): void {
     this.#cut.clear()
   }
 
@@ -61,22 +61,22 @@ export class SimNetwork {
   send(message: Message<number>): void {
     this.sentCount++
     if (message.type === 'snapshot' && message.snapshot.data !== null) {
-      this.#ends.snapshotSent(message)
+      this.#callbacks.snapshotSent(message)
       return
     }
-    if (!this.carry(message.from, message.to, () => this.#ends.arrived(message))) this.#ends.lost(message)
+    if (!this.transmit(message.from, message.to, () => this.#callbacks.arrived(message))) this.#callbacks.lost(message)
   }
 
   /** Schedules `arrive` once or twice. Returns false if the message is lost instead. */
-  carry(from: NodeId, to: NodeId, arrive: () => void): boolean {
+  transmit(from: NodeId, to: NodeId, arrive: () => void): boolean {
     const { link } = this
     if (this.isCut(from, to) || this.#random.chance(link.loss)) return false
-    this.#plan(from, to, arrive, link.ordered)
-    if (this.#random.chance(link.duplication)) this.#plan(from, to, arrive, false)
+    this.#schedule(from, to, arrive, link.ordered)
+    if (this.#random.chance(link.duplication)) this.#schedule(from, to, arrive, false)
     return true
   }
 
-  #plan(from: NodeId, to: NodeId, arrive: () => void, ordered: boolean): void {
+  #schedule(from: NodeId, to: NodeId, arrive: () => void, ordered: boolean): void {
     const { link } = this
     const random = this.#random
     let delayMs = random.between(1, link.delayMaxMs)

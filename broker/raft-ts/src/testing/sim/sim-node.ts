@@ -38,10 +38,10 @@ export class SimNode {
   raw: RawNode<number> | null = null
   storage: SimStorage | null = null
   /** Assembles the chunks of an incoming snapshot. */
-  states: SnapshotReceiver = new SnapshotReceiver(STATE_BYTES_MAX)
+  snapshotReceiver: SnapshotReceiver = new SnapshotReceiver(STATE_BYTES_MAX)
   app: AppState
   /** Counts starts, so that tasks scheduled for an earlier incarnation do not run in a later one. */
-  life = 0
+  incarnation = 0
   /** Time of a tick on this node's own clock, in milliseconds. */
   tickMs: number
   priority: number

@@ -13,7 +13,7 @@ import { type ChunkResult, type SnapshotChunk, SnapshotSender } from '../../core
 import type { Random } from './random.ts'
 import type { SimNetwork } from './sim-network.ts'
 import { type SimNode, STATE_BYTES_MAX } from './sim-node.ts'
-import { hold } from './violation.ts'
+import { assertInvariant } from './violation.ts'
 
 /** Time without a response after which a sender resumes from the receiver's last position. */
 const RETRY_MS = 400
@@ -21,7 +21,7 @@ const RETRY_MS = 400
 const RETRY_COUNT_MAX = 20
 
 /** The cluster operations that a transfer needs. */
-export interface TransferEnds {
+export interface TransferHost {
   readonly network: SimNetwork
   readonly random: Random
   node(id: NodeId): SimNode | undefined
@@ -38,10 +38,10 @@ export interface TransferEnds {
 
 /** One attempt to transfer a snapshot to a node. */
 export class SnapshotTransfer {
-  readonly #ends: TransferEnds
+  readonly #host: TransferHost
   readonly #message: SnapshotMessage
   readonly #sender: SnapshotSender
-  readonly #life: number
+  readonly #incarnation: number
   /** The receiver's last known offset, and the offset at which the sender last resumed. */
   #known = 0
   #resumedAt = -1
@@ -49,10 +49,10 @@ export class SnapshotTransfer {
   #retryCount = 0
   #ended = false
 
-  constructor(ends: TransferEnds, message: SnapshotMessage) {
+  constructor(host: TransferHost, message: SnapshotMessage) {
     const { position, term, data } = message.snapshot
-    const { random } = ends
-    this.#ends = ends
+    const { random } = host
+    this.#host = host
     this.#message = message
     this.#sender = new SnapshotSender(
       position,
@@ -61,7 +61,7 @@ export class SnapshotTransfer {
       random.between(20, 200),
       random.pick([1, 2, 4]),
     )
-    this.#life = ends.node(message.from)!.life
+    this.#incarnation = host.node(message.from)!.incarnation
   }
 
   start(): void {
@@ -70,19 +70,19 @@ export class SnapshotTransfer {
   }
 
   #push(): void {
-    for (let chunk = this.#sender.next(); chunk !== null; chunk = this.#sender.next()) this.#carry(chunk)
+    for (let chunk = this.#sender.next(); chunk !== null; chunk = this.#sender.next()) this.#sendChunk(chunk)
   }
 
   #watch(): void {
-    const from = this.#ends.node(this.#message.from)!
-    this.#ends.after(from, RETRY_MS, () => {
+    const from = this.#host.node(this.#message.from)!
+    this.#host.after(from, RETRY_MS, () => {
       if (this.#ended) return
       if (!this.#heard) {
         this.#retryCount++
         this.#sender.resumeAt(this.#known)
       }
       this.#heard = false
-      if (this.#retryCount > RETRY_COUNT_MAX || this.#ends.random.chance(0.05)) {
+      if (this.#retryCount > RETRY_COUNT_MAX || this.#host.random.chance(0.05)) {
         this.#end(false)
         return
       }
@@ -91,44 +91,44 @@ export class SnapshotTransfer {
     })
   }
 
-  #carry(chunk: SnapshotChunk): void {
+  #sendChunk(chunk: SnapshotChunk): void {
     const { from, to } = this.#message
-    const { network } = this.#ends
-    network.carry(from, to, () => {
-      const receiver = this.#ends.node(to)
+    const { network } = this.#host
+    network.transmit(from, to, () => {
+      const receiver = this.#host.node(to)
       if (receiver?.up !== true) return
-      this.#ends.at(receiver, () => {
+      this.#host.at(receiver, () => {
         const result = this.#accept(receiver, chunk)
-        network.carry(to, from, () => this.#answered(result))
+        network.transmit(to, from, () => this.#onResponse(result))
       })
     })
   }
 
   #accept(receiver: SimNode, chunk: SnapshotChunk): ChunkResult {
-    const result = receiver.states.accept(chunk)
+    const result = receiver.snapshotReceiver.accept(chunk)
     const { position, term, offset, bytes } = chunk
-    this.#ends.note(receiver.id, () => {
+    this.#host.note(receiver.id, () => {
       const where = result.kind === 'complete' ? '' : ` ${result.nextOffset}`
       return `gets bytes ${offset}..${offset + bytes.length} of the state at ${position}@${term}: ${result.kind}${where}`
     })
     if (result.kind !== 'complete') return result
     const { data } = this.#message.snapshot
-    hold(
+    assertInvariant(
       isStateOf(result.data, data as number),
       'snapshot-whole',
       () => `${receiver.id} reassembles ${position}@${term} incorrectly`,
     )
-    this.#ends.complete(this.#message)
+    this.#host.complete(this.#message)
     return result
   }
 
-  #answered(result: ChunkResult): void {
-    const from = this.#ends.node(this.#message.from)
-    if (this.#ended || from?.up !== true || from.life !== this.#life) return
-    this.#ends.at(from, () => this.#act(result))
+  #onResponse(result: ChunkResult): void {
+    const from = this.#host.node(this.#message.from)
+    if (this.#ended || from?.up !== true || from.incarnation !== this.#incarnation) return
+    this.#host.at(from, () => this.#handleResponse(result))
   }
 
-  #act(result: ChunkResult): void {
+  #handleResponse(result: ChunkResult): void {
     if (this.#ended) return
     this.#heard = true
     if (result.kind === 'complete') this.#end(true)
@@ -148,7 +148,7 @@ export class SnapshotTransfer {
 
   #end(ok: boolean): void {
     this.#ended = true
-    this.#ends.done(this.#message, ok)
+    this.#host.done(this.#message, ok)
   }
 }
 

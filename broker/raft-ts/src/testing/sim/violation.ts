@@ -51,6 +51,6 @@ export class InvariantViolation extends Error {
 }
 
 /** Throws an {@link InvariantViolation} unless `condition` holds; `detail` is only evaluated when it does not. */
-export function hold(condition: boolean, invariant: InvariantName, detail: () => string): asserts condition {
+export function assertInvariant(condition: boolean, invariant: InvariantName, detail: () => string): asserts condition {
   if (!condition) throw new InvariantViolation(invariant, detail())
 }

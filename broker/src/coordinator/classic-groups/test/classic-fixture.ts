@@ -16,7 +16,7 @@ import { CONFIG, subscribe, topic } from '../../consumer-groups/test/shard-fixtu
 import { type TopicCatalog, topicsOf } from '../../consumer-groups/topic-catalog.ts'
 import type { TransactionId } from '../../transactions/transaction-types.ts'
 import type { ClassicDescription } from '../classic-description.ts'
-import type { ClassicAnswer, ClassicJoin, ClassicLeave, JoinAnswer, SyncAnswer } from '../classic-types.ts'
+import type { ClassicJoin, ClassicLeave, ClassicResponse, JoinResponse, SyncResponse } from '../classic-types.ts'
 import { readAssignment, writeSubscription } from '../consumer-protocol.ts'
 
 /** Holds the response to a request once it arrives. */
@@ -35,16 +35,16 @@ export class ClassicFixture {
   readonly log: GroupRecord[] = []
   #requestId = FIRST_REQUEST_ID
   #memberCount = 0
-  #replies = new Map<number, { answer: ClassicAnswer['answer'] | null }>()
+  #replies = new Map<number, { answer: ClassicResponse['response'] | null }>()
 
   constructor(config: Partial<GroupConfig> = {}) {
     this.config = { ...CONFIG, initialRebalanceDelayMs: 0, ...config }
     this.shard = new GroupShard(this.config)
-    this.shard.takeLead(TOPICS, this.nowMs)
+    this.shard.becomeLeader(TOPICS, this.nowMs)
   }
 
   /** Sends a JoinGroup, by default for a new member that skips the MEMBER_ID_REQUIRED step. */
-  join(memberId = '', more: Partial<ClassicJoin> = {}): Reply<JoinAnswer> {
+  join(memberId = '', more: Partial<ClassicJoin> = {}): Reply<JoinResponse> {
     const request: ClassicJoin = {
       groupId: this.groupId,
       memberId,
@@ -56,7 +56,7 @@ export class ClassicFixture {
       rebalanceTimeoutMs: 60_000,
       protocolType: 'consumer',
       protocols: protocols('range'),
-      takesIdFirst: false,
+      requiresMemberId: false,
       canSkipAssignment: true,
       ...more,
     }
@@ -69,7 +69,7 @@ export class ClassicFixture {
     generation: number,
     assignments: Readonly<Record<string, string | Buffer>> = {},
     instanceId: string | null = null,
-  ): Reply<SyncAnswer> {
+  ): Reply<SyncResponse> {
     const bytes = new Map(Object.entries(assignments).map(([id, each]) => [id, Buffer.from(each as string)]))
     const request = { groupId: this.groupId, memberId, instanceId, generation, protocolType: null, protocol: null }
     return this.#exchange((requestId) => {
@@ -141,7 +141,7 @@ export class ClassicFixture {
       this.shard.apply(decodeRecord(key, value) as GroupRecord)
     }
     this.#replies.clear()
-    for (const change of this.shard.takeLead(TOPICS, this.nowMs)) this.#take(change)
+    for (const change of this.shard.becomeLeader(TOPICS, this.nowMs)) this.#take(change)
   }
 
   /** Creates a stable group of `count` members. @returns their ids, leader first, and the generation. */
@@ -178,7 +178,7 @@ export class ClassicFixture {
 
   #exchange<Answer>(command: (requestId: number) => Result<null>): Reply<Answer> {
     const requestId = this.#requestId++
-    const reply: { answer: ClassicAnswer['answer'] | null } = { answer: null }
+    const reply: { answer: ClassicResponse['response'] | null } = { answer: null }
     this.#replies.set(requestId, reply)
     const result = this.#note(command(requestId))
     if (result instanceof StratalogError) reply.answer = result
@@ -191,13 +191,13 @@ export class ClassicFixture {
     return result
   }
 
-  #take({ records, answers = [] }: Pick<Outcome<unknown>, 'records' | 'answers'>): void {
+  #take({ records, classicResponses = [] }: Pick<Outcome<unknown>, 'records' | 'classicResponses'>): void {
     this.log.push(...records)
-    for (const { requestId, answer } of answers) {
+    for (const { requestId, response } of classicResponses) {
       const reply = this.#replies.get(requestId)
       if (reply === undefined) continue
       assert.equal(reply.answer, null, 'a request is answered once')
-      reply.answer = answer
+      reply.answer = response
     }
   }
 }
@@ -213,23 +213,26 @@ export function consumer(owned: Assignment = EMPTY_ASSIGNMENT, ...names: readonl
 }
 
 /** The partitions of `orders` in a SyncGroup response. */
-export function partitionsOf({ answer }: Reply<SyncAnswer>): readonly number[] {
-  if (answer === null || answer instanceof StratalogError) assert.fail(`not assigned: ${answer?.message ?? 'it waits'}`)
-  return [...readAssignment(answer.assignment, TOPICS).values()].flat()
+export function partitionsOf({ answer: response }: Reply<SyncResponse>): readonly number[] {
+  if (response === null || response instanceof StratalogError)
+    assert.fail(`not assigned: ${response?.message ?? 'it waits'}`)
+  return [...readAssignment(response.assignment, TOPICS).values()].flat()
 }
 
 /** The error code of a result or reply; null if it has none. */
 export function codeOf(outcome: unknown): ErrorName | null {
-  const answer = typeof outcome === 'object' && outcome !== null && 'answer' in outcome ? outcome.answer : outcome
-  return answer instanceof StratalogError ? answer.code : null
+  const response = typeof outcome === 'object' && outcome !== null && 'response' in outcome ? outcome.response : outcome
+  return response instanceof StratalogError ? response.code : null
 }
 
-export function joinedOf({ answer }: Reply<JoinAnswer>): JoinAnswer {
-  if (answer === null || answer instanceof StratalogError) assert.fail(`not joined: ${answer?.message ?? 'it waits'}`)
-  return answer
+export function joinedOf({ answer: response }: Reply<JoinResponse>): JoinResponse {
+  if (response === null || response instanceof StratalogError)
+    assert.fail(`not joined: ${response?.message ?? 'it waits'}`)
+  return response
 }
 
-export function assignedOf({ answer }: Reply<SyncAnswer>): string {
-  if (answer === null || answer instanceof StratalogError) assert.fail(`not assigned: ${answer?.message ?? 'it waits'}`)
-  return answer.assignment.toString()
+export function assignedOf({ answer: response }: Reply<SyncResponse>): string {
+  if (response === null || response instanceof StratalogError)
+    assert.fail(`not assigned: ${response?.message ?? 'it waits'}`)
+  return response.assignment.toString()
 }

@@ -13,7 +13,7 @@ import type { CommittedOffset, OffsetCommit, Result } from '../../consumer-group
 import type { TransactionalWorld } from '../../consumer-groups/test/sim-transactions.ts'
 import type { TopicCatalog } from '../../consumer-groups/topic-catalog.ts'
 import type { TransactionId } from '../../transactions/transaction-types.ts'
-import type { ClassicIdentity, JoinAnswer, SyncAnswer } from '../classic-types.ts'
+import type { ClassicIdentity, JoinResponse, SyncResponse } from '../classic-types.ts'
 import { CONSUMER_PROTOCOL, readAssignment, writeSubscription } from '../consumer-protocol.ts'
 import { assignAsLeader } from './sim-leader.ts'
 
@@ -31,7 +31,7 @@ export interface ClassicWorld extends TransactionalWorld {
   /** Like `ask`, for JoinGroup and SyncGroup, whose response may come much later. */
   exchange(
     request: (shard: GroupShard, requestId: number, nowMs: number) => Result<null>,
-    answer: (response: JoinAnswer | SyncAnswer | StratalogError) => void,
+    answer: (response: JoinResponse | SyncResponse | StratalogError) => void,
   ): void
   processed(topicId: string, partition: number, offset: number): void
 }
@@ -67,7 +67,7 @@ export class SimClassicMember {
   #isJoining = false
   #pausedUntilMs = 0
   /** The arrival time of the last request. */
-  #lineMs = 0
+  #lastArrivalMs = 0
 
   constructor(world: ClassicWorld, groupId: string, name: string, instanceId: string | null, isCooperative: boolean) {
     this.#world = world
@@ -121,19 +121,29 @@ export class SimClassicMember {
     this.#isJoining = true
     const metadata = writeSubscription(
       {
-        ...{ version: 2, topics: TOPIC_NAMES, generation: this.generation, rack: '' },
+        version: 2,
+        topics: TOPIC_NAMES,
+        generation: this.generation,
+        rack: '',
         owned: this.#isCooperative ? this.owned : EMPTY_ASSIGNMENT,
       },
       this.#world.topics,
     )
     const request = {
-      ...{ groupId: this.groupId, memberId: this.memberId, newMemberId: `${this.name}-${number}` },
-      ...{ instanceId: this.instanceId, clientId: this.name, address: '10.0.0.3:1' },
-      ...{ sessionTimeoutMs: SESSION_TIMEOUT_MS, rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS },
-      ...{ protocolType: CONSUMER_PROTOCOL, protocols: [{ name: 'sim', metadata }] },
-      ...{ takesIdFirst: true, canSkipAssignment: true },
+      groupId: this.groupId,
+      memberId: this.memberId,
+      newMemberId: `${this.name}-${number}`,
+      instanceId: this.instanceId,
+      clientId: this.name,
+      address: '10.0.0.3:1',
+      sessionTimeoutMs: SESSION_TIMEOUT_MS,
+      rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
+      protocolType: CONSUMER_PROTOCOL,
+      protocols: [{ name: 'sim', metadata }],
+      requiresMemberId: true,
+      canSkipAssignment: true,
     }
-    this.#exchange<JoinAnswer>(
+    this.#exchange<JoinResponse>(
       (shard, id, nowMs) => shard.classic.join(request, id, nowMs),
       number,
       (answer) => {
@@ -146,7 +156,7 @@ export class SimClassicMember {
     )
   }
 
-  #joined(answer: JoinAnswer, number: number): void {
+  #joined(answer: JoinResponse, number: number): void {
     const { memberId, generation, leaderId, skipsAssignment, members } = answer
     this.memberId = memberId
     // Server-assigned members each have their own epoch. Only a sync clears the flag, and its response may be lost.
@@ -157,7 +167,7 @@ export class SimClassicMember {
     this.#assignedVersion = isLeader ? topics.version : -1
     const assignments = isLeader && !skipsAssignment ? assignAsLeader(members, topics) : new Map<string, Buffer>()
     const request = { groupId: this.groupId, ...this.#identity, protocolType: null, protocol: null, assignments }
-    this.#exchange<SyncAnswer>(
+    this.#exchange<SyncResponse>(
       (shard, id, nowMs) => shard.classic.sync(request, id, nowMs),
       number,
       (synced) => {
@@ -281,7 +291,7 @@ export class SimClassicMember {
   }
 
   /** Ignores a response that the member no longer waits for, and retries if none arrives. */
-  #exchange<Answer extends JoinAnswer | SyncAnswer>(
+  #exchange<Answer extends JoinResponse | SyncResponse>(
     request: (shard: GroupShard, requestId: number, nowMs: number) => Result<null>,
     number: number,
     answer: (response: Answer | StratalogError) => void,
@@ -304,8 +314,8 @@ export class SimClassicMember {
   /** Requests arrive in order, but one is lost when the connection breaks. */
   #send(deliver: () => void): void {
     const { timeline, random, isFaulty } = this.#world
-    this.#lineMs = Math.max(this.#lineMs, timeline.now + 1 + random.below(isFaulty ? 200 : 5))
-    if (!isFaulty || !random.chance(0.03)) timeline.after(this.#lineMs - timeline.now, deliver)
+    this.#lastArrivalMs = Math.max(this.#lastArrivalMs, timeline.now + 1 + random.below(isFaulty ? 200 : 5))
+    if (!isFaulty || !random.chance(0.03)) timeline.after(this.#lastArrivalMs - timeline.now, deliver)
   }
 
   #receive(take: () => void): void {

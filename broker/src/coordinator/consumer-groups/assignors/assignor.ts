@@ -39,15 +39,15 @@ export function subscribedTopics(members: readonly AssignorMember[]): readonly S
   const classesOf = new Map<TopicSummary, number[]>()
   for (const [c, [topics]] of lists.entries()) {
     for (const topic of topics) {
-      const those = classesOf.get(topic)
-      if (those === undefined) classesOf.set(topic, [c])
-      else those.push(c)
+      const classIndexes = classesOf.get(topic)
+      if (classIndexes === undefined) classesOf.set(topic, [c])
+      else classIndexes.push(c)
     }
   }
   const merged = new Map<string, readonly number[]>()
-  const subscribed = [...classesOf].map(([topic, those]) => {
-    const key = those.join()
-    const subscribers = merged.get(key) ?? those.flatMap((c) => lists[c]![1]).sort((left, right) => left - right)
+  const subscribed = [...classesOf].map(([topic, classIndexes]) => {
+    const key = classIndexes.join()
+    const subscribers = merged.get(key) ?? classIndexes.flatMap((c) => lists[c]![1]).sort((left, right) => left - right)
     merged.set(key, subscribers)
     return { topic, subscribers }
   })

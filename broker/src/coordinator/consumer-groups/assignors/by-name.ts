@@ -9,15 +9,15 @@ export const ASSIGNORS: Readonly<Record<AssignorName, Assignor>> = { uniform: as
 
 /**
  * Returns the most requested assignor. Ties go to the broker's default, then to the first in ASSIGNOR_NAMES.
- * @param wishes each member's requested assignor; null = the default.
+ * @param preferences each member's requested assignor; null = the default.
  */
-export function mostAskedFor(wishes: Iterable<string | null>, byDefault: AssignorName): AssignorName {
+export function mostRequested(preferences: Iterable<string | null>, defaultName: AssignorName): AssignorName {
   const votes: Record<AssignorName, number> = { uniform: 0, range: 0 }
-  for (const wish of wishes) {
-    const name = ASSIGNOR_NAMES.find((known) => known === wish) ?? byDefault
+  for (const preference of preferences) {
+    const name = ASSIGNOR_NAMES.find((known) => known === preference) ?? defaultName
     votes[name]++
   }
-  let best = byDefault
+  let best = defaultName
   for (const name of ASSIGNOR_NAMES) if (votes[name] > votes[best]) best = name
   return best
 }

@@ -6,14 +6,14 @@
 import { type Assignment, assignmentOf } from '../assignment.ts'
 import type { AssignorMember, SubscribedTopic } from './assignor.ts'
 
-export const NOBODY = -1
+export const UNASSIGNED = -1
 
 export class PartitionPlan {
   readonly members: readonly AssignorMember[]
   readonly topics: readonly SubscribedTopic[]
   /** The position of each topic's first partition, and the end of the last topic. */
   readonly bases: Int32Array
-  /** Index in `members`, or {@link NOBODY}. */
+  /** Index in `members`, or {@link UNASSIGNED}. */
   readonly owners: Int32Array
   readonly loads: Int32Array
   readonly #topicAt: Int32Array
@@ -23,7 +23,7 @@ export class PartitionPlan {
     this.topics = topics
     this.bases = new Int32Array(topics.length + 1)
     for (const [t, { topic }] of topics.entries()) this.bases[t + 1] = this.bases[t]! + topic.partitionCount
-    this.owners = new Int32Array(this.size).fill(NOBODY)
+    this.owners = new Int32Array(this.size).fill(UNASSIGNED)
     this.#topicAt = new Int32Array(this.size)
     for (const t of topics.keys()) this.#topicAt.fill(t, this.bases[t]!, this.bases[t + 1]!)
     this.loads = new Int32Array(members.length)
@@ -33,16 +33,16 @@ export class PartitionPlan {
     return this.bases[this.topics.length]!
   }
 
-  give(position: number, member: number): void {
-    this.take(position)
+  assign(position: number, member: number): void {
+    this.unassign(position)
     this.owners[position] = member
     this.loads[member]!++
   }
 
-  take(position: number): void {
+  unassign(position: number): void {
     const owner = this.owners[position]!
-    if (owner === NOBODY) return
-    this.owners[position] = NOBODY
+    if (owner === UNASSIGNED) return
+    this.owners[position] = UNASSIGNED
     this.loads[owner]!--
   }
 
@@ -93,6 +93,6 @@ export class PartitionPlan {
   #keep(t: number, partition: number, member: number): void {
     if (partition >= this.topics[t]!.topic.partitionCount) return
     const position = this.bases[t]! + partition
-    if (this.owners[position] === NOBODY) this.give(position, member)
+    if (this.owners[position] === UNASSIGNED) this.assign(position, member)
   }
 }

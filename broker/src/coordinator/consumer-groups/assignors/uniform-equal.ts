@@ -1,7 +1,7 @@
 /** The uniform assignor for members that subscribe to the same topics (uniform.ts, step 2). */
 import { invariant } from '@stratalog/proto'
 import { heapsByRack, LoadHeap } from './load-heap.ts'
-import { NOBODY, type PartitionPlan } from './partition-plan.ts'
+import { type PartitionPlan, UNASSIGNED } from './partition-plan.ts'
 
 /** Balances the plan with the fewest possible partition moves. */
 export function balanceEqual(plan: PartitionPlan): void {
@@ -31,8 +31,8 @@ function dropSurplus(plan: PartitionPlan, least: number, extraCount: number): nu
 function drop(plan: PartitionPlan, surplus: Int32Array, passes: (position: number, owner: number) => boolean): void {
   for (let position = plan.size - 1; position >= 0; position--) {
     const owner = plan.owners[position]!
-    if (owner === NOBODY || surplus[owner] === 0 || !passes(position, owner)) continue
-    plan.take(position)
+    if (owner === UNASSIGNED || surplus[owner] === 0 || !passes(position, owner)) continue
+    plan.unassign(position)
     surplus[owner]!--
   }
 }
@@ -55,34 +55,34 @@ class Distribution {
   distribute(): void {
     const free: number[] = []
     for (let position = 0; position < this.#plan.size; position++) {
-      if (this.#plan.owners[position] !== NOBODY) continue
+      if (this.#plan.owners[position] !== UNASSIGNED) continue
       const member = this.#leastLoadedIn(this.#plan.racksAt(position))
       if (member === null) free.push(position)
-      else this.#give(position, member)
+      else this.#assign(position, member)
     }
     for (const position of free) {
       const member = this.#all.peek()
-      invariant(member !== null && this.#hasRoom(member), 'no member has capacity for an unassigned partition')
-      this.#give(position, member)
+      invariant(member !== null && this.#hasCapacity(member), 'no member has capacity for an unassigned partition')
+      this.#assign(position, member)
     }
   }
 
-  #give(position: number, member: number): void {
+  #assign(position: number, member: number): void {
     if (this.#plan.loads[member] === this.#least) this.#extrasLeft--
-    this.#plan.give(position, member)
+    this.#plan.assign(position, member)
   }
 
   #leastLoadedIn(racks: readonly string[]): number | null {
     let best: number | null = null
     for (const rack of racks) {
       const member = this.#byRack.get(rack)?.peek() ?? null
-      if (member === null || !this.#hasRoom(member)) continue
+      if (member === null || !this.#hasCapacity(member)) continue
       if (best === null || this.#plan.loads[member]! < this.#plan.loads[best]!) best = member
     }
     return best
   }
 
-  #hasRoom(member: number): boolean {
+  #hasCapacity(member: number): boolean {
     const load = this.#plan.loads[member]!
     return load < this.#least || (load === this.#least && this.#extrasLeft > 0)
   }

@@ -1,7 +1,7 @@
 /** The uniform assignor for members that subscribe to different topics (uniform.ts, step 3). */
 import { invariant } from '@stratalog/proto'
 import { heapsByRack, LoadHeap } from './load-heap.ts'
-import { NOBODY, type PartitionPlan } from './partition-plan.ts'
+import { type PartitionPlan, UNASSIGNED } from './partition-plan.ts'
 
 /**
  * Moves partitions until no single move improves the balance. This terminates because every move lowers the sum of the
@@ -25,13 +25,13 @@ function distributeFree(plan: PartitionPlan): void {
   for (const t of order) {
     const { subscribers } = plan.topics[t]!
     for (let position = plan.bases[t]!; position < plan.bases[t + 1]!; position++) {
-      if (plan.owners[position] !== NOBODY) continue
+      if (plan.owners[position] !== UNASSIGNED) continue
       let pool = pools.get(subscribers)
       if (pool === undefined) {
         pool = new Pool(plan, subscribers)
         pools.set(subscribers, pool)
       }
-      plan.give(position, pool.leastLoaded(plan.racksAt(position)))
+      plan.assign(position, pool.leastLoaded(plan.racksAt(position)))
     }
   }
 }
@@ -85,7 +85,7 @@ function levelTopic(plan: PartitionPlan, t: number): boolean {
       continue
     }
     const position = positions.splice(choose(plan, t, positions, from, to), 1)[0]!
-    plan.give(position, to)
+    plan.assign(position, to)
     hasMoved = true
     least.push(from)
     const others = held.get(to)

@@ -15,7 +15,7 @@
 import assert from 'node:assert/strict'
 import { StratalogError } from '@stratalog/proto'
 import { Random, Timeline } from 'raft-ts/testing'
-import type { JoinAnswer, SyncAnswer } from '../../classic-groups/classic-types.ts'
+import type { JoinResponse, SyncResponse } from '../../classic-groups/classic-types.ts'
 import { type ClassicWorld, SimClassicMember } from '../../classic-groups/test/sim-classic-member.ts'
 import type { TransactionId } from '../../transactions/transaction-types.ts'
 import { type Assignment, hasPartition } from '../assignment.ts'
@@ -27,11 +27,11 @@ import {
   type HeartbeatRequest,
   type HeartbeatResponse,
   LEAVE_EPOCH,
-  LEAVE_FOR_A_WHILE_EPOCH,
   type MemberDescription,
   type OffsetCommit,
   type Result,
   type Subscription,
+  TEMPORARY_LEAVE_EPOCH,
 } from '../group-types.ts'
 import { type TopicCatalog, type TopicSummary, topicsOf } from '../topic-catalog.ts'
 import { CONFIG, topicId } from './shard-fixture.ts'
@@ -89,7 +89,9 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
     const config = { ...SETTINGS, assignor: this.random.chance(0.7) ? 'uniform' : 'range' } as const
     this.#coordinator = new SimCoordinator(config, this.timeline, this.random, (record) => this.#onCommitted(record))
     this.#transactions = new SimTransactions({
-      ...{ timeline: this.timeline, random: this.random, coordinator: this.#coordinator },
+      timeline: this.timeline,
+      random: this.random,
+      coordinator: this.#coordinator,
       send: (answer, deliver) => this.#send(answer, deliver),
       committedOffset: (key) => this.#committed.get(key),
       hasTopic: (id) => this.#topics.byId.has(id),
@@ -129,7 +131,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
 
   exchange(
     request: (shard: GroupShard, requestId: number, nowMs: number) => Result<null>,
-    answer: (response: JoinAnswer | SyncAnswer | StratalogError) => void,
+    answer: (response: JoinResponse | SyncResponse | StratalogError) => void,
   ): void {
     this.#coordinator.exchange((shard, requestId) => request(shard, requestId, this.#coordinator.nowMs), answer)
     this.#checkOwners()
@@ -273,7 +275,7 @@ export class GroupSimulation implements SimWorld, ClassicWorld {
   #restart(member: SimMember | null): void {
     if (member === null) return
     if (this.random.chance(0.3)) member.die()
-    else member.leave(member.instanceId === '' ? LEAVE_EPOCH : LEAVE_FOR_A_WHILE_EPOCH)
+    else member.leave(member.instanceId === '' ? LEAVE_EPOCH : TEMPORARY_LEAVE_EPOCH)
     this.timeline.after(this.random.below(3000), () => this.#addMember(member.groupId, member.instanceId))
   }
 

@@ -95,7 +95,7 @@ export class ShardFixture {
     this.config = { ...CONFIG, ...config }
     this.topics = topicsOf(1, topics)
     this.shard = new GroupShard(this.config)
-    this.shard.takeLead(this.topics, this.nowMs)
+    this.shard.becomeLeader(this.topics, this.nowMs)
   }
 
   /** A heartbeat of a member; by default one that joins. */
@@ -174,7 +174,7 @@ export class ShardFixture {
   failOver(records: readonly GroupRecord[] = this.log): GroupChange[] {
     this.shard = new GroupShard(this.config)
     for (const record of records) this.shard.apply(record)
-    return this.#noteAll(this.shard.takeLead(this.topics, this.nowMs))
+    return this.#noteAll(this.shard.becomeLeader(this.topics, this.nowMs))
   }
 
   /** Sends heartbeats for every member, as a well-behaved client does, until no response reports a change. */

@@ -8,7 +8,7 @@
 import assert from 'node:assert/strict'
 import { StratalogError } from '@stratalog/proto'
 import type { Random, Timeline } from 'raft-ts/testing'
-import type { ClassicAnswer } from '../../classic-groups/classic-types.ts'
+import type { ClassicResponse } from '../../classic-groups/classic-types.ts'
 import { hasPartition } from '../assignment.ts'
 import type { GroupRecord } from '../group-records.ts'
 import { GroupShard } from '../group-shard.ts'
@@ -22,7 +22,7 @@ interface Parked {
   readonly release: () => void
 }
 
-type ClassicReply = (answer: ClassicAnswer['answer']) => void
+type ClassicReply = (response: ClassicResponse['response']) => void
 
 /** See the file's header. Owner: the simulation. */
 export class SimCoordinator {
@@ -55,7 +55,7 @@ export class SimCoordinator {
     this.#onCommitted = onCommitted
     this.shard = new GroupShard(config)
     this.#mirror = new GroupShard(config)
-    this.#note(this.shard.takeLead(this.#topics, this.nowMs))
+    this.#note(this.shard.becomeLeader(this.#topics, this.nowMs))
   }
 
   /** Changes whenever the state of a group changes. */
@@ -74,7 +74,7 @@ export class SimCoordinator {
   ): Response | StratalogError {
     const result = event(this.shard)
     const refused = result instanceof StratalogError
-    if (!refused && result.records.length + (result.answers?.length ?? 0) > 0) {
+    if (!refused && result.records.length + (result.classicResponses?.length ?? 0) > 0) {
       this.#append(result)
       this.check()
     }
@@ -84,13 +84,13 @@ export class SimCoordinator {
   }
 
   /** A request that may wait for other members. */
-  exchange(event: (shard: GroupShard, requestId: number) => Result<null>, answer: ClassicReply): void {
+  exchange(event: (shard: GroupShard, requestId: number) => Result<null>, response: ClassicReply): void {
     const requestId = ++this.#lastRequestId
-    this.#waiting.set(requestId, answer)
+    this.#waiting.set(requestId, response)
     const result = event(this.shard, requestId)
     if (result instanceof StratalogError) {
       this.#waiting.delete(requestId)
-      this.#park(() => answer(result))
+      this.#park(() => response(result))
       return
     }
     this.#append(result)
@@ -117,7 +117,7 @@ export class SimCoordinator {
     const waiting = [...this.#waiting.values()]
     this.#waiting.clear()
     this.#timeline.after(1, () => {
-      for (const answer of waiting) answer(new StratalogError('NOT_COORDINATOR'))
+      for (const response of waiting) response(new StratalogError('NOT_COORDINATOR'))
     })
     this.#commitUpTo(kept)
     const checkpointed = rebuilt(this.config, [...rebuilt(this.config, this.#log).checkpoint()])
@@ -126,7 +126,7 @@ export class SimCoordinator {
     this.#mirror = rebuilt(this.config, this.#log)
     this.#topics = topicsOfNext
     this.#woken.clear()
-    const changes = this.shard.takeLead(topicsOfNext, this.nowMs)
+    const changes = this.shard.becomeLeader(topicsOfNext, this.nowMs)
     for (const { groupId } of this.shard.list()) {
       for (const { memberId } of this.describe(groupId)?.members ?? []) this.#woken.add(memberId)
     }
@@ -170,7 +170,11 @@ export class SimCoordinator {
     if (changes.length > 0) this.check()
   }
 
-  #append({ records, wakes, answers = [] }: Pick<Outcome<unknown>, 'records' | 'wakes' | 'answers'>): void {
+  #append({
+    records,
+    wakes,
+    classicResponses = [],
+  }: Pick<Outcome<unknown>, 'records' | 'wakes' | 'classicResponses'>): void {
     for (const record of records) {
       const { key, value } = encodeRecord(record)
       const decoded = decodeRecord(key, value)
@@ -181,11 +185,11 @@ export class SimCoordinator {
     }
     for (const memberId of wakes) this.#woken.add(memberId)
     this.#changeCount++
-    for (const { requestId, answer } of answers) {
+    for (const { requestId, response } of classicResponses) {
       const reply = this.#waiting.get(requestId)
       assert.ok(reply !== undefined, 'a request is answered once')
       this.#waiting.delete(requestId)
-      this.#park(() => reply(answer))
+      this.#park(() => reply(response))
     }
     if (records.length === 0) return
     const { reign } = this

@@ -7,8 +7,12 @@ import { Worker } from '../waiting-workers.ts'
 
 const PLACE = { groupId: 'emails', topicId: 'a'.repeat(32), partition: 0 }
 const RULES = {
-  ...{ attemptsMax: 5, backoffMs: 1000, backoffMaxMs: 60_000, ttlMs: Number.POSITIVE_INFINITY },
-  ...{ isByKey: false, hasPriorities: false },
+  attemptsMax: 5,
+  backoffMs: 1000,
+  backoffMaxMs: 60_000,
+  ttlMs: Number.POSITIVE_INFINITY,
+  isByKey: false,
+  hasPriorities: false,
 }
 
 export const LOCK_MS = 30_000
@@ -69,13 +73,16 @@ export class OneQueue {
   join(count: number, options: Partial<WorkerOptions> = {}): TestWorker {
     const [jobs, lost]: [Delivery[], DeliveryId[]] = [[], []]
     const worker = new Worker({
-      ...{ lockMs: LOCK_MS, isBound: true, end: () => undefined, ...options },
+      lockMs: LOCK_MS,
+      isBound: true,
+      end: () => undefined,
+      ...options,
       deliver: (deliveries) => {
         for (const delivery of deliveries) jobs.push(delivery)
       },
       lost: (deliveries) => lost.push(...deliveries),
     })
-    this.dispatch.want(worker, count)
+    this.dispatch.grantCredit(worker, count)
     this.run()
     return { worker, jobs, lost }
   }

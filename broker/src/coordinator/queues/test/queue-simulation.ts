@@ -22,7 +22,7 @@ import { NO_TOPICS } from '../../consumer-groups/topic-catalog.ts'
 import type { Marker } from '../../transactions/transaction-types.ts'
 import { JobDispatch } from '../job-dispatch.ts'
 import { JobLedger } from '../job-ledger.ts'
-import type { Delivery, DispatchEffects, JobContent, JobPlace, Outcome } from '../queue-types.ts'
+import type { Delivery, DispatchEffects, JobContent, JobPosition, Outcome } from '../queue-types.ts'
 import { type Claim, Worker } from '../waiting-workers.ts'
 import { GROUP_ID, SimControls } from './sim-controls.ts'
 import { SimCrashes } from './sim-crashes.ts'
@@ -92,7 +92,7 @@ export class QueueSimulation implements TransactionsQueue {
   /** The remaining fields belong to the current coordinator. */
   #dying: DispatchEffects['dead'][number][] = []
   /** Jobs whose contents are being read from the log. */
-  #asked: JobPlace[] = []
+  #asked: JobPosition[] = []
   /** Claims that are limited to one partition. */
   readonly #limited = new Map<Claim, number>()
   /** The active exclusive worker. */
@@ -235,7 +235,7 @@ export class QueueSimulation implements TransactionsQueue {
   #want(): void {
     const { worker } = this.#pick(this.#workers)!
     const aheadCount = this.#random.below(4) === 0 ? 1 + this.#random.below(3) : 0
-    this.#coordinator.dispatch.want(worker, 1 + this.#random.below(3), aheadCount)
+    this.#coordinator.dispatch.grantCredit(worker, 1 + this.#random.below(3), aheadCount)
   }
 
   #takeOf(partition: number): void {
@@ -340,7 +340,7 @@ export class QueueSimulation implements TransactionsQueue {
     this.#join(gone.isBound, gone.isExclusive)
   }
 
-  #takenBack(delivery: JobPlace & { readonly attempt: number; readonly epoch: number }): void {
+  #takenBack(delivery: JobPosition & { readonly attempt: number; readonly epoch: number }): void {
     const job = this.#jobs.at(delivery)
     if (job.holder?.attempt === delivery.attempt && job.holder.epoch === delivery.epoch) this.#jobs.lose(job)
   }
@@ -374,7 +374,7 @@ export class QueueSimulation implements TransactionsQueue {
   #newCoordinator(): Coordinator {
     this.#shard = new GroupShard(CONFIG)
     for (const record of this.#log.checkpoint()) this.#shard.apply(record)
-    this.#shard.takeLead(NO_TOPICS, this.#nowMs)
+    this.#shard.becomeLeader(NO_TOPICS, this.#nowMs)
     const progress = this.#shard.queues.progress('g', TOPIC_ID, PARTITIONS)
     assert.ok('response' in progress)
     const ledgers = progress.response.map((each, partition) => {

@@ -7,10 +7,10 @@ import { invariant } from '@stratalog/proto'
 import { EXPIRY_SCAN_MS } from '../backlog.ts'
 import type { JobDispatch } from '../job-dispatch.ts'
 import type { JobLedger } from '../job-ledger.ts'
-import type { Delivery, JobContent, JobPlace } from '../queue-types.ts'
+import type { Delivery, JobContent, JobPosition } from '../queue-types.ts'
 import { isCondemned, type Job } from '../stored-job.ts'
 
-export interface SimJob extends JobPlace {
+export interface SimJob extends JobPosition {
   readonly content: JobContent
   /** When the job expires; Infinity = never. */
   readonly expiryMs: number
@@ -80,13 +80,13 @@ export class SimJobs {
     return this.#all
   }
 
-  at({ partition, offset }: JobPlace): SimJob {
+  at({ partition, offset }: JobPosition): SimJob {
     const job = this.#partitions[partition]!.find((each) => each.offset === offset)
     invariant(job !== undefined, () => `there is no job at ${partition}@${offset}`)
     return job
   }
 
-  put(place: JobPlace, content: JobContent, expiryMs: number, attemptsMax: number): void {
+  put(place: JobPosition, content: JobContent, expiryMs: number, attemptsMax: number): void {
     const job: SimJob = {
       ...place,
       content,
@@ -304,14 +304,14 @@ export class SimJobs {
   }
 }
 
-function isFinished(ledger: JobLedger, { offset }: JobPlace): boolean {
+function isFinished(ledger: JobLedger, { offset }: JobPosition): boolean {
   return ledger.find(offset) === null && (offset < ledger.nextOffset || ledger.isFinishedEarly(offset))
 }
 
 function countOf(job: Job | null): number {
-  return job === null ? 0 : job.attempts - job.freeCount
+  return job === null ? 0 : job.attempts - job.uncountedAttempts
 }
 
-export function nameOf({ partition, offset }: JobPlace): string {
+export function nameOf({ partition, offset }: JobPosition): string {
   return `${partition}@${offset}`
 }

@@ -99,7 +99,7 @@ function has(state: State, message: Message): boolean {
 function shardOf({ record, confirmed }: State): TransactionShard {
   const shard = new TransactionShard(CONFIG)
   shard.apply(record)
-  shard.takeLead(0)
+  shard.becomeLeader(0)
   for (const marker of confirmed) shard.markerWritten(marker)
   return shard
 }
@@ -181,7 +181,7 @@ function arrive(state: State, message: Message): State {
 /** A partition reports an open transaction as abandoned. */
 function ask(state: State, participant: Participant, producerEpoch: number): State {
   const question = { transaction: { producerId: 0, producerEpoch }, participant, ageMs: 0, isAbandoned: true }
-  const { records, response, markers } = shardOf(state).ask(question, 0)
+  const { records, response, markers } = shardOf(state).queryOutcome(question, 0)
   assert.ok(response.kind === 'ended')
   return decided(state, records, [...markers, response.marker])
 }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { type ErrorName, StratalogError } from '@stratalog/proto'
 import { decodeTransactionRecord, encodeTransactionRecord } from '../transaction-codec.ts'
 import type { TransactionRecord } from '../transaction-records.ts'
-import type { Change, EndAnswer, Question, Result, TransactionConfig, Verdict } from '../transaction-requests.ts'
+import type { Change, EndResponse, OutcomeQuery, Result, TransactionConfig, Verdict } from '../transaction-requests.ts'
 import { TransactionShard } from '../transaction-shard.ts'
 import type { Marker, Outcome, Participant, TransactionId } from '../transaction-types.ts'
 
@@ -38,7 +38,7 @@ export class TestCoordinator {
   constructor(config: Partial<TransactionConfig> = {}) {
     this.config = { ...CONFIG, ...config }
     this.shard = new TransactionShard(this.config)
-    this.shard.takeLead(this.nowMs)
+    this.shard.becomeLeader(this.nowMs)
     this.addFreshIds(100)
   }
 
@@ -51,7 +51,7 @@ export class TestCoordinator {
     this.log.length -= lostCount
     this.shard = new TransactionShard(this.config)
     for (const record of this.log) this.shard.apply(record)
-    this.markers = this.shard.takeLead(this.nowMs)
+    this.markers = this.shard.becomeLeader(this.nowMs)
     this.addFreshIds(100)
   }
 
@@ -76,7 +76,7 @@ export class TestCoordinator {
     outcome: Outcome,
     participants: readonly Participant[],
     principal = '',
-  ): Result<EndAnswer> {
+  ): Result<EndResponse> {
     return this.shard.end({ transaction, principal, outcome, participants }, this.nowMs)
   }
 
@@ -88,9 +88,9 @@ export class TestCoordinator {
     return next
   }
 
-  ask(transaction: TransactionId, participant: Participant, more: Partial<Question> = {}): Verdict {
+  ask(transaction: TransactionId, participant: Participant, more: Partial<OutcomeQuery> = {}): Verdict {
     const question = { transaction, participant, ageMs: 5000, isAbandoned: false, ...more }
-    return this.take(this.shard.ask(question, this.nowMs))
+    return this.take(this.shard.queryOutcome(question, this.nowMs))
   }
 
   confirm(markers: readonly Marker[]): void {
@@ -109,7 +109,7 @@ export function refused(result: Result<unknown>, code: ErrorName, text: RegExp =
 }
 
 /** Asserts the error in a response, whose records must be committed before it is sent. */
-export function answered(result: Result<EndAnswer>, code: ErrorName): Change<EndAnswer> {
+export function answered(result: Result<EndResponse>, code: ErrorName): Change<EndResponse> {
   assert.ok(!(result instanceof StratalogError), String(result))
   assert.equal(result.response.error?.code, code)
   return result

@@ -5,7 +5,7 @@
  */
 import { StratalogError } from '@stratalog/proto'
 import type { Random, Timeline } from 'raft-ts/testing'
-import type { EndAnswer, EndRequest, InitRequest } from '../transaction-requests.ts'
+import type { EndRequest, EndResponse, InitRequest } from '../transaction-requests.ts'
 import type { Outcome, TransactionId } from '../transaction-types.ts'
 import type { SimParticipant, WriteAnswer } from './sim-participant.ts'
 import { refusal, SimProcess } from './sim-process.ts'
@@ -22,7 +22,7 @@ export interface ClientWorld {
   /** The following requests may be lost, delayed or duplicated. */
   init(request: InitRequest, answer: (response: readonly TransactionId[] | StratalogError) => void): void
   write(participant: SimParticipant, transaction: SimTransaction, answer: (response: WriteAnswer) => void): void
-  end(ending: EndRequest, answer: (response: EndAnswer | StratalogError) => void): void
+  end(ending: EndRequest, answer: (response: EndResponse | StratalogError) => void): void
   began(transaction: SimTransaction): void
 }
 
@@ -100,7 +100,9 @@ export class SimClient extends SimProcess {
     const { timeline } = this.#world
     const askedMs = timeline.now
     const ending: EndRequest = {
-      ...{ transaction: transaction.id, principal: this.#principal, outcome },
+      transaction: transaction.id,
+      principal: this.#principal,
+      outcome,
       participants: participants.map(({ participant }) => participant),
     }
     const finish = (next: TransactionId | null): true => {
@@ -109,7 +111,7 @@ export class SimClient extends SimProcess {
       this.after(this.#world.random.below(50), () => this.begin())
       return true
     }
-    this.repeat<EndAnswer | StratalogError>(
+    this.repeat<EndResponse | StratalogError>(
       () => true,
       (answer) => this.#world.end(ending, answer),
       (response) => {

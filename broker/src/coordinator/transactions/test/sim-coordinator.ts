@@ -120,7 +120,7 @@ export class SimCoordinator {
     this.#mirror = rebuilt(this.#config, log)
     const aheadMs = this.#world.random.pick([0, 0, -3_600_000, 3_600_000])
     const leader: Leader = { shard, aheadMs, log, committedEnd: log.length, parked: [], isDeposed: false }
-    for (const marker of shard.takeLead(this.#nowOf(leader))) this.#send(leader, marker)
+    for (const marker of shard.becomeLeader(this.#nowOf(leader))) this.#send(leader, marker)
     return leader
   }
 
@@ -139,9 +139,9 @@ export class SimCoordinator {
       this.#park(leader, () => answer(result))
       return
     }
-    const { records, response, markers, needsLead = false } = result
+    const { records, response, markers, needsLeadershipCheck = false } = result
     // A deposed leader's leadership is never confirmed.
-    if (needsLead && leader.isDeposed) return
+    if (needsLeadershipCheck && leader.isDeposed) return
     this.#append(leader, records)
     this.#park(leader, () => {
       answer(response)

@@ -6,28 +6,36 @@
  * the client has abandoned must be dropped with their connection.
  */
 import { invariant, isStratalogError, type StratalogError } from '@stratalog/proto'
-import type { Joining, RegisteredEnding, Registering } from '../transaction-requests.ts'
+import type { AddParticipantsRequest, RegisteredEndRequest, RegisterRequest } from '../transaction-requests.ts'
 import type { Outcome, TransactionId } from '../transaction-types.ts'
 import type { ClientWorld } from './sim-client.ts'
 import type { SimParticipant, WriteAnswer } from './sim-participant.ts'
 import { refusal, SimProcess } from './sim-process.ts'
 import type { SimTransaction } from './sim-transaction.ts'
 
-export interface OlderWrite extends Omit<Joining, 'participants'> {
+export interface OlderWrite extends Omit<AddParticipantsRequest, 'participants'> {
   readonly timeoutMs: number
 }
 
 export interface OlderWorld extends Omit<ClientWorld, 'init' | 'write' | 'end' | 'began'> {
-  register(request: Registering, answer: (response: TransactionId | StratalogError) => void): void
+  register(request: RegisterRequest, answer: (response: TransactionId | StratalogError) => void): void
   /** For this and the next two requests, nothing arrives once the client has stopped waiting. */
-  joinOlder(joining: Joining, isAwaited: () => boolean, answer: (response: StratalogError | null) => void): void
+  joinOlder(
+    joining: AddParticipantsRequest,
+    isAwaited: () => boolean,
+    answer: (response: StratalogError | null) => void,
+  ): void
   writeOlder(
     participant: SimParticipant,
     write: OlderWrite,
     isAwaited: () => boolean,
     answer: (response: SimTransaction | WriteAnswer) => void,
   ): void
-  endOlder(ending: RegisteredEnding, isAwaited: () => boolean, answer: (response: StratalogError | null) => void): void
+  endOlder(
+    ending: RegisteredEndRequest,
+    isAwaited: () => boolean,
+    answer: (response: StratalogError | null) => void,
+  ): void
 }
 
 const RESTART_MS_MAX = 2000

@@ -3,7 +3,7 @@
  * marker ends everything that the producer has written since the previous marker.
  */
 import { invariant } from '@stratalog/proto'
-import type { Question, Verdict } from '../transaction-requests.ts'
+import type { OutcomeQuery, Verdict } from '../transaction-requests.ts'
 import { type Marker, type Participant, participantKey, type TransactionId } from '../transaction-types.ts'
 import type { SimTransaction } from './sim-transaction.ts'
 
@@ -12,7 +12,7 @@ export interface ParticipantWorld {
   /** Whether the log has the commit of the transaction. */
   isCommitted(transaction: TransactionId): boolean
   /** Queries the coordinator. The response may be lost. */
-  ask(question: Question, answer: (verdict: Verdict) => void): void
+  ask(question: OutcomeQuery, answer: (verdict: Verdict) => void): void
 }
 
 export type WriteAnswer =

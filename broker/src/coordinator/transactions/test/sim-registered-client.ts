@@ -3,7 +3,7 @@
  * which then restarts. Participants join the transaction before they accept any of its data.
  */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
-import type { EndAnswer, RegisteredEnding, Registering } from '../transaction-requests.ts'
+import type { EndResponse, RegisteredEndRequest, RegisterRequest } from '../transaction-requests.ts'
 import type { Outcome, TransactionId } from '../transaction-types.ts'
 import type { ClientWorld } from './sim-client.ts'
 import type { SimParticipant, WriteAnswer } from './sim-participant.ts'
@@ -11,14 +11,14 @@ import { refusal, SimProcess } from './sim-process.ts'
 import { SimTransaction } from './sim-transaction.ts'
 
 export interface RegisteredWorld extends ClientWorld {
-  register(request: Registering, answer: (response: TransactionId | StratalogError) => void): void
+  register(request: RegisterRequest, answer: (response: TransactionId | StratalogError) => void): void
   joinAndWrite(
     participant: SimParticipant,
     transaction: SimTransaction,
     transactionalId: string,
     answer: (response: WriteAnswer) => void,
   ): void
-  endRegistered(ending: RegisteredEnding, answer: (response: EndAnswer | StratalogError) => void): void
+  endRegistered(ending: RegisteredEndRequest, answer: (response: EndResponse | StratalogError) => void): void
 }
 
 const RESTART_MS_MAX = 2000
@@ -38,7 +38,9 @@ export class SimRegisteredClient extends SimProcess {
     const { isClosing } = this.#world
     if (this.isDead || isClosing) return
     const request = {
-      ...{ transactionalId: this.#transactionalId, principal: '', timeoutMs: this.timeoutMs },
+      transactionalId: this.#transactionalId,
+      principal: '',
+      timeoutMs: this.timeoutMs,
       known,
     }
     this.repeat<TransactionId | StratalogError>(
@@ -91,7 +93,7 @@ export class SimRegisteredClient extends SimProcess {
 
   #end(transaction: SimTransaction, outcome: Outcome): void {
     const ending = { transactionalId: this.#transactionalId, transaction: transaction.id, outcome }
-    this.repeat<EndAnswer | StratalogError>(
+    this.repeat<EndResponse | StratalogError>(
       () => true,
       (answer) => this.#world.endRegistered(ending, answer),
       (response) => {

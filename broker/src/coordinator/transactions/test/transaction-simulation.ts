@@ -15,13 +15,13 @@
 import { invariant, StratalogError } from '@stratalog/proto'
 import { Random, Timeline } from 'raft-ts/testing'
 import type {
-  EndAnswer,
+  AddParticipantsRequest,
   EndRequest,
+  EndResponse,
   InitRequest,
-  Joining,
-  Question,
-  RegisteredEnding,
-  Registering,
+  OutcomeQuery,
+  RegisteredEndRequest,
+  RegisterRequest,
   Result,
   TransactionConfig,
   Translation,
@@ -127,11 +127,11 @@ export class TransactionSimulation implements RegisteredWorld, OlderWorld, Coord
     this.#exchange(answer, (reply) => this.#coordinator.handle((shard, nowMs) => shard.init(request, nowMs), reply))
   }
 
-  end(ending: EndRequest, answer: (response: EndAnswer | StratalogError) => void): void {
+  end(ending: EndRequest, answer: (response: EndResponse | StratalogError) => void): void {
     this.#exchange(answer, (reply) => this.#coordinator.handle((shard, nowMs) => shard.end(ending, nowMs), reply))
   }
 
-  register(request: Registering, answer: (response: TransactionId | StratalogError) => void): void {
+  register(request: RegisterRequest, answer: (response: TransactionId | StratalogError) => void): void {
     this.#exchange<TransactionId | StratalogError>(answer, (reply) =>
       this.#coordinator.handle<TransactionId | StratalogError>(
         (shard, nowMs) => shard.registered.register(request, nowMs),
@@ -140,7 +140,7 @@ export class TransactionSimulation implements RegisteredWorld, OlderWorld, Coord
     )
   }
 
-  endRegistered(ending: RegisteredEnding, answer: (response: EndAnswer | StratalogError) => void): void {
+  endRegistered(ending: RegisteredEndRequest, answer: (response: EndResponse | StratalogError) => void): void {
     this.#exchange(answer, (reply) =>
       this.#coordinator.handle((shard, nowMs) => shard.registered.end(ending, nowMs), reply),
     )
@@ -164,19 +164,23 @@ export class TransactionSimulation implements RegisteredWorld, OlderWorld, Coord
     )
   }
 
-  joinOlder(joining: Joining, isAwaited: () => boolean, answer: (response: StratalogError | null) => void): void {
-    this.#exchangeInOrder(isAwaited, answer, (reply) =>
-      this.#handle((shard, nowMs) => shard.older.join(joining, nowMs), reply),
-    )
-  }
-
-  endOlder(
-    ending: RegisteredEnding,
+  joinOlder(
+    joining: AddParticipantsRequest,
     isAwaited: () => boolean,
     answer: (response: StratalogError | null) => void,
   ): void {
     this.#exchangeInOrder(isAwaited, answer, (reply) =>
-      this.#handle((shard, nowMs) => shard.older.end(ending, nowMs), reply),
+      this.#handle((shard, nowMs) => shard.v1Clients.join(joining, nowMs), reply),
+    )
+  }
+
+  endOlder(
+    ending: RegisteredEndRequest,
+    isAwaited: () => boolean,
+    answer: (response: StratalogError | null) => void,
+  ): void {
+    this.#exchangeInOrder(isAwaited, answer, (reply) =>
+      this.#handle((shard, nowMs) => shard.v1Clients.end(ending, nowMs), reply),
     )
   }
 
@@ -200,7 +204,7 @@ export class TransactionSimulation implements RegisteredWorld, OlderWorld, Coord
         },
         (translated) =>
           this.#coordinator.handle<Translation | StratalogError>(
-            (shard, nowMs) => shard.older.translate(translating, nowMs),
+            (shard, nowMs) => shard.v1Clients.translate(translating, nowMs),
             translated,
           ),
       ),
@@ -227,12 +231,12 @@ export class TransactionSimulation implements RegisteredWorld, OlderWorld, Coord
     this.#exchange(answer, (reply) => reply(participant.write(transaction)))
   }
 
-  ask(question: Question, answer: (verdict: Verdict) => void): void {
+  ask(question: OutcomeQuery, answer: (verdict: Verdict) => void): void {
     this.#exchange<Verdict | StratalogError>(
       (verdict) => {
         if (!(verdict instanceof StratalogError)) answer(verdict)
       },
-      (reply) => this.#coordinator.handle((shard, nowMs) => shard.ask(question, nowMs), reply),
+      (reply) => this.#coordinator.handle((shard, nowMs) => shard.queryOutcome(question, nowMs), reply),
     )
   }
 

@@ -7,11 +7,17 @@ import type { HandlerOptions, Handlers } from '../handlers.ts'
 
 type SessionOperations = 'describeSession' | 'logIn' | 'logOut'
 
-const EVERY_ACL: AclFilter = {
-  ...{ resourceType: null, pattern: null, name: null, principal: null, host: null, operation: null, permission: null },
+const ALL_ACLS: AclFilter = {
+  resourceType: null,
+  pattern: null,
+  name: null,
+  principal: null,
+  host: null,
+  operation: null,
+  permission: null,
 }
 /** One invalid change fails the whole request. */
-const WHOLE = { isWhole: true } as const
+const ATOMIC = { isWhole: true } as const
 
 export function accessHandlers({ services }: HandlerOptions): Omit<Handlers<AccessOperations>, SessionOperations> {
   const { access, security } = services
@@ -30,11 +36,11 @@ export function accessHandlers({ services }: HandlerOptions): Omit<Handlers<Acce
       await users.remove(call, user, dryRun)
       return null
     },
-    listAcls: async (call) => ({ acls: (await acls.list(call, EVERY_ACL)).map(aclAsJson) }),
+    listAcls: async (call) => ({ acls: (await acls.list(call, ALL_ACLS)).map(aclAsJson) }),
     createAcls: async (call, { dryRun }, body) => {
       const warnings: string[] = []
       const warn = (text: string): number => warnings.push(text)
-      await acls.create(call, body.acls, aclOf, { ...WHOLE, validateOnly: dryRun, warn })
+      await acls.create(call, body.acls, aclOf, { ...ATOMIC, validateOnly: dryRun, warn })
       return { warnings }
     },
     deleteAcls: async (call, { dryRun }, body) => {
@@ -49,7 +55,7 @@ export function accessHandlers({ services }: HandlerOptions): Omit<Handlers<Acce
       ),
     }),
     changeQuotas: async (call, { dryRun }, body) => {
-      await quotas.change(call, byEntity(body.quotas), (change) => change, { ...WHOLE, validateOnly: dryRun })
+      await quotas.change(call, byEntity(body.quotas), (change) => change, { ...ATOMIC, validateOnly: dryRun })
       return null
     },
   }

@@ -47,10 +47,17 @@ function clusterAsJson(
   const { clusterId, controllerId, brokerId, version, featureLevel, partitions, brokers, causes, notices } = description
   const controller = controllerId < 0 ? null : controllerId
   return {
-    ...{ clusterId, name, brokerId, version, controllerId: controller, featureLevel, partitions, notices },
+    clusterId,
+    name,
+    brokerId,
+    version,
+    controllerId: controller,
+    featureLevel,
+    partitions,
+    notices,
     ...(description.foundingId === '' ? {} : { foundingId: description.foundingId }),
     brokers: brokers.map((broker) => brokerAsJson(broker, controller, rates.get(broker.brokerId) ?? null)),
-    problems: causes.map(({ sinceAtMs, ...problem }) => ({ ...problem, sinceAtMs: whole(sinceAtMs) })),
+    problems: causes.map(({ sinceAtMs, ...problem }) => ({ ...problem, sinceAtMs: roundedOrNull(sinceAtMs) })),
   }
 }
 
@@ -66,7 +73,7 @@ function brokerAsJson(broker: BrokerDescription, controllerId: number | null, ra
     state: stateOf(broker),
     isController: brokerId === controllerId,
     version: report?.version ?? null,
-    startedAtMs: isOpen ? whole(report.startedAtMs) : null,
+    startedAtMs: isOpen ? roundedOrNull(report.startedAtMs) : null,
     leaderCount: report?.leaderCount ?? null,
     replicaCount: assignedCount,
     logBytes: isOpen ? report.logBytes : null,
@@ -74,7 +81,7 @@ function brokerAsJson(broker: BrokerDescription, controllerId: number | null, ra
     diskFreeBytes: report?.disk?.freeBytes ?? null,
     bytesInPerSecond: isOpen ? (rates?.bytesIn ?? null) : null,
     bytesOutPerSecond: isOpen ? (rates?.bytesOut ?? null) : null,
-    unreachableSinceAtMs: whole(unreachableSinceMs),
+    unreachableSinceAtMs: roundedOrNull(unreachableSinceMs),
   }
 }
 
@@ -97,6 +104,6 @@ function changeAsJson(broker: BrokerDescription | null): BrokerChange {
 }
 
 /** Rounds to whole milliseconds, because some hosts' clocks report fractions. */
-function whole(timeMs: number | null): number | null {
+function roundedOrNull(timeMs: number | null): number | null {
   return timeMs === null ? null : Math.round(timeMs)
 }

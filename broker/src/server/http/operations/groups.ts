@@ -3,7 +3,7 @@ import type { Group, GroupDetails, GroupsOperations, Stall } from '@stratalog/pr
 import type { GroupDetails as Details } from '../../../service/groups/group-descriptions.ts'
 import type { GroupProgress } from '../../../service/groups/group-progress.ts'
 import { QUEUE_PROTOCOL } from '../../../service/queues/queue-groups.ts'
-import { apiErrorOf } from '../error-answer.ts'
+import { apiErrorOf } from '../error-response.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 import { readResetTarget } from './groups/reset-target.ts'
 
@@ -53,9 +53,9 @@ export function groupAsJson(progress: GroupProgress): Group {
     topics: topics.map(({ topic }) => topic),
     queues: progress.isForQueues ? topics.map(({ topic }) => topic) : [],
     lagRecords,
-    lagMs: whole(lagMs),
+    lagMs: roundedOrNull(lagMs),
     stall: longest === undefined ? null : stallAsJson(longest),
-    emptySinceAtMs: whole(emptySinceMs),
+    emptySinceAtMs: roundedOrNull(emptySinceMs),
   }
 }
 
@@ -80,12 +80,12 @@ function detailsAsJson(details: Details, stalls: GroupProgress['stalls']): Group
       topic: each.topic,
       partition: each.partition,
       ownerMemberId: each.ownerMemberId === '' ? null : each.ownerMemberId,
-      committedOffset: known(each.committedOffset),
-      committedAtMs: known(each.committedAtMs),
-      logStartOffset: known(each.logStartOffset),
-      endOffset: known(each.visibleEnd),
-      lagRecords: known(each.lagRecords),
-      lagMs: known(each.lagMs),
+      committedOffset: knownOrNull(each.committedOffset),
+      committedAtMs: knownOrNull(each.committedAtMs),
+      logStartOffset: knownOrNull(each.logStartOffset),
+      endOffset: knownOrNull(each.visibleEnd),
+      lagRecords: knownOrNull(each.lagRecords),
+      lagMs: knownOrNull(each.lagMs),
     })),
     stalls: stalls.map(stallAsJson),
     reasons: [...reasons],
@@ -93,10 +93,10 @@ function detailsAsJson(details: Details, stalls: GroupProgress['stalls']): Group
 }
 
 /** Converts the service layer's -1 for unknown values to null. */
-function known(value: number): number | null {
+function knownOrNull(value: number): number | null {
   return value < 0 ? null : Math.round(value)
 }
 
-function whole(value: number | null): number | null {
+function roundedOrNull(value: number | null): number | null {
   return value === null ? null : Math.round(value)
 }

@@ -2,7 +2,7 @@
 import { JOB_HEADERS, jobPlacement } from '@stratalog/proto'
 import type { PutAnswer, QueuesOperations } from '@stratalog/proto/http-api'
 import type { RecordHeader } from '@stratalog/proto/records'
-import { featureGate, featureRefusal } from '../../../config/feature-levels.ts'
+import { featureGate, featureNotEnabledError } from '../../../config/feature-levels.ts'
 import type { ClientServices } from '../../../service/client-services.ts'
 import { invalidField } from '../../../service/invalid-field.ts'
 import { PRIORITIES } from '../../../service/queues/queue-api.ts'
@@ -32,7 +32,7 @@ export async function putJob(services: Services, call: HttpCall, parameters: Put
     priority !== undefined,
   )
   if (retryHeaders.length > 0 && !featureGate(() => featureLevel).allows('queue-controls')) {
-    throw featureRefusal('queue-controls')
+    throw featureNotEnabledError('queue-controls')
   }
   if (priority !== undefined && !priorities) {
     throw invalidField('priority', [`the queue '${queue}' has no priorities`, ...warnings.slice(-1)].join(': '))

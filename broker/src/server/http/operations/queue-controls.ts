@@ -9,7 +9,7 @@ import type {
 } from '@stratalog/proto/http-api'
 import type { ControlsChange, GroupControls } from '../../../service/queues/controls-messages.ts'
 import type { ListedGroup, ListedQueue } from '../../../service/queues/queue-list.ts'
-import { apiErrorOf } from '../error-answer.ts'
+import { apiErrorOf } from '../error-response.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 
 export function queueControlHandlers({ services }: HandlerOptions): Handlers<ControlsOperations> {

@@ -33,8 +33,15 @@ export function queueHandlers({ services }: HandlerOptions): Handlers<QueuesOper
       const state = await queues.describe(call, queue, group)
       const { ready, taken, delayed, scheduled, dead, oldestAtMs, waitingWorkers } = state
       return {
-        ...{ queue, group: group === '' ? queue : group, readyCount: ready, takenCount: taken, delayedCount: delayed },
-        ...{ scheduledCount: scheduled, deadCount: dead, oldestAtMs, waitingWorkerCount: waitingWorkers },
+        queue,
+        group: group === '' ? queue : group,
+        readyCount: ready,
+        takenCount: taken,
+        delayedCount: delayed,
+        scheduledCount: scheduled,
+        deadCount: dead,
+        oldestAtMs,
+        waitingWorkerCount: waitingWorkers,
         controls: controlsAsJson(state.controls),
       }
     },

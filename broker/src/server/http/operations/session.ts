@@ -2,11 +2,11 @@
 import type { AccessOperations, Session } from '@stratalog/proto/http-api'
 import { CLUSTER } from '../../../service/request-context.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
+import { isReadOnly } from '../http-authenticator.ts'
 import type { HttpCall } from '../http-call.ts'
-import { isReadOnly } from '../http-logins.ts'
 
 /** Console features that depend on a permission, with the cluster operation that each requires. */
-const RIGHTS = {
+const PERMISSIONS = {
   'describe-cluster': 'describe',
   'alter-cluster': 'alter',
   'create-topics': 'create',
@@ -17,7 +17,8 @@ type SessionOperations = Pick<AccessOperations, 'describeSession' | 'logIn' | 'l
 export function sessionHandlers({ services, logins, settings }: HandlerOptions): Handlers<SessionOperations> {
   const describe = (call: HttpCall): Session => {
     const { session } = call
-    const may = (right: keyof typeof RIGHTS): boolean => services.access.allows(call, RIGHTS[right], 'cluster', CLUSTER)
+    const isAllowed = (permission: keyof typeof PERMISSIONS): boolean =>
+      services.access.allows(call, PERMISSIONS[permission], 'cluster', CLUSTER)
     const hasLoggedIn = (session?.mechanism ?? null) !== null
     return {
       user: session !== null && hasLoggedIn ? session.principal.name : null,
@@ -25,7 +26,7 @@ export function sessionHandlers({ services, logins, settings }: HandlerOptions):
       canLogIn: services.login.mechanismsFor(call.connection).includes('PLAIN'),
       endsAtMs: session?.endsAtMs ?? null,
       isReadOnly: isReadOnly(settings.console, call),
-      rights: session === null ? [] : (Object.keys(RIGHTS) as (keyof typeof RIGHTS)[]).filter(may),
+      rights: session === null ? [] : (Object.keys(PERMISSIONS) as (keyof typeof PERMISSIONS)[]).filter(isAllowed),
     }
   }
   return {

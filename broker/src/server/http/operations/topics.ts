@@ -2,7 +2,7 @@
 import type { Topic, TopicsOperations } from '@stratalog/proto/http-api'
 import type { Rates } from '../../../service/statistics/traffic-rates.ts'
 import type { ListedTopic } from '../../../service/topics/topic-list.ts'
-import { apiErrorOf } from '../error-answer.ts'
+import { apiErrorOf } from '../error-response.ts'
 import type { HandlerOptions, Handlers } from '../handlers.ts'
 import type { HttpCall } from '../http-call.ts'
 import { groupAsJson } from './groups.ts'
@@ -14,14 +14,14 @@ type Operations = Pick<
 >
 
 /** Topic permissions that determine which actions the console offers. */
-const RIGHTS = ['read', 'write', 'alter', 'delete', 'alter-configs'] as const satisfies Topic['rights']
+const PERMISSIONS = ['read', 'write', 'alter', 'delete', 'alter-configs'] as const satisfies Topic['rights']
 /** HTTP requests are not retried automatically, so they need no deduplication. */
 const NO_COMMAND_ID = ''
 
 export function topicHandlers({ services }: HandlerOptions): Handlers<Operations> {
   const { topics, topicList, partitionList, access, groups, queues } = services
-  const withRights = (call: HttpCall, topic: ListedTopic): Topic => {
-    const rights = RIGHTS.filter((right) => access.allows(call, right, 'topic', topic.name))
+  const withPermissions = (call: HttpCall, topic: ListedTopic): Topic => {
+    const rights = PERMISSIONS.filter((permission) => access.allows(call, permission, 'topic', topic.name))
     return { ...topicOf(topic), isQueue: queues.topics.isQueue(topic.name), rights }
   }
   return {
@@ -30,7 +30,7 @@ export function topicHandlers({ services }: HandlerOptions): Handlers<Operations
       const page = await topicList.list(call, query)
       return { ...page, topics: page.topics.map(topicOf) }
     },
-    describeTopic: async (call, { topic }) => withRights(call, await topicList.one(call, topic)),
+    describeTopic: async (call, { topic }) => withPermissions(call, await topicList.one(call, topic)),
     createTopic: async (call, { dryRun }, { name, partitionCount, replicationFactor, settings }) => {
       const created = await topics.create(call, {
         name,
@@ -40,11 +40,11 @@ export function topicHandlers({ services }: HandlerOptions): Handlers<Operations
         validateOnly: dryRun,
         commandId: NO_COMMAND_ID,
       })
-      return withRights(call, await topicList.changed(call, created))
+      return withPermissions(call, await topicList.changed(call, created))
     },
     addPartitions: async (call, { topic, dryRun }, { total }) => {
       const request = { name: topic, partitionCount: total, validateOnly: dryRun, commandId: NO_COMMAND_ID }
-      return withRights(call, await topicList.changed(call, await topics.addPartitions(call, request)))
+      return withPermissions(call, await topicList.changed(call, await topics.addPartitions(call, request)))
     },
     listTopicGroups: async (call, { topic }) => {
       await topicList.one(call, topic)

@@ -17,8 +17,8 @@ import type { AclApi } from '../../../service/security/acl-api.ts'
 import type { AclFilter } from '../../../service/security/acl-filter.ts'
 import type { NewAcl } from '../../../service/security/new-acl.ts'
 import { knownCode, knownCodeOr } from '../../known-code.ts'
-import { eachOrRefusal, errorFields, NO_ERROR } from '../answer-each.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
+import { errorFields, NO_ERROR, resultsOrError } from '../item-results.ts'
 
 /** Matches any value in a filter. */
 const ANY = 1
@@ -58,7 +58,7 @@ async function createAcls(
   context: KafkaContext,
   { creations }: CreateAclsRequest,
 ): Promise<Draft<CreateAclsResponse>> {
-  const errors = await eachOrRefusal(creations, () => acls.create(context, creations, newAclOf))
+  const errors = await resultsOrError(creations, () => acls.create(context, creations, newAclOf))
   return { results: errors.map((error) => (error === null ? NO_ERROR : errorFields(error))) }
 }
 
@@ -67,7 +67,7 @@ async function deleteAcls(
   context: KafkaContext,
   { filters }: DeleteAclsRequest,
 ): Promise<Draft<DeleteAclsResponse>> {
-  const results = await eachOrRefusal(filters, () => acls.delete(context, filters, filterOf))
+  const results = await resultsOrError(filters, () => acls.delete(context, filters, filterOf))
   return {
     filterResults: results.map((result) => {
       if (isStratalogError(result)) return errorFields(result)

@@ -19,9 +19,9 @@ import type { StratalogError } from '@stratalog/proto'
 import type { DescribedSetting } from '../../../config/described-setting.ts'
 import type { ConfigApi, ConfigChange } from '../../../service/cluster/config-api.ts'
 import { invalidField } from '../../../service/invalid-field.ts'
-import { answerEach, errorFields, unlessRefused } from '../answer-each.ts'
 import { describedValue, settingMessage, settingTypeNumber, synonymMessages } from '../config-messages.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
+import { errorFields, mapItemResults, orAuthorizationError } from '../item-results.ts'
 
 /** Resource types, as numbered in Kafka's ConfigResource. */
 const TOPIC = 2
@@ -48,7 +48,7 @@ export function configHandlers({ configs }: Services): readonly KafkaHandler[] {
     kafkaHandler(AlterConfigs, [0, 2], (context, request) => alterConfigs(configs, context, request)),
     kafkaHandler(IncrementalAlterConfigs, [0, 1], (context, request) => changeConfigs(configs, context, request)),
     kafkaHandler(ListConfigResources, [0, 1], (context, request) =>
-      unlessRefused(() => listResources(configs, context, request)),
+      orAuthorizationError(() => listResources(configs, context, request)),
     ),
   ]
 }
@@ -58,7 +58,7 @@ async function describeConfigs(
   context: KafkaContext,
   { resources, includeSynonyms, includeDocumentation }: DescribeConfigsRequest,
 ): Promise<Draft<DescribeConfigsResponse>> {
-  const results = await answerEach(
+  const results = await mapItemResults(
     resources,
     async ({ resourceType, resourceName, configurationKeys }) => {
       const settings = await settingsOf(configs, context, { resourceType, resourceName })
@@ -77,7 +77,7 @@ async function describeConfigs(
           })),
       }
     },
-    refuse,
+    errorResult,
   )
   return { results }
 }
@@ -97,17 +97,17 @@ async function alterConfigs(
   context: KafkaContext,
   { resources, validateOnly }: AlterConfigsRequest,
 ): Promise<Draft<AlterConfigsResponse>> {
-  const responses = await answerEach(
+  const responses = await mapItemResults(
     resources,
     async (resource) => {
       const changes = resource.configs.map(({ name: key, value }) => ({ key, value, operation: 'set' as const }))
       const { resourceType, resourceName } = resource
       if (resourceType === TOPIC) await configs.replace(context, resourceName, changes, validateOnly)
-      else if (resourceType === GROUP) await configs.replaceOfGroup(context, resourceName, changes, validateOnly)
-      else await configs.replaceOfBroker(context, brokerIdOf(resource), changes, validateOnly)
+      else if (resourceType === GROUP) await configs.replaceGroupSettings(context, resourceName, changes, validateOnly)
+      else await configs.replaceBrokerSettings(context, brokerIdOf(resource), changes, validateOnly)
       return { errorMessage: null, resourceType, resourceName }
     },
-    refuse,
+    errorResult,
   )
   return { responses }
 }
@@ -117,7 +117,7 @@ async function changeConfigs(
   context: KafkaContext,
   { resources, validateOnly }: IncrementalAlterConfigsRequest,
 ): Promise<Draft<IncrementalAlterConfigsResponse>> {
-  const responses = await answerEach(
+  const responses = await mapItemResults(
     resources,
     async (resource) => {
       const changes = resource.configs.map(({ name: key, value, configOperation }) => {
@@ -131,7 +131,7 @@ async function changeConfigs(
       else await configs.changeBrokerByOperations(context, brokerIdOf(resource), changes, validateOnly)
       return { errorMessage: null, resourceType, resourceName }
     },
-    refuse,
+    errorResult,
   )
   return { responses }
 }
@@ -149,7 +149,7 @@ function brokerIdOf({ resourceType, resourceName }: Resource): number | null {
   throw invalidField('resource_name', `${JSON.stringify(resourceName)} is not a valid broker id`)
 }
 
-function refuse({ resourceType, resourceName }: Resource, error: StratalogError) {
+function errorResult({ resourceType, resourceName }: Resource, error: StratalogError) {
   return { ...errorFields(error), resourceType, resourceName }
 }
 

@@ -57,7 +57,10 @@ function heartbeatOf(request: ConsumerGroupHeartbeatRequest, memberId: string, c
   const isJoin = memberEpoch === JOIN_EPOCH
   const nothing = { topics: [], topicPattern: '', rack: '', assignor: '', rebalanceTimeoutMs: 0, sessionTimeoutMs: 0 }
   return {
-    ...{ groupId, memberId, memberEpoch, instanceId: instanceId ?? '' },
+    groupId,
+    memberId,
+    memberEpoch,
+    instanceId: instanceId ?? '',
     subscription: isJoin ? { ...nothing, clientId, ...changes } : null,
     ...(isJoin ? {} : { changes }),
     owned: topicPartitions && {
@@ -101,7 +104,10 @@ function describeHandler({ groups, access }: Services): KafkaHandler {
       try {
         const { state, groupEpoch, assignor, members } = await groups.classic.describeCoordinated(context, groupId)
         return {
-          ...{ groupId, groupState: STATES[state], groupEpoch, assignorName: assignor },
+          groupId,
+          groupState: STATES[state],
+          groupEpoch,
+          assignorName: assignor,
           assignmentEpoch: members[0]?.targetEpoch ?? groupEpoch,
           members: members.map(describedMember),
           ...(includeAuthorizedOperations
@@ -121,7 +127,10 @@ function describedMember(member: CoordinatedMember) {
     member
   const { topics, topicPattern } = subscription
   return {
-    ...{ memberId, memberEpoch, clientId, clientHost: hostOf(address) },
+    memberId,
+    memberEpoch,
+    clientId,
+    clientHost: hostOf(address),
     instanceId: instanceId === '' ? null : instanceId,
     rackId: rack === '' ? null : rack,
     subscribedTopicNames: topics,

@@ -3,7 +3,7 @@ import { type Draft, Fetch, type FetchRequest, type FetchResponse, KAFKA_ERRORS 
 import type { StratalogError } from '@stratalog/proto'
 import type { ClientServices } from '../../../service/client-services.ts'
 import type { PartitionBatches } from '../../../service/fetch/partition-fetch.ts'
-import type { FetchedPartition, WantedPartition } from '../../../service/fetch-sessions/session-fetcher.ts'
+import type { FetchedPartition, RequestedPartition } from '../../../service/fetch-sessions/session-fetcher.ts'
 import { revocationOf } from '../../../service/request-context.ts'
 import { kafkaErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
@@ -13,7 +13,7 @@ import { wantedPartitions } from '../wanted-partitions.ts'
 
 export type FetchServices = Pick<ClientServices, 'fetchSessions' | 'addresses' | 'errors'>
 
-type PartitionAnswer = Draft<FetchResponse['responses'][number]['partitions'][number]>
+type PartitionResponse = Draft<FetchResponse['responses'][number]['partitions'][number]>
 
 /** First version with the current leader fields. */
 const LEADERS_SINCE = 12
@@ -75,12 +75,15 @@ async function fetch(
   // connection.
   const hasAuthenticationExpired = revocationOf(context) !== null
   const ignoresFollowerErrors = context.apiVersion === REDIRECTED_ERRORS_VERSION && request.rackId !== ''
-  const responseOf = ({ wanted, found }: FetchedPartition): PartitionAnswer => {
+  const responseOf = ({ wanted, found }: FetchedPartition): PartitionResponse => {
     if (found.error !== null) {
-      const refusal = refusalOf(wanted, found.error, context, leaders)
-      const needsRedirect = ignoresFollowerErrors && refusal.errorCode === KAFKA_ERRORS.NOT_LEADER_OR_FOLLOWER
-      if (!needsRedirect) return refusal
-      return { ...refusal, preferredReadReplica: errors.fallbackReplicaOf(wanted.topicKey, wanted.partition) ?? -1 }
+      const errorResponse = errorResponseOf(wanted, found.error, context, leaders)
+      const needsRedirect = ignoresFollowerErrors && errorResponse.errorCode === KAFKA_ERRORS.NOT_LEADER_OR_FOLLOWER
+      if (!needsRedirect) return errorResponse
+      return {
+        ...errorResponse,
+        preferredReadReplica: errors.fallbackReplicaOf(wanted.topicKey, wanted.partition) ?? -1,
+      }
     }
     const shown = hasAuthenticationExpired ? { ...found, chunks: [], aborted: [] } : found
     return batchesOf(wanted.partition, shown, isolation === 'committed')
@@ -118,7 +121,7 @@ function batchesOf(
   partitionIndex: number,
   { range, chunks, aborted, divergence, readReplica }: PartitionBatches,
   isReadCommitted: boolean,
-): PartitionAnswer {
+): PartitionResponse {
   const { start, end, stableEnd } = range!
   return {
     partitionIndex,
@@ -135,12 +138,12 @@ function batchesOf(
   }
 }
 
-function refusalOf(
-  { topic, partition }: WantedPartition,
+function errorResponseOf(
+  { topic, partition }: RequestedPartition,
   error: StratalogError,
   { apiVersion }: KafkaContext,
   leaders: NamedLeaders,
-): PartitionAnswer {
+): PartitionResponse {
   const isRecreated = error.code === 'UNKNOWN_TOPIC_ID' && topic.name !== null
   return {
     partitionIndex: partition,

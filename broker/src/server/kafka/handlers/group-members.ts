@@ -31,23 +31,27 @@ function joinHandler(groups: ClassicGroupApi): KafkaHandler {
       context.heartbeatsWithin(sessionTimeoutMs)
       try {
         const joining = groups.join(context, {
-          ...{ groupId, memberId, instanceId: instanceIdOf(request), protocolType, sessionTimeoutMs },
+          groupId,
+          memberId,
+          instanceId: instanceIdOf(request),
+          protocolType,
+          sessionTimeoutMs,
           // Version 0 has no rebalance timeout, and one of 0 would remove the member before its SyncGroup.
           rebalanceTimeoutMs: rebalanceTimeoutMs <= 0 ? sessionTimeoutMs : rebalanceTimeoutMs,
           // Copied, because the metadata is retained and the request's bytes are a view of its frame.
           protocols: request.protocols.map(({ name, metadata }) => ({ name, metadata: Buffer.from(metadata) })),
-          takesIdFirst: context.apiVersion >= ID_FIRST_VERSION && groupInstanceId === null,
+          requiresMemberId: context.apiVersion >= ID_FIRST_VERSION && groupInstanceId === null,
           canSkipAssignment: context.apiVersion >= SKIP_ASSIGNMENT_VERSION,
         })
-        const answer = await whileAuthorized(context, joining)
+        const result = await whileAuthorized(context, joining)
         return {
-          generationId: answer.generation,
-          protocolType: answer.protocolType,
-          protocolName: answer.protocol,
-          leader: answer.leaderId,
-          skipAssignment: answer.skipsAssignment,
-          memberId: answer.memberId,
-          members: answer.members.map(({ instanceId, ...member }) => ({ ...member, groupInstanceId: instanceId })),
+          generationId: result.generation,
+          protocolType: result.protocolType,
+          protocolName: result.protocol,
+          leader: result.leaderId,
+          skipAssignment: result.skipsAssignment,
+          memberId: result.memberId,
+          members: result.members.map(({ instanceId, ...member }) => ({ ...member, groupInstanceId: instanceId })),
         }
       } catch (error) {
         const protocolName = context.apiVersion >= NULL_PROTOCOL_VERSION ? null : ''
@@ -70,11 +74,14 @@ function syncHandler(groups: ClassicGroupApi): KafkaHandler {
       }
       try {
         const syncing = groups.sync(context, {
-          ...{ groupId, ...identityOf(request), protocolType, protocol: protocolName },
+          groupId,
+          ...identityOf(request),
+          protocolType,
+          protocol: protocolName,
           assignments: new Map(assignments.map(({ memberId, assignment }) => [memberId, Buffer.from(assignment)])),
         })
-        const answer = await whileAuthorized(context, syncing)
-        return { protocolType: answer.protocolType, protocolName: answer.protocol, assignment: answer.assignment }
+        const result = await whileAuthorized(context, syncing)
+        return { protocolType: result.protocolType, protocolName: result.protocol, assignment: result.assignment }
       } catch (error) {
         return { errorCode: waitErrorCode(context, error) }
       }

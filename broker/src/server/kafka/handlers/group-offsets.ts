@@ -28,7 +28,7 @@ const GROUPS_VERSION = 8
 const UNSTABLE_VERSION = 7
 /** From this version on a commit to an unknown group fails with GROUP_ID_NOT_FOUND. */
 const UNKNOWN_GROUP_VERSION = 9
-const COORDINATOR_IS_ELSEWHERE: ReadonlySet<number> = new Set([
+const COORDINATOR_LOOKUP_ERRORS: ReadonlySet<number> = new Set([
   KAFKA_ERRORS.NOT_COORDINATOR,
   KAFKA_ERRORS.COORDINATOR_NOT_AVAILABLE,
 ])
@@ -84,7 +84,8 @@ export async function commitOffsets(
   const code = codes.values()
   return {
     topics: request.topics.map(({ name, topicId, partitions }) => ({
-      ...{ name, topicId },
+      name,
+      topicId,
       partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode: code.next().value ?? 0 })),
     })),
   }
@@ -98,7 +99,7 @@ function committerOf(request: CommitRequest): ClassicIdentity | null {
   return { memberId, instanceId, generation: generationIdOrMemberEpoch }
 }
 
-interface WantedTopic {
+interface RequestedTopic {
   readonly name: string
   readonly topicId: string
   readonly partitionIndexes: readonly number[]
@@ -114,8 +115,8 @@ function fetchHandler(groups: ClassicGroupApi): KafkaHandler {
       return { groups: await Promise.all(fetched) }
     }
     const topics = request.topics?.map((topic) => ({ ...topic, topicId: NO_UUID })) ?? null
-    const wanted = { groupId: request.groupId, memberId: null, memberEpoch: -1, topics, requireStable }
-    const { topics: fetched = [], errorCode = 0 } = await fetchGroup(groups, context, wanted)
+    const requested = { groupId: request.groupId, memberId: null, memberEpoch: -1, topics, requireStable }
+    const { topics: fetched = [], errorCode = 0 } = await fetchGroup(groups, context, requested)
     return { topics: fetched.map(({ name = '', partitions = [] }) => ({ name, partitions })), errorCode }
   })
 }
@@ -127,7 +128,7 @@ async function fetchGroup(
     readonly groupId: string
     readonly memberId: string | null
     readonly memberEpoch: number
-    readonly topics: readonly WantedTopic[] | null
+    readonly topics: readonly RequestedTopic[] | null
     readonly requireStable: boolean
   },
 ): Promise<FetchedGroup> {
@@ -147,28 +148,29 @@ async function fetchGroup(
   }
 }
 
-/** Groups the results by topic. @param wanted the requested topics; null for all. */
+/** Groups the results by topic. @param requested the requested topics; null for all. */
 function topicsOf(
   results: readonly OffsetResult[],
-  wanted: readonly WantedTopic[] | null,
+  requested: readonly RequestedTopic[] | null,
 ): NonNullable<FetchedGroup['topics']> {
   const byTopic = new Map<string, { name: string; topicId: string; results: Map<number, OffsetResult> }>()
   for (const result of results) {
     const topicId = Buffer.from(result.topicId).toString('hex')
     // Skip offsets of a deleted topic, which cannot be read.
-    if (wanted === null && result.topic === '') continue
+    if (requested === null && result.topic === '') continue
     const topic = byTopic.get(topicId) ?? { name: result.topic, topicId, results: new Map() }
     byTopic.set(topicId, topic)
     topic.results.set(result.partition, result)
   }
-  if (wanted === null) {
+  if (requested === null) {
     return [...byTopic.values()].map((topic) => ({
-      ...{ name: topic.name, topicId: topic.topicId },
+      name: topic.name,
+      topicId: topic.topicId,
       partitions: [...topic.results.values()].map((result) => fetchedPartition(result.partition, result)),
     }))
   }
   const byName = new Map([...byTopic.values()].map((topic) => [topic.name, topic]))
-  return wanted.map(({ name, topicId, partitionIndexes }) => {
+  return requested.map(({ name, topicId, partitionIndexes }) => {
     const topic = topicId === NO_UUID ? byName.get(name) : byTopic.get(topicId)
     const partitions = partitionIndexes.map((index) => fetchedPartition(index, topic?.results.get(index)))
     return { name, topicId, partitions }
@@ -200,11 +202,11 @@ function fetchedPartition(partitionIndex: number, result: OffsetResult | undefin
  */
 function partitionErrorCode(errorCode: number, apiVersion: number): number | null {
   if (apiVersion === 1) return errorCode
-  const asksAgain = apiVersion >= UNSTABLE_VERSION && COORDINATOR_IS_ELSEWHERE.has(errorCode)
-  return asksAgain ? KAFKA_ERRORS.UNSTABLE_OFFSET_COMMIT : null
+  const triggersRetry = apiVersion >= UNSTABLE_VERSION && COORDINATOR_LOOKUP_ERRORS.has(errorCode)
+  return triggersRetry ? KAFKA_ERRORS.UNSTABLE_OFFSET_COMMIT : null
 }
 
-function failedTopic({ name, topicId, partitionIndexes }: WantedTopic, errorCode: number) {
+function failedTopic({ name, topicId, partitionIndexes }: RequestedTopic, errorCode: number) {
   const partitions = partitionIndexes.map((partitionIndex) => ({ partitionIndex, committedOffset: -1, errorCode }))
   return { name, topicId, partitions }
 }

@@ -55,7 +55,7 @@ type Coordinator = FindCoordinatorResponse['coordinators'][number]
 function findHandler({ groups, transactions }: Services): KafkaHandler {
   const coordinatorOf = async (context: KafkaContext, id: string, keyType: number): Promise<LeaderEndpoint> => {
     if (keyType === TRANSACTION_KEY) return await transactions.registered.findCoordinator(context, id)
-    if (keyType !== GROUP_KEY) throw notServed(keyType)
+    if (keyType !== GROUP_KEY) throw unsupportedKeyType(keyType)
     return (await groups.findCoordinator(context, id)).coordinator
   }
   return kafkaHandler(FindCoordinator, [0, 6], async (context, { key, keyType, coordinatorKeys }) => {
@@ -76,7 +76,7 @@ function findHandler({ groups, transactions }: Services): KafkaHandler {
   })
 }
 
-function notServed(keyType: number): StratalogError {
+function unsupportedKeyType(keyType: number): StratalogError {
   const text = `coordinators of type ${keyType} are not supported: use type ${GROUP_KEY} for consumer groups or type ${TRANSACTION_KEY} for transactions`
   return new StratalogError('INVALID_REQUEST', text, { metadata: { field: 'key_type' } })
 }
@@ -84,7 +84,7 @@ function notServed(keyType: number): StratalogError {
 /** Clients query all brokers and merge the responses. */
 function listHandler({ groups, shares }: Services): KafkaHandler {
   return kafkaHandler(ListGroups, [0, 5], async (context, { statesFilter, typesFilter }) => {
-    const hasPassed = (filter: readonly string[], value: string): boolean =>
+    const matchesFilter = (filter: readonly string[], value: string): boolean =>
       filter.length === 0 || filter.some((each) => each.toLowerCase() === value.toLowerCase())
     try {
       const listed = groups.classic.list(context).map(({ groupId, protocolType, state, classicState, isForQueues }) => {
@@ -93,7 +93,8 @@ function listHandler({ groups, shares }: Services): KafkaHandler {
           return { groupId, protocolType: SHARE_TYPE, groupState, groupType: SHARE_TYPE }
         }
         return {
-          ...{ groupId, protocolType },
+          groupId,
+          protocolType,
           groupState: classicState === null ? STATES[state] : CLASSIC_STATES[classicState],
           // As in Kafka, a group that has only offsets counts as classic.
           groupType: classicState === null && protocolType !== '' ? 'consumer' : 'classic',
@@ -101,7 +102,7 @@ function listHandler({ groups, shares }: Services): KafkaHandler {
       })
       return {
         groups: listed.filter(({ groupState, groupType }) => {
-          return hasPassed(statesFilter, groupState) && hasPassed(typesFilter, groupType)
+          return matchesFilter(statesFilter, groupState) && matchesFilter(typesFilter, groupType)
         }),
       }
     } catch (error) {
@@ -120,11 +121,18 @@ function describeHandler({ groups, access }: Services): KafkaHandler {
       try {
         const { state, protocolType, protocol, members } = await groups.classic.describe(context, groupId)
         return {
-          ...{ groupId, groupState: CLASSIC_STATES[state], protocolType, protocolData: protocol },
+          groupId,
+          groupState: CLASSIC_STATES[state],
+          protocolType,
+          protocolData: protocol,
           ...operationsOn(groupId),
           members: members.map(({ memberId, instanceId, clientId, address, metadata, assignment }) => ({
-            ...{ memberId, groupInstanceId: instanceId, clientId, clientHost: hostOf(address) },
-            ...{ memberMetadata: metadata, memberAssignment: assignment },
+            memberId,
+            groupInstanceId: instanceId,
+            clientId,
+            clientHost: hostOf(address),
+            memberMetadata: metadata,
+            memberAssignment: assignment,
           })),
         }
       } catch (error) {

@@ -22,7 +22,7 @@ import type {
   TopicLocator,
   TopicReference,
 } from '../../../service/topics/topic-locator.ts'
-import { type Access, authorizedOperations, clusterOperations, OPERATIONS_NOT_ASKED } from '../authorized-operations.ts'
+import { type Access, authorizedOperations, clusterOperations, OPERATIONS_OMITTED } from '../authorized-operations.ts'
 import { kafkaErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 
@@ -55,11 +55,11 @@ async function metadata(
   context: KafkaContext,
   request: MetadataRequest,
 ): Promise<Draft<MetadataResponse>> {
-  const { topics: asked, includeTopicAuthorizedOperations, includeClusterAuthorizedOperations } = request
+  const { topics: requested, includeTopicAuthorizedOperations, includeClusterAuthorizedOperations } = request
   const operationsOn = (name: string): number =>
-    includeTopicAuthorizedOperations ? authorizedOperations(access, context, 'topic', name) : OPERATIONS_NOT_ASKED
-  const isForAll = asked === null || (context.apiVersion === 0 && asked.length === 0)
-  const references = isForAll ? [] : distinct(asked.map((topic) => referenceOf(topic, context.apiVersion)))
+    includeTopicAuthorizedOperations ? authorizedOperations(access, context, 'topic', name) : OPERATIONS_OMITTED
+  const isForAll = requested === null || (context.apiVersion === 0 && requested.length === 0)
+  const references = isForAll ? [] : distinct(requested.map((topic) => referenceOf(topic, context.apiVersion)))
   const topics = isForAll
     ? locator.all(context)
     : await locator.find(context, references, request.allowAutoTopicCreation)
@@ -155,16 +155,17 @@ function describeCluster(
       }),
     clusterAuthorizedOperations: includeClusterAuthorizedOperations
       ? clusterOperations(access, context)
-      : OPERATIONS_NOT_ASKED,
+      : OPERATIONS_OMITTED,
   }
 }
 
 async function describePartitions(
   { locator, replicas, access }: Services,
   context: KafkaContext,
-  { topics: asked, cursor, responsePartitionLimit }: DescribeTopicPartitionsRequest,
+  { topics: requested, cursor, responsePartitionLimit }: DescribeTopicPartitionsRequest,
 ): Promise<Draft<DescribeTopicPartitionsResponse>> {
-  const names = asked.length === 0 ? locator.all(context).map(({ name }) => name) : asked.map(({ name }) => name)
+  const names =
+    requested.length === 0 ? locator.all(context).map(({ name }) => name) : requested.map(({ name }) => name)
   const ordered = [...new Set(names)].sort().filter((name) => cursor === null || name >= cursor.topicName)
   const limit = Math.min(Math.max(1, responsePartitionLimit), PARTITION_COUNT_MAX)
   const page = pageOf(
@@ -182,7 +183,7 @@ async function describePartitions(
   const operationsOn = (name: string): number => authorizedOperations(access, context, 'topic', name)
   return {
     topics: page.topics.map(({ name, topic, partitions }) => {
-      if (isStratalogError(topic)) return unknownTopic({ name }, topic, () => OPERATIONS_NOT_ASKED)
+      if (isStratalogError(topic)) return unknownTopic({ name }, topic, () => OPERATIONS_OMITTED)
       return {
         ...topicMessage({ ...topic, partitions: [] }, operationsOn),
         partitions: partitions.map((partition) => ({

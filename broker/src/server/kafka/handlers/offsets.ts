@@ -17,10 +17,10 @@ import type { ClientServices } from '../../../service/client-services.ts'
 import type { FetchApi } from '../../../service/fetch/fetch-api.ts'
 import type { RecordOffset, RecordOffsetQuery } from '../../../service/fetch/record-offsets.ts'
 import type { NamedPartition } from '../../../service/produce/batch-appender.ts'
-import { answerEach } from '../answer-each.ts'
 import { kafkaErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { isolationOf } from '../isolation.ts'
+import { mapItemResults } from '../item-results.ts'
 import { ANY_TOPIC_ID } from '../named-topic.ts'
 
 export type OffsetServices = Pick<ClientServices, 'fetch' | 'cluster'>
@@ -61,18 +61,18 @@ async function listOffsets(
   for (const { name, partitions } of request.topics) {
     const queries: RecordOffsetQuery[] = []
     const rejected = []
-    for (const [partition, asked] of byPartition(partitions)) {
-      const position = asked === null ? null : positionOf(asked.timestamp, apiVersion)
-      if (asked === null) rejected.push({ partitionIndex: partition, errorCode: KAFKA_ERRORS.INVALID_REQUEST })
+    for (const [partition, requested] of byPartition(partitions)) {
+      const position = requested === null ? null : positionOf(requested.timestamp, apiVersion)
+      if (requested === null) rejected.push({ partitionIndex: partition, errorCode: KAFKA_ERRORS.INVALID_REQUEST })
       else if (position === null)
         rejected.push({ partitionIndex: partition, errorCode: KAFKA_ERRORS.UNSUPPORTED_VERSION })
       else {
-        const leaderEpoch = asked.currentLeaderEpoch
+        const leaderEpoch = requested.currentLeaderEpoch
         queries.push({ topic: name, partition, topicId: ANY_TOPIC_ID, leaderEpoch, position, isolation })
       }
     }
     const offsets = await fetch.recordOffsets(context, queries)
-    const found = queries.map(({ partition }, index) => offsetAnswer(partition, offsets[index]!, apiVersion))
+    const found = queries.map(({ partition }, index) => offsetResponse(partition, offsets[index]!, apiVersion))
     topics.push({ name, partitions: [...found, ...rejected] })
   }
   return { topics }
@@ -96,7 +96,7 @@ function positionOf(timestamp: number, apiVersion: number): Position | null {
   return known !== undefined && apiVersion >= known[1] ? known[0] : null
 }
 
-function offsetAnswer(
+function offsetResponse(
   partitionIndex: number,
   found: RecordOffset | StratalogError,
   apiVersion: number,
@@ -144,7 +144,7 @@ async function deleteRecords(
   request: DeleteRecordsRequest,
 ): Promise<Draft<DeleteRecordsResponse>> {
   const topics = request.topics.map(async ({ name: topic, partitions }) => {
-    const answers = await answerEach(
+    const results = await mapItemResults(
       partitions,
       async ({ partitionIndex, offset }) => {
         const named = { topic, partition: partitionIndex, topicId: ANY_TOPIC_ID }
@@ -160,7 +160,7 @@ async function deleteRecords(
       },
       ({ partitionIndex }, error) => ({ partitionIndex, lowWatermark: -1, errorCode: kafkaErrorCode(error) }),
     )
-    return { name: topic, partitions: answers }
+    return { name: topic, partitions: results }
   })
   return { topics: await Promise.all(topics) }
 }

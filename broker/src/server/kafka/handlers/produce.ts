@@ -30,13 +30,13 @@ import type { TransactionalBatch } from '../../../service/transactions/batch-gat
 import { kafkaErrorCode } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { ANY_TOPIC_ID, NamedLeaders, topicNamed } from '../named-topic.ts'
-import { type BatchRefusal, ownedBatch, refusalOf } from './produced-batch.ts'
+import { type BatchRejection, ownedBatch, rejectionOf } from './produced-batch.ts'
 import { registerProducer } from './transactions.ts'
 
 export type ProduceServices = Pick<ClientServices, 'produce' | 'topicNames' | 'addresses' | 'transactions'>
 
-type PartitionAnswer = Draft<ProduceResponse['responses'][number]['partitionResponses'][number]>
-type Outcome = ProduceOutcome | BatchRefusal
+type PartitionResponse = Draft<ProduceResponse['responses'][number]['partitionResponses'][number]>
+type Outcome = ProduceOutcome | BatchRejection
 
 /** From this version on Produce adds the partition to the transaction; earlier clients send a separate request. */
 const JOINING_SINCE = 12
@@ -88,7 +88,7 @@ class AppendedRequest {
   readonly done: Promise<readonly Outcome[]>
   readonly #version: number
   /** See {@link TransactionalBatch}. */
-  readonly #isOlder: boolean
+  readonly #isTransactionV1: boolean
   readonly #acks: Acks | undefined
   readonly #timeoutMs: number
   readonly #appender: BatchAppender
@@ -102,7 +102,7 @@ class AppendedRequest {
 
   constructor(services: ProduceServices, context: KafkaContext, request: ProduceRequest) {
     this.#version = context.apiVersion
-    this.#isOlder = context.apiVersion < JOINING_SINCE
+    this.#isTransactionV1 = context.apiVersion < JOINING_SINCE
     this.#services = services
     this.#context = context
     this.#acks = acksOf(request)
@@ -112,17 +112,17 @@ class AppendedRequest {
     this.done = new Promise((resolve) => {
       this.#resolve = resolve
     })
-    let place = 0
+    let position = 0
     for (const topic of request.topicData) {
       const name = topicNamed(services.topicNames, context, 'write', topic)
-      for (const { index, records } of topic.partitionData) this.#append(place++, name, index, records, request)
+      for (const { index, records } of topic.partitionData) this.#append(position++, name, index, records, request)
     }
     context.throttle(this.#appender.throttleMs)
     this.#settled()
   }
 
   #append(
-    place: number,
+    position: number,
     topic: string | StratalogError,
     partition: number,
     records: Buffer | null,
@@ -130,14 +130,14 @@ class AppendedRequest {
   ): void {
     this.#openCount++
     const done = (outcome: Outcome): void => {
-      this.#outcomes[place] = outcome
+      this.#outcomes[position] = outcome
       this.#settled()
     }
-    if (this.#acks === undefined) done(refusalOfRequest(request))
+    if (this.#acks === undefined) done(invalidAcks(request))
     else if (isStratalogError(topic)) done({ kind: 'error', error: topic })
     else {
       const { transactionalId } = request
-      const refusal = refusalOf(records, this.#version, transactionalId)
+      const refusal = rejectionOf(records, this.#version, transactionalId)
       const options = { acks: this.#acks, timeoutMs: this.#timeoutMs, awaitsElection: transactionalId === null }
       if (refusal !== null) done(refusal)
       else {
@@ -145,7 +145,8 @@ class AppendedRequest {
         const append = (): void =>
           this.#appender.append({ topic, partition, topicId: ANY_TOPIC_ID }, batch, options, done)
         if (transactionalId === null || !isTransactional(batch, 0)) append()
-        else this.#appendJoined({ transactionalId, topic, partition, batch, isOlder: this.#isOlder }, append, done)
+        else
+          this.#appendJoined({ transactionalId, topic, partition, batch, isOlder: this.#isTransactionV1 }, append, done)
       }
     }
   }
@@ -174,7 +175,7 @@ function batchBytesOf({ topicData }: ProduceRequest): number {
   return bytes
 }
 
-function refusalOfRequest({ acks }: ProduceRequest): BatchRefusal {
+function invalidAcks({ acks }: ProduceRequest): BatchRejection {
   const message = `acks is ${acks}; it must be -1 (all), 1 or 0`
   return { kind: 'refused', errorCode: KAFKA_ERRORS.INVALID_REQUIRED_ACKS, message }
 }
@@ -186,14 +187,14 @@ function responseTo(
   outcomes: readonly Outcome[],
 ): Draft<ProduceResponse> {
   const leaders = context.apiVersion >= 10 ? new NamedLeaders(addresses, context) : null
-  let place = 0
+  let position = 0
   // One limit for the whole response, whose size must not depend on the number of partitions in the request.
   let recordErrorsLeft = INVALID_RECORDS_MAX
   const responses = request.topicData.map(({ name, topicId, partitionData }) => ({
     name,
     topicId,
     partitionResponses: partitionData.map(({ index }) => {
-      const response = answerOf(index, outcomes[place++]!, leaders, recordErrorsLeft)
+      const response = partitionResponseOf(index, outcomes[position++]!, leaders, recordErrorsLeft)
       recordErrorsLeft -= response.recordErrors?.length ?? 0
       return response
     }),
@@ -201,12 +202,12 @@ function responseTo(
   return { responses, nodeEndpoints: leaders?.nodeEndpoints ?? [] }
 }
 
-function answerOf(
+function partitionResponseOf(
   index: number,
   outcome: Outcome,
   leaders: NamedLeaders | null,
   recordErrorsMax: number,
-): PartitionAnswer {
+): PartitionResponse {
   if (outcome.kind === 'ok') {
     const { baseOffset, logAppendTimeMs, logStartOffset } = outcome
     return { index, baseOffset, logAppendTimeMs, logStartOffset }

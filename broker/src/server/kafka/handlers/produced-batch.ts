@@ -2,7 +2,7 @@
 import { KAFKA_ERRORS } from '@stratalog/kafka'
 import { Compression, isTransactional } from '@stratalog/proto/records'
 
-export interface BatchRefusal {
+export interface BatchRejection {
   readonly kind: 'refused'
   readonly errorCode: number
   readonly message: string
@@ -23,11 +23,11 @@ const SHARE_MIN = 1 / 4
  * Returns null if the bytes are exactly one batch; its contents are validated later.
  * @param transactionalId the transactional id of the request.
  */
-export function refusalOf(
+export function rejectionOf(
   records: Buffer | null,
   version: number,
   transactionalId: string | null,
-): BatchRefusal | null {
+): BatchRejection | null {
   if (records === null || records.length <= CODEC_POSITION) return invalid('there is no record batch')
   const magic = records[MAGIC_POSITION]!
   if (magic < 2) return invalid(`the records have format ${magic}; only record batches (2) are accepted`)
@@ -58,6 +58,6 @@ export function ownedBatch(batch: Buffer, requestBytes: number): Buffer {
   return own
 }
 
-function invalid(message: string): BatchRefusal {
+function invalid(message: string): BatchRejection {
   return { kind: 'refused', errorCode: KAFKA_ERRORS.INVALID_RECORD, message }
 }

@@ -12,8 +12,8 @@ import {
 import { isStratalogError } from '@stratalog/proto'
 import { invalidField } from '../../../service/invalid-field.ts'
 import type { QuotaApi, QuotaEntity, QuotaFilter } from '../../../service/security/quota-api.ts'
-import { eachOrRefusal, errorFields, NO_ERROR } from '../answer-each.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
+import { errorFields, NO_ERROR, resultsOrError } from '../item-results.ts'
 
 /** Kafka's names for the components of an entity. */
 const FIELDS: ReadonlyMap<string, keyof QuotaEntity> = new Map([
@@ -55,7 +55,7 @@ async function alterQuotas(
   context: KafkaContext,
   { entries, validateOnly }: AlterClientQuotasRequest,
 ): Promise<Draft<AlterClientQuotasResponse>> {
-  const errors = await eachOrRefusal(entries, () =>
+  const errors = await resultsOrError(entries, () =>
     quotas.change(
       context,
       entries,

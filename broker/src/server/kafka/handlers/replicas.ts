@@ -22,8 +22,8 @@ import {
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type { ClusterApi, PartitionName } from '../../../service/cluster/cluster-api.ts'
 import type { QuorumMember, ReplicaApi } from '../../../service/cluster/replica-api.ts'
-import { answerEach, commonRefusal, errorFields, unlessRefused } from '../answer-each.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
+import { errorFields, mapItemResults, orAuthorizationError, topLevelError } from '../item-results.ts'
 
 interface Services {
   readonly cluster: ClusterApi
@@ -42,18 +42,18 @@ export function replicaHandlers(services: Services): readonly KafkaHandler[] {
   const { replicas } = services
   return [
     kafkaHandler(ListPartitionReassignments, [0, 0], (context, request) =>
-      unlessRefused(() => listMoves(replicas, context, request)),
+      orAuthorizationError(() => listMoves(replicas, context, request)),
     ),
     kafkaHandler(AlterPartitionReassignments, [0, 1], (context, request) => alterMoves(services, context, request)),
     kafkaHandler(ElectLeaders, [0, 2], async (context, request) => {
-      const answer = await unlessRefused(() => electLeaders(replicas, context, request))
-      return context.apiVersion >= COMMON_ERROR_SINCE ? answer : { ...answer, errorCode: KAFKA_ERRORS.NONE }
+      const response = await orAuthorizationError(() => electLeaders(replicas, context, request))
+      return context.apiVersion >= COMMON_ERROR_SINCE ? response : { ...response, errorCode: KAFKA_ERRORS.NONE }
     }),
     kafkaHandler(DescribeLogDirs, [1, 5], (context, request) =>
-      unlessRefused(() => describeLogDirs(replicas, context, request)),
+      orAuthorizationError(() => describeLogDirs(replicas, context, request)),
     ),
     kafkaHandler(DescribeQuorum, [0, 2], (context, request) =>
-      unlessRefused(() => describeQuorum(replicas, context, request)),
+      orAuthorizationError(() => describeQuorum(replicas, context, request)),
     ),
   ]
 }
@@ -63,11 +63,11 @@ function listMoves(
   context: KafkaContext,
   { topics }: ListPartitionReassignmentsRequest,
 ): Draft<ListPartitionReassignmentsResponse> {
-  const among =
+  const requested =
     topics?.flatMap(({ name, partitionIndexes }) =>
       partitionIndexes.map((partition) => ({ topic: name, partition })),
     ) ?? null
-  const moves = replicas.moves(context, among)
+  const moves = replicas.moves(context, requested)
   return {
     errorMessage: null,
     topics: byTopic(moves, (name, partitions) => ({
@@ -93,7 +93,7 @@ async function alterMoves(
   const wanted = topics.flatMap(({ name, partitions }) =>
     partitions.map(({ partitionIndex, replicas }) => ({ topic: name, partition: partitionIndex, replicas })),
   )
-  const answers = await answerEach(
+  const results = await mapItemResults(
     wanted,
     async ({ topic, partition, replicas }) => {
       if (replicas === null) await cluster.cancelMove(context, { topic, partition }, '')
@@ -108,9 +108,9 @@ async function alterMoves(
   )
   return {
     errorMessage: null,
-    ...commonRefusal(answers),
+    ...topLevelError(results),
     allowReplicationFactorChange,
-    responses: byTopic(answers, (name, partitions) => ({
+    responses: byTopic(results, (name, partitions) => ({
       name,
       partitions: partitions.map(({ partition, error }) => ({ partitionIndex: partition, ...maybeError(error) })),
     })),
@@ -128,27 +128,27 @@ async function electLeaders(
   { electionType, topicPartitions }: ElectLeadersRequest,
 ): Promise<Draft<ElectLeadersResponse>> {
   if (electionType !== PREFERRED && electionType !== UNCLEAN) return { errorCode: KAFKA_ERRORS.INVALID_REQUEST }
-  const asked = topicPartitions?.flatMap(({ topic, partitions }) =>
+  const requested = topicPartitions?.flatMap(({ topic, partitions }) =>
     partitions.map((partition) => ({ topic, partition })),
   )
-  const elections = await answerEach(
-    asked ?? replicas.electable(context),
+  const elections = await mapItemResults(
+    requested ?? replicas.electable(context),
     async (name): Promise<Election> => {
       if (electionType === PREFERRED) {
         return { ...name, isNeeded: await replicas.electPreferredLeader(context, name), error: null }
       }
-      await replicas.assertLed(context, name)
+      await replicas.assertHasLeader(context, name)
       return { ...name, isNeeded: false, error: null }
     },
     (name, error): Election => ({ ...name, isNeeded: true, error }),
   )
   return {
-    ...commonRefusal(elections),
+    ...topLevelError(elections),
     replicaElectionResults: byTopic(elections, (topic, partitions) => ({
       topic,
       // A request without partitions gets results only for those that needed an election.
       partitionResult: partitions
-        .filter(({ isNeeded }) => isNeeded || asked !== undefined)
+        .filter(({ isNeeded }) => isNeeded || requested !== undefined)
         .map(({ partition, ...election }) => ({ partitionId: partition, ...electionResult(election) })),
     })),
   }
@@ -192,11 +192,13 @@ async function describeQuorum(
   context: KafkaContext,
   { topics }: DescribeQuorumRequest,
 ): Promise<Draft<DescribeQuorumResponse>> {
-  const asked = topics.flatMap(({ topicName, partitions }) => {
+  const requested = topics.flatMap(({ topicName, partitions }) => {
     return partitions.map(({ partitionIndex }) => ({ topic: topicName, partition: partitionIndex }))
   })
-  const strangers = asked.filter(({ topic, partition }) => topic !== METADATA.topic || partition !== METADATA.partition)
-  if (strangers.length > 0) return { topics: byTopic(strangers, noQuorum) }
+  const unsupported = requested.filter(
+    ({ topic, partition }) => topic !== METADATA.topic || partition !== METADATA.partition,
+  )
+  if (unsupported.length > 0) return { topics: byTopic(unsupported, noQuorum) }
   const { leaderId, leaderEpoch, highWatermark, voters, learners, endpoints } = await replicas.quorum(context)
   const hasDirectories = context.apiVersion >= 2
   const partition = {

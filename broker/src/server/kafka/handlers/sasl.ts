@@ -1,4 +1,4 @@
-/** SASL requests of Kafka clients. {@link KafkaLogin} decides for each connection which requests are allowed when. */
+/** SASL requests of Kafka clients. {@link KafkaAuthenticator} decides for each connection which requests are allowed when. */
 import { SaslAuthenticate, SaslHandshake } from '@stratalog/kafka'
 import { type KafkaHandler, kafkaHandler } from '../handler.ts'
 

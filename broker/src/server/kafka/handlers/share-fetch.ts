@@ -25,12 +25,12 @@ import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.t
 import { NamedLeaders } from '../named-topic.ts'
 import { type AcknowledgedPartition, acknowledge } from '../share-acknowledgements.ts'
 import { ShareDelivery } from '../share-delivery.ts'
-import { CLOSING_EPOCH, type SharePlace, type ShareSession } from '../share-sessions.ts'
+import { CLOSING_EPOCH, type SharePartition, type ShareSession } from '../share-sessions.ts'
 import { settleRecords } from '../share-settlement.ts'
 
 export type ShareFetchServices = Pick<ClientServices, 'shares' | 'topicNames' | 'addresses'>
 
-type PartitionAnswer = Draft<ShareFetchResponse['responses'][number]['partitions'][number]>
+type PartitionResponse = Draft<ShareFetchResponse['responses'][number]['partitions'][number]>
 
 const OPENING_EPOCH = 0
 
@@ -50,7 +50,7 @@ class ShareRequest {
   readonly #context: KafkaContext
   readonly #leaders: NamedLeaders
   /** By topic id, then partition. */
-  readonly #answers = new Map<string, Map<number, PartitionAnswer>>()
+  readonly #responses = new Map<string, Map<number, PartitionResponse>>()
 
   constructor(services: ShareFetchServices, context: KafkaContext) {
     this.#services = services
@@ -64,14 +64,14 @@ class ShareRequest {
       return partitions.some(({ acknowledgementBatches }) => acknowledgementBatches.length > 0)
     })
     const { maxWaitMs, minBytes, maxBytes, maxRecords } = request
-    const asksForRecords = [maxWaitMs, minBytes, maxBytes, maxRecords].some((limit) => limit > 0)
-    if ((isRenewAck && asksForRecords) || (isAcknowledging && shareSessionEpoch === OPENING_EPOCH)) {
+    const requestsRecords = [maxWaitMs, minBytes, maxBytes, maxRecords].some((limit) => limit > 0)
+    if ((isRenewAck && requestsRecords) || (isAcknowledging && shareSessionEpoch === OPENING_EPOCH)) {
       return { errorCode: KAFKA_ERRORS.INVALID_REQUEST }
     }
     const session = this.#session(request, shareSessionEpoch === OPENING_EPOCH)
     if ('errorCode' in session) return session
     for (const { partitionIndex, errorCode, errorMessage, topicId } of await this.#acknowledge(session, request)) {
-      this.#answer(topicId, partitionIndex, {
+      this.#setResponse(topicId, partitionIndex, {
         acknowledgeErrorCode: errorCode,
         acknowledgeErrorMessage: errorMessage,
       })
@@ -89,7 +89,10 @@ class ShareRequest {
     }
     return {
       acquisitionLockTimeoutMs: session.lockMs,
-      responses: [...this.#answers].map(([topicId, partitions]) => ({ topicId, partitions: [...partitions.values()] })),
+      responses: [...this.#responses].map(([topicId, partitions]) => ({
+        topicId,
+        partitions: [...partitions.values()],
+      })),
       nodeEndpoints: this.#leaders.nodeEndpoints,
     }
   }
@@ -97,14 +100,14 @@ class ShareRequest {
   async acknowledge(request: ShareAcknowledgeRequest): Promise<Draft<ShareAcknowledgeResponse>> {
     const session = this.#session(request, false)
     if ('errorCode' in session) return session
-    const answers = await this.#acknowledge(session, request)
+    const results = await this.#acknowledge(session, request)
     if (request.shareSessionEpoch === CLOSING_EPOCH) await this.#release(session)
     return {
       ...(this.#context.apiVersion > 1 ? { acquisitionLockTimeoutMs: session.lockMs } : {}),
       responses: request.topics.map(({ topicId }) => ({
         topicId,
-        partitions: answers
-          .filter((answer) => answer.topicId === topicId)
+        partitions: results
+          .filter((result) => result.topicId === topicId)
           .map(({ partitionIndex, errorCode, errorMessage }) => ({ partitionIndex, errorCode, errorMessage })),
       })),
     }
@@ -140,8 +143,8 @@ class ShareRequest {
     const { shares, topicNames } = this.#services
     const nameOf = (topicId: string): string | StratalogError => topicNames.of(this.#context, 'read', topicId)
     const services = { context: this.#context, shares, nameOf, nowMs: () => shares.nowMs() }
-    const answers: readonly AcknowledgedPartition[] = await acknowledge(services, session, request)
-    return answers.map(({ partition, ...answer }) => ({ ...answer, partitionIndex: partition }))
+    const results: readonly AcknowledgedPartition[] = await acknowledge(services, session, request)
+    return results.map(({ partition, ...result }) => ({ ...result, partitionIndex: partition }))
   }
 
   /** @returns the error for the whole request, if there is one. */
@@ -153,12 +156,12 @@ class ShareRequest {
       return null
     const delivery = new ShareDelivery(this.#services, this.#context, session, {
       deliver: ({ topicId, partition }, records, acquiredRecords) => {
-        this.#answer(topicId, partition, { records, acquiredRecords })
+        this.#setResponse(topicId, partition, { records, acquiredRecords })
       },
-      refuse: (place, error) => this.#refuse(place, error),
+      refuse: (topicPartition, error) => this.#setError(topicPartition, error),
     })
     try {
-      await delivery.run(request, () => this.#answers.size === 0)
+      await delivery.run(request, () => this.#responses.size === 0)
     } catch (error) {
       if (!isStratalogError(error)) throw error
       // The coordinator is changing, or its queue was closed: the client retries.
@@ -176,8 +179,8 @@ class ShareRequest {
     await settleRecords(this.#services, this.#context, session.groupId, session.release(), outcome)
   }
 
-  #refuse({ topicId, partition }: SharePlace, error: StratalogError): void {
-    this.#answer(topicId, partition, {
+  #setError({ topicId, partition }: SharePartition, error: StratalogError): void {
+    this.#setResponse(topicId, partition, {
       errorCode: shareFetchErrorCode(error),
       errorMessage: errorMessageOf(error),
       currentLeader: { leaderId: -1, leaderEpoch: -1 },
@@ -185,9 +188,9 @@ class ShareRequest {
     })
   }
 
-  #answer(topicId: string, partitionIndex: number, fields: PartitionAnswer): void {
-    const partitions = this.#answers.get(topicId) ?? new Map<number, PartitionAnswer>()
-    this.#answers.set(topicId, partitions)
+  #setResponse(topicId: string, partitionIndex: number, fields: PartitionResponse): void {
+    const partitions = this.#responses.get(topicId) ?? new Map<number, PartitionResponse>()
+    this.#responses.set(topicId, partitions)
     partitions.set(partitionIndex, { partitionIndex, ...partitions.get(partitionIndex), ...fields })
   }
 }

@@ -51,8 +51,12 @@ function describeHandler({ shares, access }: Services): KafkaHandler {
       try {
         const { epoch, members } = await shares.describe(context, groupId)
         return {
-          ...{ groupId, groupState: members.length > 0 ? 'Stable' : 'Empty', assignorName: ASSIGNOR },
-          ...{ groupEpoch: epoch, assignmentEpoch: epoch, members: members.map(describedMember) },
+          groupId,
+          groupState: members.length > 0 ? 'Stable' : 'Empty',
+          assignorName: ASSIGNOR,
+          groupEpoch: epoch,
+          assignmentEpoch: epoch,
+          members: members.map(describedMember),
           ...(includeAuthorizedOperations
             ? { authorizedOperations: authorizedOperations(access, context, 'group', groupId) }
             : {}),
@@ -67,7 +71,11 @@ function describeHandler({ shares, access }: Services): KafkaHandler {
 
 function describedMember({ memberId, rack, epoch, clientId, address, topics, assigned }: ShareMember) {
   return {
-    ...{ memberId, rackId: rack, memberEpoch: epoch, clientId, clientHost: hostOf(address) },
+    memberId,
+    rackId: rack,
+    memberEpoch: epoch,
+    clientId,
+    clientHost: hostOf(address),
     subscribedTopicNames: topics,
     assignment: {
       topicPartitions: assigned.map(({ name, topicId, partitionCount }) => {

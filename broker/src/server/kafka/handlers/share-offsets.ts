@@ -11,15 +11,15 @@ import {
 } from '@stratalog/kafka'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { OffsetChange, ShareApi } from '../../../service/share-groups/share-api.ts'
-import { NO_ERROR } from '../answer-each.ts'
 import { coordinatorErrorCode, errorMessageOf } from '../error-codes.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
+import { NO_ERROR } from '../item-results.ts'
 
 /** From this version on the response includes the lag. */
 const LAG_VERSION = 1
 const NO_PROGRESS = { startOffset: -1, openCount: -1 }
 /** Errors that apply to the whole group instead of one topic. */
-const OF_THE_GROUP: ReadonlySet<number> = new Set([
+const GROUP_ERRORS: ReadonlySet<number> = new Set([
   KAFKA_ERRORS.NOT_COORDINATOR,
   KAFKA_ERRORS.COORDINATOR_NOT_AVAILABLE,
   KAFKA_ERRORS.COORDINATOR_LOAD_IN_PROGRESS,
@@ -31,7 +31,7 @@ export function shareOffsetHandlers(shares: ShareApi): readonly KafkaHandler[] {
   return [describeHandler(shares), alterHandler(shares), deleteHandler(shares)]
 }
 
-interface AskedGroup {
+interface RequestedGroup {
   readonly groupId: string
   readonly topics: readonly { readonly topicName: string; readonly partitions: readonly number[] }[] | null
 }
@@ -42,7 +42,7 @@ function describeHandler(shares: ShareApi): KafkaHandler {
   }))
 }
 
-async function describeGroup(shares: ShareApi, context: KafkaContext, { groupId, topics }: AskedGroup) {
+async function describeGroup(shares: ShareApi, context: KafkaContext, { groupId, topics }: RequestedGroup) {
   try {
     const found = await shares.offsets(context, groupId, topics?.map(({ topicName }) => topicName) ?? null)
     const all = topics ?? [...found].map(([topicName]) => ({ topicName, partitions: null }))
@@ -55,11 +55,11 @@ async function describeGroup(shares: ShareApi, context: KafkaContext, { groupId,
           const failed = (partitions ?? []).map((partitionIndex) => ({ partitionIndex, startOffset: -1, ...error }))
           return { topicName, partitions: failed }
         }
-        const asked = partitions ?? [...topic.partitions.keys()]
+        const requested = partitions ?? [...topic.partitions.keys()]
         return {
           topicName,
           topicId: topic.topicId,
-          partitions: asked.map((partitionIndex) => {
+          partitions: requested.map((partitionIndex) => {
             const progress = topic.partitions[partitionIndex] ?? NO_PROGRESS
             const lag = context.apiVersion >= LAG_VERSION ? { lag: progress.openCount } : {}
             return { partitionIndex, startOffset: progress.startOffset, ...lag }
@@ -111,7 +111,7 @@ async function respond<Result>(
 ): Promise<ErrorFields | { readonly responses: readonly Result[] }> {
   try {
     const changes = await changing
-    const groupError = changes.map(errorOf).find(({ errorCode }) => OF_THE_GROUP.has(errorCode))
+    const groupError = changes.map(errorOf).find(({ errorCode }) => GROUP_ERRORS.has(errorCode))
     return groupError ?? { responses: changes.map(resultOf) }
   } catch (error) {
     return { errorCode: coordinatorErrorCode(error), errorMessage: errorMessageOf(error) }

@@ -118,7 +118,7 @@ test('replicas go where the client assigns them', async () => {
     topics: [{ name: 'good', count: 4, assignments: [{ brokerIds: [1] }] }],
   })
   assert.equal(results[0]!.errorCode, KAFKA_ERRORS.INVALID_REPLICA_ASSIGNMENT)
-  assert.match(results[0]!.errorMessage ?? '', /2 partitions are new, and brokers are assigned to 1/)
+  assert.match(results[0]!.errorMessage ?? '', /replica assignments for 2 new partitions, got 1/)
   await core.stop()
 })
 

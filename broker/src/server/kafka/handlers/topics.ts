@@ -17,9 +17,9 @@ import { StratalogError } from '@stratalog/proto'
 import type { ConfigApi } from '../../../service/cluster/config-api.ts'
 import { invalidField } from '../../../service/invalid-field.ts'
 import type { TopicApi } from '../../../service/topics/topic-api.ts'
-import { answerEach, errorFields } from '../answer-each.ts'
 import { settingMessage } from '../config-messages.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
+import { errorFields, mapItemResults } from '../item-results.ts'
 
 interface Services {
   readonly topics: TopicApi
@@ -50,10 +50,10 @@ export function topicHandlers(services: Services): readonly KafkaHandler[] {
 async function createTopics(
   { topics, configs }: Services,
   context: KafkaContext,
-  { topics: wanted, validateOnly }: CreateTopicsRequest,
+  { topics: requested, validateOnly }: CreateTopicsRequest,
 ): Promise<Draft<CreateTopicsResponse>> {
-  const answers = await answerEach(
-    onceEach(wanted, ({ name }) => name),
+  const results = await mapItemResults(
+    deduplicate(requested, ({ name }) => name),
     async ({ item, isRepeated }) => {
       if (isRepeated) throw repeated(item.name)
       const { name } = item
@@ -71,7 +71,7 @@ async function createTopics(
     },
     ({ item }, error) => ({ name: item.name, ...errorFields(error) }),
   )
-  return { topics: answers }
+  return { topics: results }
 }
 
 /** As in Kafka, errors about the topic's name, such as TOPIC_ALREADY_EXISTS, precede those about the request's other fields. */
@@ -122,9 +122,9 @@ async function deleteTopics(
   context: KafkaContext,
   { topics: byNameOrId, topicNames }: DeleteTopicsRequest,
 ): Promise<Draft<DeleteTopicsResponse>> {
-  const wanted = [...byNameOrId, ...topicNames.map((name) => ({ name, topicId: NO_UUID }))]
-  const responses = await answerEach(
-    onceEach(wanted, ({ name, topicId }) => `${topicId} ${name}`),
+  const requested = [...byNameOrId, ...topicNames.map((name) => ({ name, topicId: NO_UUID }))]
+  const responses = await mapItemResults(
+    deduplicate(requested, ({ name, topicId }) => `${topicId} ${name}`),
     async ({ item: { name, topicId }, isRepeated }) => {
       if (name === null && topicId === NO_UUID) throw invalidField('name', 'a topic needs a name or an id')
       if (isRepeated)
@@ -143,10 +143,10 @@ async function deleteTopics(
 async function createPartitions(
   { topics }: Services,
   context: KafkaContext,
-  { topics: wanted, validateOnly }: CreatePartitionsRequest,
+  { topics: requested, validateOnly }: CreatePartitionsRequest,
 ): Promise<Draft<CreatePartitionsResponse>> {
-  const results = await answerEach(
-    onceEach(wanted, ({ name }) => name),
+  const results = await mapItemResults(
+    deduplicate(requested, ({ name }) => name),
     async ({ item: { name, count, assignments }, isRepeated }) => {
       if (isRepeated) throw repeated(name)
       await topics.addPartitions(context, {
@@ -164,7 +164,7 @@ async function createPartitions(
 }
 
 /** Returns one item per key, and whether the key was repeated. */
-function onceEach<Item>(items: readonly Item[], keyOf: (item: Item) => string) {
+function deduplicate<Item>(items: readonly Item[], keyOf: (item: Item) => string) {
   const byKey = new Map<string, { readonly item: Item; readonly isRepeated: boolean }>()
   for (const item of items) byKey.set(keyOf(item), { item, isRepeated: byKey.has(keyOf(item)) })
   return [...byKey.values()]

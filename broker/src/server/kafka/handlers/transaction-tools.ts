@@ -68,8 +68,12 @@ function describeHandler({ descriptions }: TransactionServices): KafkaHandler {
         if (found === null) return { transactionalId, errorCode: KAFKA_ERRORS.TRANSACTIONAL_ID_NOT_FOUND }
         const { transaction, state, timeoutMs, beganAtMs, topics } = found
         return {
-          ...{ transactionalId, ...transaction, transactionState: STATES[state], transactionTimeoutMs: timeoutMs },
-          ...{ transactionStartTimeMs: beganAtMs ?? -1, topics },
+          transactionalId,
+          ...transaction,
+          transactionState: STATES[state],
+          transactionTimeoutMs: timeoutMs,
+          transactionStartTimeMs: beganAtMs ?? -1,
+          topics,
         }
       } catch (error) {
         return { transactionalId, errorCode: transactionErrorCode(error) }

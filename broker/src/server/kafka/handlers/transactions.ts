@@ -62,7 +62,7 @@ function endHandler({ registered, older, connections }: TransactionServices): Ka
       if (context.apiVersion >= OWN_EPOCH_SINCE) {
         return await registered.end(context, transactionalId, transaction, outcome)
       }
-      if (connections.isGivenUp(context, transactionalId)) {
+      if (connections.isAbandoned(context, transactionalId)) {
         // The client has abandoned this request; running it would end the client's next transaction.
         context.connection.destroy()
         return null
@@ -125,7 +125,8 @@ function offsetHandler({ transactions: { registered, older }, groups }: Services
     const { transactionalId, groupId, producerId, producerEpoch } = request
     const transaction = { producerId, producerEpoch }
     const join = async () => {
-      if (context.apiVersion < OWN_EPOCH_SINCE) return await older.nameFor(groupId, { transactionalId, transaction })
+      if (context.apiVersion < OWN_EPOCH_SINCE)
+        return await older.internalIdFor(groupId, { transactionalId, transaction })
       await registered.joinGroup(transactionalId, transaction, groupId)
       return transaction
     }

@@ -10,8 +10,8 @@ import {
 } from '@stratalog/kafka'
 import { isStratalogError, nameOfCode, SCRAM_MECHANISMS, StratalogError } from '@stratalog/proto'
 import { type ScramMechanism, type UserApi, verifierOfSalted } from '../../../service/security/user-api.ts'
-import { eachOrRefusal, errorFields, NO_ERROR } from '../answer-each.ts'
 import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.ts'
+import { errorFields, NO_ERROR, resultsOrError } from '../item-results.ts'
 
 export function userHandlers(users: UserApi): readonly KafkaHandler[] {
   return [
@@ -58,7 +58,7 @@ async function alterUsers(
     else others.push(alteration)
   }
   const names = [...byUser.keys()]
-  const errors = await eachOrRefusal(names, () =>
+  const errors = await resultsOrError(names, () =>
     users.change(context, [...byUser], ([user, alterations]) => {
       return { user, credentials: alterations.map(credentialChange) }
     }),

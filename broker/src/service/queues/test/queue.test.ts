@@ -12,8 +12,12 @@ import { Queue } from '../queue.ts'
 import type { QueueOptions } from '../queue-options.ts'
 
 const RULES = {
-  ...{ attemptsMax: 5, backoffMs: 1000, backoffMaxMs: 60_000, ttlMs: Number.POSITIVE_INFINITY },
-  ...{ isByKey: false, hasPriorities: false },
+  attemptsMax: 5,
+  backoffMs: 1000,
+  backoffMaxMs: 60_000,
+  ttlMs: Number.POSITIVE_INFINITY,
+  isByKey: false,
+  hasPriorities: false,
 }
 const JOBS = ['a', 'b'].map((value, offset) => ({ offset, timestampMs: 1, value: Buffer.from(value) }))
 
@@ -21,8 +25,15 @@ const read: QueueOptions['read'] = async ({ queries, maxWaitMs }, signal) => {
   const isAtEnd = queries.every(({ offset }) => offset === JOBS.length)
   if (isAtEnd && maxWaitMs > 0) await new Promise((resolve) => signal.addEventListener('abort', resolve))
   return queries.map(({ topic, partition, offset }) => ({
-    ...{ topic, partition, visibleEnd: JOBS.length, highWatermark: JOBS.length, logStartOffset: 0, leaderEpoch: 1 },
-    ...{ nextOffset: JOBS.length, error: null, records: [encodeRecords(JOBS.slice(offset ?? 0))] },
+    topic,
+    partition,
+    visibleEnd: JOBS.length,
+    highWatermark: JOBS.length,
+    logStartOffset: 0,
+    leaderEpoch: 1,
+    nextOffset: JOBS.length,
+    error: null,
+    records: [encodeRecords(JOBS.slice(offset ?? 0))],
   }))
 }
 
@@ -42,8 +53,13 @@ async function openQueue(options: Partial<QueueOptions> = {}): Promise<OpenQueue
   cluster.elect(1)
   await settled()
   const queue = await Queue.open({
-    ...{ topic: { name: 'orders', topicId: TOPIC_ID, partitionCount: 1 }, groupId: 'orders', read, clock },
-    ...{ active: active(replica.partition), rules: RULES, random: () => 0.5 },
+    topic: { name: 'orders', topicId: TOPIC_ID, partitionCount: 1 },
+    groupId: 'orders',
+    read,
+    clock,
+    active: active(replica.partition),
+    rules: RULES,
+    random: () => 0.5,
     writeDeadLetter: async () => assert.fail('no job is dead'),
     warn: (error) => assert.fail(String(error)),
     ...options,

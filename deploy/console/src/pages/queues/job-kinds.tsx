@@ -15,7 +15,7 @@ import { durationText } from '../../format/durations.ts'
 import { counted } from '../../format/numbers.ts'
 import { visibleText } from '../../format/visible-text.ts'
 import { Age, Time } from '../../parts/basics.tsx'
-import { parseRecordPlace } from '../../records/record-place.ts'
+import { parseRecordPosition } from '../../records/record-position.ts'
 import { JobItem } from './job-item.tsx'
 
 const DEAD_PREFIX = 'stratalog.dead-letter.'
@@ -159,6 +159,6 @@ function Progress({ id, progress }: { readonly id: string; readonly progress: un
 }
 
 function downloadOf(topic: string, id: string): string | null {
-  const place = parseRecordPlace(id)
+  const place = parseRecordPosition(id)
   return place === null ? null : addressOf('downloadValue', { topic, ...place })
 }

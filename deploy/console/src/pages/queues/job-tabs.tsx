@@ -3,10 +3,10 @@ import type { FoundJob, JobEntry } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { deadTopicOf, openRetryAll, type QueueTarget } from '../../actions/queue-actions.tsx'
-import { ask } from '../../api/client.ts'
+import { callApi } from '../../api/client.ts'
 import { mayDo } from '../../api/session.ts'
 import { useSource } from '../../api/source.ts'
-import { place, replaceQuery } from '../../frame/router.ts'
+import { replaceQuery, route } from '../../frame/router.ts'
 import { SectionHead } from '../../parts/basics.tsx'
 import { Refusal, Section } from '../../parts/section.tsx'
 import { Shell } from '../../parts/shell.tsx'
@@ -33,7 +33,7 @@ export function Jobs({ target, state }: { readonly target: QueueTarget; readonly
       <h2 class="sr">Jobs</h2>
       <JobPages
         name={`jobs ${queue} ${state} ${group}`}
-        load={(page) => ask('listJobs', { queue, group, state, ...page })}
+        load={(page) => callApi('listJobs', { queue, group, state, ...page })}
         empty={empty}
       >
         {item}
@@ -49,7 +49,7 @@ export function Scheduled({ target }: { readonly target: QueueTarget }) {
       <SectionHead title="Schedules" />
       <JobPages
         name={`schedules ${queue}`}
-        load={(page) => ask('listSchedules', { queue, ...page })}
+        load={(page) => callApi('listSchedules', { queue, ...page })}
         empty="No schedules."
       >
         {(job) => <ScheduledJob key={job.id} target={target} job={job} />}
@@ -57,7 +57,7 @@ export function Scheduled({ target }: { readonly target: QueueTarget }) {
       <SectionHead title="Delayed jobs" />
       <JobPages
         name={`delayed ${queue}`}
-        load={(page) => ask('listDelayedJobs', { queue, ...page })}
+        load={(page) => callApi('listDelayedJobs', { queue, ...page })}
         empty="No delayed jobs."
       >
         {(job) => <ScheduledJob key={job.id} target={target} job={job} />}
@@ -69,7 +69,7 @@ export function Scheduled({ target }: { readonly target: QueueTarget }) {
 /** Lists the dead letters of all groups. */
 export function DeadLetters({ target, count }: { readonly target: QueueTarget; readonly count: number }) {
   const name = deadTopicOf(target.queue)
-  const deadTopic = useSource(`queue topic ${name}`, () => ask('describeTopic', { topic: name }), 0).data.value
+  const deadTopic = useSource(`queue topic ${name}`, () => callApi('describeTopic', { topic: name }), 0).data.value
   const item = (job: JobEntry) => <DeadLetter key={job.id} target={target} deadTopic={deadTopic} job={job} />
   const retryAll = count > 0 && mayDo(deadTopic, 'read') && mayDo(target.topic, 'write') && (
     <button type="button" onClick={() => openRetryAll(target.queue, count)}>
@@ -81,7 +81,7 @@ export function DeadLetters({ target, count }: { readonly target: QueueTarget; r
       <h2 class="sr">Dead letters</h2>
       <JobPages
         name={`dead ${name}`}
-        load={(page) => ask('listJobs', { queue: name, ...page })}
+        load={(page) => callApi('listJobs', { queue: name, ...page })}
         empty="No dead letters."
       >
         {item}
@@ -102,7 +102,7 @@ function Lookup({
   tools,
   children,
 }: LookupProps & { readonly tools?: ComponentChildren; readonly children: ComponentChildren }) {
-  const id = place.value.query.get('id') ?? ''
+  const id = route.value.query.get('id') ?? ''
   const [text, setText] = useState(id)
   useEffect(() => setText(id), [id])
   const onSubmit = (event: SubmitEvent): void => {
@@ -137,7 +137,7 @@ function Lookup({
 function Found({ target, item, id }: LookupProps & { readonly id: string }) {
   const { queue, group } = target
   const source = useSource<FoundJob>(`job ${JSON.stringify([queue, group, id])}`, () =>
-    ask('getJob', { queue, group, id }),
+    callApi('getJob', { queue, group, id }),
   )
   const error = source.error.value
   // A job that has finished since it was found must not stay on the page.

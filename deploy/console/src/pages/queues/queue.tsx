@@ -1,11 +1,11 @@
 /** One group on one queue: its counts, and tabs for jobs by state, schedules, dead letters and controls. */
 import type { QueueState, QueueSummary } from '@stratalog/proto/http-api'
 import { openPause, type QueueTarget } from '../../actions/queue-actions.tsx'
-import { ask } from '../../api/client.ts'
+import { callApi } from '../../api/client.ts'
 import { mayDo } from '../../api/session.ts'
 import { useSource } from '../../api/source.ts'
 import { counted, whole } from '../../format/numbers.ts'
-import { go, place, to, toQueue, toTopic } from '../../frame/router.ts'
+import { go, route, to, toQueue, toTopic } from '../../frame/router.ts'
 import { Age, PageHead, Verdict } from '../../parts/basics.tsx'
 import { Placeholder, Refusal, Section } from '../../parts/section.tsx'
 import { Controls } from './controls.tsx'
@@ -23,10 +23,10 @@ const TABS = [
 const SLOW_MS = 30_000
 
 export function QueuePage({ queue, tab }: { readonly queue: string; readonly tab: string }) {
-  const group = place.value.query.get('group') || queue
-  const topicSource = useSource(`queue topic ${queue}`, () => ask('describeTopic', { topic: queue }), SLOW_MS)
-  const source = useSource(`queue ${queue} ${group}`, () => ask('describeQueue', { queue, group }))
-  const summary = useSource('queue groups', () => ask('listQueues', {}), SLOW_MS).data.value?.queues.find(
+  const group = route.value.query.get('group') || queue
+  const topicSource = useSource(`queue topic ${queue}`, () => callApi('describeTopic', { topic: queue }), SLOW_MS)
+  const source = useSource(`queue ${queue} ${group}`, () => callApi('describeQueue', { queue, group }))
+  const summary = useSource('queue groups', () => callApi('listQueues', {}), SLOW_MS).data.value?.queues.find(
     (each) => each.queue === queue,
   )
   const topic = topicSource.data.value

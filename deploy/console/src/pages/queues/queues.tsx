@@ -1,6 +1,6 @@
 /** The list of queues, with one row for each group of workers. */
 import type { QueueGroupSummary, QueueList, QueueSummary } from '@stratalog/proto/http-api'
-import { ask } from '../../api/client.ts'
+import { callApi } from '../../api/client.ts'
 import { useSource } from '../../api/source.ts'
 import { counted, UNKNOWN, whole } from '../../format/numbers.ts'
 import { replaceQuery, toQueue } from '../../frame/router.ts'
@@ -30,7 +30,7 @@ const COLUMNS = [
 ]
 
 export function Queues() {
-  const source = useSource('queues', () => ask('listQueues', {}))
+  const source = useSource('queues', () => callApi('listQueues', {}))
   const queues = source.data.value?.queues ?? []
   const failingCount = queues.filter(({ deadCount }) => (deadCount ?? 0) > 0).length
   return (

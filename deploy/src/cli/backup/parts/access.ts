@@ -9,7 +9,7 @@ import { type BackupCredential, usersFileName } from '../manifest.ts'
 import { type RestoreRun, restoreItem } from '../restore-run.ts'
 
 /** Maximum number of ACLs per request. */
-const ACLS_AT_ONCE = 1_000
+const ACLS_PER_REQUEST = 1_000
 
 /** Errors: CLUSTER_AUTHORIZATION_FAILED; INVALID_REQUEST from a broker of release 0.1.0. */
 export async function saveAccess({ client, store, options }: BackupRun, pass: BackupPass): Promise<void> {
@@ -69,8 +69,8 @@ export async function restoreAccess(run: RestoreRun): Promise<void> {
     if (known.has(user)) continue
     await client.call(AdminService.setPassword, { user, verifiers: each.map(verifierOf) }, { signal })
   }
-  for (let at = 0; at < acls.length; at += ACLS_AT_ONCE) {
-    await security.createAcls(acls.slice(at, at + ACLS_AT_ONCE), { signal })
+  for (let at = 0; at < acls.length; at += ACLS_PER_REQUEST) {
+    await security.createAcls(acls.slice(at, at + ACLS_PER_REQUEST), { signal })
   }
   const present = await security.listQuotas({ signal })
   for (const { entity, quotas: saved } of quotas) {

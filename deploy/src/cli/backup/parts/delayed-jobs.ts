@@ -9,7 +9,7 @@ import {
   itemError,
   listChosenTopics,
 } from '../backup-run.ts'
-import { eachOf, REQUESTS_IN_FLIGHT } from '../each-of.ts'
+import { forEachConcurrently, REQUESTS_IN_FLIGHT } from '../for-each-concurrently.ts'
 import { type BackupJob, type DelayedJobsFile, delayedJobsPath } from '../manifest.ts'
 import type { PlannedTopic } from '../restore-plan.ts'
 import { isOriginal, type RestoreRun, restoreItem } from '../restore-run.ts'
@@ -29,7 +29,7 @@ export async function saveDelayedJobs(run: BackupRun, pass: BackupPass): Promise
   const isDead = ({ name }: TopicMetadata): boolean => name.endsWith(DEAD_SUFFIX)
   try {
     for (const round of [topics.filter((topic) => !isDead(topic)), topics.filter(isDead)]) {
-      await eachOf(round, REQUESTS_IN_FLIGHT, (topic) => saveQueue(run, pass, topic))
+      await forEachConcurrently(round, REQUESTS_IN_FLIGHT, (topic) => saveQueue(run, pass, topic))
     }
   } catch (error) {
     if (!isUnsupported(error)) throw error
@@ -76,7 +76,7 @@ async function exportJobs(
 }
 
 export async function restoreDelayedJobs(run: RestoreRun): Promise<void> {
-  await eachOf(run.plan.topics, REQUESTS_IN_FLIGHT, async (topic) => {
+  await forEachConcurrently(run.plan.topics, REQUESTS_IN_FLIGHT, async (topic) => {
     const { name, saved } = topic
     const file = saved.delayedJobs
     if (file !== null && !run.skipped.has(name) && !isOriginal(run, topic))

@@ -3,7 +3,7 @@ import { type Client, isStratalogError, StratalogError } from '@stratalog/client
 import { BackupService, stratalog } from '@stratalog/proto'
 import { type BackupPass, type BackupRun, isUnsupported, itemError, listChosenTopics } from '../backup-run.ts'
 import { listed } from '../backup-summary.ts'
-import { eachOf, REQUESTS_IN_FLIGHT } from '../each-of.ts'
+import { forEachConcurrently, REQUESTS_IN_FLIGHT } from '../for-each-concurrently.ts'
 import {
   type BackupGroup,
   type BackupOffset,
@@ -78,7 +78,7 @@ async function hiddenGroups(
 ): Promise<string[]> {
   const hidden: string[] = []
   const missing = manifest.groups.filter(({ groupId }) => !found.has(groupId))
-  await eachOf(missing, REQUESTS_IN_FLIGHT, async ({ groupId }) => {
+  await forEachConcurrently(missing, REQUESTS_IN_FLIGHT, async ({ groupId }) => {
     await client.admin.describeGroup(groupId, { signal: options.signal }).catch((error: unknown) => {
       if (itemError(error).code === 'GROUP_AUTHORIZATION_FAILED') hidden.push(groupId)
     })
@@ -145,7 +145,7 @@ async function fetchOffsets(run: BackupRun, pass: BackupPass): Promise<Map<strin
   const { signal } = run.options
   const found = new Map<string, BackupGroup>()
   const queueGroups = new Set<string>()
-  await eachOf(await listGroupIds(run.client, signal), REQUESTS_IN_FLIGHT, async (groupId) => {
+  await forEachConcurrently(await listGroupIds(run.client, signal), REQUESTS_IN_FLIGHT, async (groupId) => {
     const committed = await admin.fetchOffsets(groupId, [], { signal }).catch((error: unknown) => {
       if (!isStratalogError(error, 'INCONSISTENT_GROUP_PROTOCOL')) throw error
       queueGroups.add(groupId)
@@ -194,7 +194,7 @@ export async function restoreGroups(run: RestoreRun): Promise<void> {
   // Finished jobs are deleted once a queue's default group is restored, so all other groups must be restored first.
   const isOwn = ({ groupId, queues }: BackupGroup): boolean => queues.some(({ topic }) => topic === groupId)
   for (const round of [groups.filter((group) => !isOwn(group)), groups.filter(isOwn)]) {
-    await eachOf(round, REQUESTS_IN_FLIGHT, (group) => {
+    await forEachConcurrently(round, REQUESTS_IN_FLIGHT, (group) => {
       return restoreItem(run, `the state of group ${group.groupId}`, () => restoreGroup(run, group))
     })
   }

@@ -10,25 +10,25 @@ import { createRateLimit, RateLimiter } from '@stratalog/consumer/output'
 import type { StratalogError } from '@stratalog/proto'
 import { CommandError } from '../../command-error.ts'
 import { EXIT_STATUS } from '../../exit-status.ts'
-import type { BackupFolder } from '../backup-folder.ts'
-import { eachOf, REQUESTS_IN_FLIGHT } from '../each-of.ts'
-import { isDamagedBackup } from '../manifest-json.ts'
+import type { BackupDirectory } from '../backup-directory.ts'
+import { forEachConcurrently, REQUESTS_IN_FLIGHT } from '../for-each-concurrently.ts'
+import { isCorruptBackupError } from '../manifest-json.ts'
 import { PartitionRestore, type RestoreContext } from '../restore-partition.ts'
 import type { PlannedPartition, PlannedTopic } from '../restore-plan.ts'
 import { isOriginal, newTopicOf, type RestoreProgress, type RestoreRun, skipTopic } from '../restore-run.ts'
 import { TopicConfigRestore } from './topic-configs.ts'
 
-/** Time allowed for the preferred replicas of new topics to take leadership; see {@link settled}. */
+/** Time allowed for the preferred replicas of new topics to take leadership; see {@link waitForPreferredLeaders}. */
 const SETTLE_MS = 10_000
 const SETTLE_INTERVAL_MS = 200
 /** Maximum attempts to restore a topic whose partitions change leaders during the restore. */
 const ATTEMPTS_MAX = 5
 
 /** Errors: TOPIC_ALREADY_EXISTS; those of the cluster. */
-export async function restoreRecords(run: RestoreRun, folder: BackupFolder): Promise<void> {
+export async function restoreRecords(run: RestoreRun, directory: BackupDirectory): Promise<void> {
   const { client, plan, options, targets } = run
   const { signal } = options
-  const context = restoreContext(run, folder)
+  const context = restoreContext(run, directory)
   const configs = new TopicConfigRestore(run)
   let topics = plan.topics.filter(({ name }) => !run.skipped.has(name))
   for (let attempt = 1; topics.length > 0; attempt++) {
@@ -36,17 +36,17 @@ export async function restoreRecords(run: RestoreRun, folder: BackupFolder): Pro
       targets.set(topic.name, await createTopic(run, topic))
     }
     // Applied before the records are written, because the cluster's default retention might delete them.
-    await eachOf(
+    await forEachConcurrently(
       topics.filter((topic) => !isOriginal(run, topic)),
       REQUESTS_IN_FLIGHT,
       (topic) => configs.apply(topic),
     )
-    await settled(client, [...targets.keys()], signal)
+    await waitForPreferredLeaders(client, [...targets.keys()], signal)
     const work = topics.flatMap((topic) => partitionsOf(run, context, topic))
     const conflicts = await restoreAll(run, work)
     for (const [topic, error] of conflicts) {
       const own = work.filter((each) => each.topic === topic)
-      const mayRepeat = attempt < ATTEMPTS_MAX && !run.presentEnds.has(topic.name) && (await haveNothingElse(own))
+      const mayRepeat = attempt < ATTEMPTS_MAX && !run.presentEnds.has(topic.name) && (await haveOnlyBackupRecords(own))
       if (!mayRepeat) throw error
       options.onWarning({
         code: 'RESTORE_REPEATED',
@@ -60,12 +60,12 @@ export async function restoreRecords(run: RestoreRun, folder: BackupFolder): Pro
   configs.report()
 }
 
-function restoreContext({ client, options }: RestoreRun, folder: BackupFolder): RestoreContext {
+function restoreContext({ client, options }: RestoreRun, directory: BackupDirectory): RestoreContext {
   const { signal, bytesPerSecondMax, onProgress } = options
   let progress: RestoreProgress = { recordCount: 0, bytes: 0 }
   return {
     client,
-    folder,
+    directory,
     signal,
     limiter: bytesPerSecondMax === null ? null : new RateLimiter(createRateLimit(bytesPerSecondMax)),
     onWritten: (recordCount, bytes) => {
@@ -102,13 +102,13 @@ function partitionsOf({ targets, presentEnds }: RestoreRun, context: RestoreCont
 /** @returns the topics that have conflicting data at an offset that the backup needs, with the error. */
 async function restoreAll(run: RestoreRun, work: readonly Work[]): Promise<Map<PlannedTopic, StratalogError>> {
   const conflicts = new Map<PlannedTopic, StratalogError>()
-  await eachOf(work, run.options.parallelism, async ({ topic, planned, restore, trim }) => {
+  await forEachConcurrently(work, run.options.parallelism, async ({ topic, planned, restore, trim }) => {
     if (conflicts.has(topic)) return
     try {
       await restore.run(planned.endOffset)
       await trim()
     } catch (error) {
-      if (isDamagedBackup(error)) skipTopic(run, topic.name, error)
+      if (isCorruptBackupError(error)) skipTopic(run, topic.name, error)
       else if (isStratalogError(error, 'TOPIC_ALREADY_EXISTS')) conflicts.set(topic, error)
       else throw error
     }
@@ -117,8 +117,8 @@ async function restoreAll(run: RestoreRun, work: readonly Work[]): Promise<Map<P
 }
 
 /** Whether the only conflicts are the log's own control entries, so that deleting the topic loses nothing. */
-async function haveNothingElse(work: readonly Work[]): Promise<boolean> {
-  for (const { restore } of work) if (!(await restore.hasNothingElse())) return false
+async function haveOnlyBackupRecords(work: readonly Work[]): Promise<boolean> {
+  for (const { restore } of work) if (!(await restore.hasOnlyBackupRecords())) return false
   return true
 }
 
@@ -143,7 +143,7 @@ async function createTopic(run: RestoreRun, topic: PlannedTopic): Promise<TopicM
  * automatically, and each new leader of a non-empty log writes a control entry, which would take an offset that the
  * backup needs.
  */
-async function settled(client: Client, names: readonly string[], signal: AbortSignal): Promise<void> {
+async function waitForPreferredLeaders(client: Client, names: readonly string[], signal: AbortSignal): Promise<void> {
   const deadlineMs = performance.now() + SETTLE_MS
   while (performance.now() < deadlineMs) {
     const topics = await client.admin.describeTopics(names, { signal })

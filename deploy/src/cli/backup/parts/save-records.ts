@@ -2,7 +2,7 @@
 import { delay, isStratalogError, type OffsetAnswer, StratalogError, type TopicMetadata } from '@stratalog/client'
 import { clusterSource } from '@stratalog/consumer'
 import { createRateLimit, RateLimiter } from '@stratalog/consumer/output'
-import type { BackupFolder } from '../backup-folder.ts'
+import type { BackupDirectory } from '../backup-directory.ts'
 import {
   type BackupPass,
   type BackupProgress,
@@ -11,7 +11,7 @@ import {
   itemError,
   listChosenTopics,
 } from '../backup-run.ts'
-import { eachOf, REQUESTS_IN_FLIGHT } from '../each-of.ts'
+import { forEachConcurrently, REQUESTS_IN_FLIGHT } from '../for-each-concurrently.ts'
 import {
   type BackupOffset,
   type BackupPartition,
@@ -41,13 +41,13 @@ interface Work extends SavedPartition {
 }
 
 /** Keeps the records read before an error. Throws only fatal errors. */
-export async function saveRecords(run: BackupRun, pass: BackupPass, folder: BackupFolder): Promise<void> {
+export async function saveRecords(run: BackupRun, pass: BackupPass, directory: BackupDirectory): Promise<void> {
   const chosen = await listChosenTopics(run)
   for (const { topicId } of chosen) pass.topicIds.add(topicId.toString('hex'))
   await markMissingTopics(run, pass, chosen)
   run.manifest = { ...run.manifest, topics: mergeTopics(run.manifest.topics, chosen) }
   const topics = run.manifest.topics.filter(({ topicId }) => pass.topicIds.has(topicId))
-  await eachOf(topics, REQUESTS_IN_FLIGHT, (topic) => saveTopicConfigs(run, pass, topic))
+  await forEachConcurrently(topics, REQUESTS_IN_FLIGHT, (topic) => saveTopicConfigs(run, pass, topic))
   const work = await planWork(run, pass, topics)
   const offsetCount = work.reduce((sum, { partition, end }) => sum + Math.max(0, end - partition.endOffset), 0)
   run.progress = {
@@ -57,14 +57,14 @@ export async function saveRecords(run: BackupRun, pass: BackupPass, folder: Back
     partitionCount: work.length,
     donePartitionCount: 0,
   }
-  const context = copyContext(run, folder)
+  const context = copyContext(run, directory)
   try {
-    await eachOf(work, run.options.parallelism, async (each) => {
+    await forEachConcurrently(work, run.options.parallelism, async (each) => {
       await copyPartition(context, pass, each)
       advance(run, { donePartitionCount: 1 })
     })
   } catch (error) {
-    if (!isStratalogError(error, 'OUTPUT_FAILED')) folder.save(run.manifest)
+    if (!isStratalogError(error, 'OUTPUT_FAILED')) directory.save(run.manifest)
     throw error
   }
   await advanceToLogStarts(run, pass, work)
@@ -77,7 +77,7 @@ async function advanceToLogStarts(run: BackupRun, pass: BackupPass, work: readon
     work.map(({ topic, partition }) => [`${topic.topicId}/${partition.partition}`, partition.logStartOffset]),
   )
   const groups = new Map(pass.groups)
-  await eachOf([...groups.values()], REQUESTS_IN_FLIGHT, async (group) => {
+  await forEachConcurrently([...groups.values()], REQUESTS_IN_FLIGHT, async (group) => {
     const offsets: BackupOffset[] = []
     for (const each of group.offsets) {
       const start = starts.get(`${each.topicId}/${each.partition}`) ?? 0
@@ -92,11 +92,11 @@ async function advanceToLogStarts(run: BackupRun, pass: BackupPass, work: readon
   pass.groups = groups
 }
 
-function copyContext(run: BackupRun, folder: BackupFolder): CopyContext {
+function copyContext(run: BackupRun, directory: BackupDirectory): CopyContext {
   const { signal, skipCorrupt, onMissed, onLostFile, bytesPerSecondMax } = run.options
   let savedAtMs = performance.now()
   return {
-    folder,
+    backupDirectory: directory,
     source: clusterSource(run.client),
     limiter: bytesPerSecondMax === null ? null : new RateLimiter(createRateLimit(bytesPerSecondMax)),
     signal,
@@ -106,7 +106,7 @@ function copyContext(run: BackupRun, folder: BackupFolder): CopyContext {
     onRead: (doneOffsetCount, recordCount, bytes) => advance(run, { doneOffsetCount, recordCount, bytes }),
     onFile: () => {
       if (performance.now() - savedAtMs < SAVE_INTERVAL_MS) return
-      folder.save(run.manifest)
+      directory.save(run.manifest)
       savedAtMs = performance.now()
     },
   }
@@ -140,7 +140,7 @@ async function copyPartition(context: CopyContext, pass: BackupPass, work: Work)
     return
   }
   if (deletesDoneJobs && hasLostOpenJobs(pass, work)) {
-    pass.isOvertaken = true
+    pass.needsAnotherPass = true
     const message = `jobs of ${name} were finished and deleted during the run, so their results or dead letters may be missing`
     pass.omissions.push({
       code: 'OVERTAKEN',
@@ -175,7 +175,7 @@ async function markMissingTopics(run: BackupRun, pass: BackupPass, chosen: reado
   const unlisted = run.manifest.topics.filter(({ name, topicId, missingSince }) => {
     return missingSince === null && !pass.topicIds.has(topicId) && (named.length === 0 || names.has(name))
   })
-  await eachOf(unlisted, REQUESTS_IN_FLIGHT, async (topic) => {
+  await forEachConcurrently(unlisted, REQUESTS_IN_FLIGHT, async (topic) => {
     const { name, topicId } = topic
     try {
       const [found] = await run.client.admin.describeTopics([name], { signal })

@@ -7,18 +7,22 @@ import { majorityOf } from '../../../core/quorum.ts'
 import type { Committed } from '../../../core/ready.ts'
 import { hashOf, type Ledger } from '../ledger.ts'
 import type { AppState, PendingProposal, SimNode } from '../sim-node.ts'
-import { hold } from '../violation.ts'
+import { assertInvariant } from '../violation.ts'
 
 /** A node's commit position never decreases between restarts. */
 export function commitMonotonic(node: SimNode, commit: Position): void {
-  hold(commit >= node.commit, 'commit-monotonic', () => `${node.id} goes back from ${node.commit} to ${commit}`)
+  assertInvariant(
+    commit >= node.commit,
+    'commit-monotonic',
+    () => `${node.id} goes back from ${node.commit} to ${commit}`,
+  )
 }
 
 /** A node's log at its commit position matches the committed log. */
 export function committedIsImmutable(ledger: Ledger, node: SimNode, commit: Position): void {
   const point = ledger.committedAt(commit)
   const own = node.disk.written.termAt(commit)
-  hold(
+  assertInvariant(
     point !== undefined && (own === point.term || own === 'compacted'),
     'committed-immutable',
     () => `${node.id} commits ${commit}@${own}, committed there is ${point === undefined ? 'nothing' : point.term}`,
@@ -33,7 +37,7 @@ export function commitIsHeldByMajority(
   commit: Position,
 ): void {
   const term = leader.disk.written.termAt(commit)
-  hold(
+  assertInvariant(
     typeof term === 'number',
     'commit-held-by-majority',
     () => `${leader.id} commits ${commit}, which it does not have`,
@@ -42,7 +46,7 @@ export function commitIsHeldByMajority(
     if (voters.length === 0) continue
     let holders = 0
     for (const id of voters) if (holds(nodes.get(id), commit, term)) holders++
-    hold(
+    assertInvariant(
       holders >= majorityOf(voters.length),
       'commit-held-by-majority',
       () => `${leader.id} commits ${commit}@${term}, which ${holders} of ${voters.join()} have on disk`,
@@ -61,14 +65,14 @@ function holds(node: SimNode | undefined, commit: Position, term: Term): boolean
 
 /** Every node applies the committed log, in order, without gaps, and arrives at the same state. */
 export function stateMachineSafety(ledger: Ledger, node: SimNode, app: AppState, batch: Committed<number>): void {
-  hold(
+  assertInvariant(
     batch.from <= app.position,
     'state-machine-safety',
     () => `${node.id} is handed ${batch.from}..${batch.to} to apply, but has only applied up to ${app.position}`,
   )
   for (const entry of batch.entries) {
     const known = ledger.committedAt(entry.end)?.entry
-    hold(
+    assertInvariant(
       known?.term === entry.term && known.base === entry.base && known.data === entry.data,
       'state-machine-safety',
       () =>
@@ -91,7 +95,7 @@ export function applyEntries(app: AppState, batch: Committed<number>): void {
 /** The state after applying equals that of every other node at the same position. */
 export function stateIsTheSame(ledger: Ledger, node: SimNode, app: AppState): void {
   const point = ledger.committedAt(app.position)
-  hold(
+  assertInvariant(
     point !== undefined && point.hash === app.hash,
     'state-machine-safety',
     () => `${node.id} is in another state than others at ${app.position}`,
@@ -101,7 +105,7 @@ export function stateIsTheSame(ledger: Ledger, node: SimNode, app: AppState): vo
 /** An entry acknowledged to a client is committed, and is the one that the client proposed. */
 export function acknowledgedIsKept(ledger: Ledger, node: SimNode, proposal: PendingProposal): void {
   const entry = ledger.committedAt(proposal.end)?.entry
-  hold(
+  assertInvariant(
     entry?.data === proposal.payload,
     'acknowledged-kept',
     () => `${node.id} acknowledges #${proposal.payload} at ${proposal.end}, committed there is #${entry?.data}`,
@@ -110,7 +114,7 @@ export function acknowledgedIsKept(ledger: Ledger, node: SimNode, proposal: Pend
 
 /** A read position covers everything that was acknowledged when the read was requested. */
 export function linearizableRead(node: SimNode, position: Position, floor: Position): void {
-  hold(
+  assertInvariant(
     position >= floor,
     'linearizable-read',
     () => `${node.id} serves a read at ${position}, but ${floor} was acknowledged before the read began`,
@@ -118,8 +122,8 @@ export function linearizableRead(node: SimNode, position: Position, floor: Posit
 }
 
 /** A leader and a follower that are both quiescent have the same log, all of it committed. */
-export function quiescentIsLevel(node: SimNode, leader: SimNode): void {
-  hold(
+export function quiescentIsCaughtUp(node: SimNode, leader: SimNode): void {
+  assertInvariant(
     node.writtenEnd === leader.writtenEnd && node.commit === leader.commit,
     'quiescent-is-level',
     () => `${node.id} is quiescent at ${node.commit} of ${node.writtenEnd}, its leader at ${leader.commit}`,

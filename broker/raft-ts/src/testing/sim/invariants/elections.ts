@@ -7,25 +7,33 @@ import { majorityOf } from '../../../core/quorum.ts'
 import type { HardState } from '../../../core/storage.ts'
 import type { Ledger } from '../ledger.ts'
 import type { SimNode } from '../sim-node.ts'
-import { hold } from '../violation.ts'
+import { assertInvariant } from '../violation.ts'
 
 /** At most one node leads a term. */
 export function oneLeaderPerTerm(ledger: Ledger, node: SimNode, term: Term): void {
   const known = ledger.leaders.get(term)
-  hold(known === undefined || known === node.id, 'one-leader-per-term', () => `${known} and ${node.id} lead ${term}`)
+  assertInvariant(
+    known === undefined || known === node.id,
+    'one-leader-per-term',
+    () => `${known} and ${node.id} lead ${term}`,
+  )
   ledger.leaders.set(term, node.id)
 }
 
 /** Only a voter of its own configuration leads. */
 export function leaderIsVoter(node: SimNode, confState: ConfState): void {
-  hold(isVoter(confState, node.id), 'leader-is-voter', () => `${node.id} leads, but only ${confState.voters} vote`)
+  assertInvariant(
+    isVoter(confState, node.id),
+    'leader-is-voter',
+    () => `${node.id} leads, but only ${confState.voters} vote`,
+  )
 }
 
 /** A leader has the votes of a majority of its voters, of both halves in a joint configuration. */
 export function electedByMajority(ledger: Ledger, node: SimNode, confState: ConfState, term: Term): void {
   for (const voters of [confState.voters, confState.votersOutgoing]) {
     const votes = voters.filter((id) => ledger.voteOf(id, term) === node.id)
-    hold(
+    assertInvariant(
       voters.length === 0 || votes.length >= majorityOf(voters.length),
       'elected-by-majority',
       () => `${node.id} leads term ${term} with the votes of ${votes} out of ${voters}`,
@@ -36,7 +44,7 @@ export function electedByMajority(ledger: Ledger, node: SimNode, confState: Conf
 /** A term is first entered by a candidate for an election; nothing else may increase terms. */
 export function termHasCandidate(ledger: Ledger, node: SimNode, next: HardState): void {
   if (next.vote === node.id) ledger.campaigns.add(next.term)
-  hold(
+  assertInvariant(
     next.term === node.term || ledger.campaigns.has(next.term),
     'term-has-candidate',
     () => `${node.id} enters term ${next.term}, in which no node has campaigned`,
@@ -48,7 +56,7 @@ export function leaderHearsMajority(node: SimNode, electionTicks: number): void 
   // The required majority may change between ticks; the new one gets the full timeout too.
   if (node.ticks - node.configuredAt <= 2 * electionTicks + 2) return
   const { confState } = node.app
-  hold(
+  assertInvariant(
     hearsMajority(node, confState.voters, electionTicks) &&
       hearsMajority(node, confState.votersOutgoing, electionTicks),
     'leader-hears-majority',
@@ -70,14 +78,14 @@ export function hearsMajority(node: SimNode, voters: readonly NodeId[], election
 export function candidacyIsDurable(node: SimNode, message: Message<number>): void {
   if (message.type !== 'vote-request') return
   const end = node.disk.durable.endPosition()
-  hold(
+  assertInvariant(
     end >= message.lastEnd,
     'promise-durable',
     () => `${node.id} asks for votes with a log up to ${message.lastEnd}, its disk ends at ${end}`,
   )
   // With a shorter log it must not campaign in the same term again.
   const term = node.disk.durable.hardState?.term ?? 0
-  hold(
+  assertInvariant(
     !node.disk.mayForget || term >= message.term,
     'promise-durable',
     () => `${node.id} asks for votes in term ${message.term} with entries in memory, its disk has term ${term}`,
@@ -85,10 +93,10 @@ export function candidacyIsDurable(node: SimNode, message: Message<number>): voi
 }
 
 /** The target of a leadership transfer has the whole log. */
-export function transferIsLevel(node: SimNode, message: Message<number>, target: SimNode | undefined): void {
+export function transferTargetIsCaughtUp(node: SimNode, message: Message<number>, target: SimNode | undefined): void {
   if (message.type !== 'timeout-now' || target === undefined) return
   const { durable } = target.disk
-  hold(
+  assertInvariant(
     target.wiped || durable.isRecovering || durable.endPosition() >= node.writtenEnd,
     'transfer-is-level',
     () =>
@@ -112,7 +120,7 @@ function hasCommitted(ledger: Ledger, node: SimNode, term: Term, end: Position):
   const { written } = node.disk
   const own = written.termAt(end)
   const expected = ledger.committedAt(end)!.term
-  hold(
+  assertInvariant(
     own === expected,
     'leader-completeness',
     () => `${node.id} leads term ${term} without what is committed up to ${end}@${expected}: it has ${own} there`,
@@ -122,7 +130,7 @@ function hasCommitted(ledger: Ledger, node: SimNode, term: Term, end: Position):
 /** A node votes for at most one candidate per term, even across restarts. */
 export function voteOncePerTerm(ledger: Ledger, voter: NodeId, term: Term, candidate: NodeId): void {
   const known = ledger.voteOf(voter, term)
-  hold(
+  assertInvariant(
     known === undefined || known === candidate,
     'vote-once-per-term',
     () => `${voter} voted for ${known} and for ${candidate} in term ${term}`,
@@ -134,13 +142,21 @@ export function voteOncePerTerm(ledger: Ledger, voter: NodeId, term: Term, candi
 export function voteIsDurable(node: SimNode, term: Term, candidate: NodeId): void {
   const stored = node.disk.durable.hardState
   const kept = stored !== null && (stored.term > term || (stored.term === term && stored.vote === candidate))
-  hold(kept, 'vote-durable', () => `${node.id} voted for ${candidate} in term ${term}, its disk has ${show(stored)}`)
+  assertInvariant(
+    kept,
+    'vote-durable',
+    () => `${node.id} voted for ${candidate} in term ${term}, its disk has ${show(stored)}`,
+  )
 }
 
 /** Term and vote as they are written only move forward: no lower term, no second vote. */
 export function termAndVoteMonotonic(node: SimNode, next: HardState): void {
-  hold(next.term >= node.term, 'term-monotonic', () => `${node.id} falls from term ${node.term} to ${next.term}`)
-  hold(
+  assertInvariant(
+    next.term >= node.term,
+    'term-monotonic',
+    () => `${node.id} falls from term ${node.term} to ${next.term}`,
+  )
+  assertInvariant(
     next.term > node.term || node.vote === null || next.vote === node.vote,
     'vote-once-per-term',
     () => `${node.id} changes its vote in term ${next.term} from ${node.vote} to ${next.vote}`,
@@ -159,7 +175,7 @@ export function votesInMessage(ledger: Ledger, node: SimNode, message: Message<n
 
 /** A pre-vote changes neither term nor vote. */
 export function preVoteKeepsTerm(node: SimNode, role: string, term: Term, before: Term): void {
-  hold(
+  assertInvariant(
     role !== 'pre-candidate' || term === before,
     'pre-vote-keeps-term',
     () => `${node.id} went from term ${before} to ${term} as a pre-candidate`,

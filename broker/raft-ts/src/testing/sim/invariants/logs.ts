@@ -4,7 +4,7 @@ import type { Message } from '../../../core/messages.ts'
 import type { PersistRequest } from '../../../core/ready.ts'
 import type { Ledger } from '../ledger.ts'
 import type { SimNode } from '../sim-node.ts'
-import { hold } from '../violation.ts'
+import { assertInvariant } from '../violation.ts'
 
 /**
  * Two logs that have an entry with the same end and term are identical up to that entry. By induction, it suffices to
@@ -17,10 +17,14 @@ export function logMatching(ledger: Ledger, node: SimNode, entries: readonly Ent
   for (const entry of entries) {
     const known = ledger.known(entry.end, entry.term)
     if (known === undefined) {
-      hold(entry.term >= prevTerm, 'log-matching', () => `${node.id}: term ${entry.term} follows ${prevTerm}`)
+      assertInvariant(
+        entry.term >= prevTerm,
+        'log-matching',
+        () => `${node.id}: term ${entry.term} follows ${prevTerm}`,
+      )
       ledger.note(entry, prevTerm)
     } else {
-      hold(
+      assertInvariant(
         sameEntry(known.entry, entry) && known.prevTerm === prevTerm,
         'log-matching',
         () => `${node.id} has ${show(entry)} after term ${prevTerm}, elsewhere ${show(known.entry)}@${known.prevTerm}`,
@@ -34,7 +38,7 @@ export function logMatching(ledger: Ledger, node: SimNode, entries: readonly Ent
 export function committedIsKept(node: SimNode, request: PersistRequest<number>): void {
   const { truncateTo, snapshot, entries } = request
   if (truncateTo !== null) {
-    hold(
+    assertInvariant(
       truncateTo >= node.commit,
       'committed-immutable',
       () => `${node.id} truncates to ${truncateTo} below its commit ${node.commit}`,
@@ -43,10 +47,14 @@ export function committedIsKept(node: SimNode, request: PersistRequest<number>):
   if (entries.length > 0) {
     const base = entries[0]!.base
     const end = truncateTo ?? (snapshot === null ? node.writtenEnd : snapshot.position)
-    hold(base === end, 'flushed-within-written', () => `${node.id} appends at ${base} to a log that ends at ${end}`)
+    assertInvariant(
+      base === end,
+      'flushed-within-written',
+      () => `${node.id} appends at ${base} to a log that ends at ${end}`,
+    )
   }
   if (snapshot !== null) {
-    hold(
+    assertInvariant(
       snapshot.position >= node.commit,
       'committed-immutable',
       () => `${node.id} restores a snapshot at ${snapshot.position} below its commit ${node.commit}`,
@@ -59,7 +67,7 @@ export function snapshotIsCommitted(ledger: Ledger, node: SimNode, request: Pers
   const { snapshot } = request
   if (snapshot === null) return
   const point = ledger.committedAt(snapshot.position)
-  hold(
+  assertInvariant(
     point !== undefined && point.term === snapshot.term && (snapshot.data === null || snapshot.data === point.hash),
     'state-machine-safety',
     () => `${node.id} restores ${snapshot.position}@${snapshot.term}, committed there is term ${point?.term}`,
@@ -76,7 +84,7 @@ export function promiseIsDurable(
   const { durable } = node.disk
   if (message.type === 'append-accepted' || message.type === 'append-rejected') {
     const term = durable.hardState?.term ?? 0
-    hold(
+    assertInvariant(
       term >= message.term,
       'promise-durable',
       () => `${node.id} responds in term ${message.term}, its disk has ${term}`,
@@ -84,7 +92,7 @@ export function promiseIsDurable(
   }
   if (message.type !== 'append-accepted') return
   const { end } = message
-  hold(
+  assertInvariant(
     durable.endPosition() >= end,
     'promise-durable',
     () => `${node.id} accepts up to ${end}, its disk ends at ${durable.endPosition()}`,
@@ -93,12 +101,12 @@ export function promiseIsDurable(
   const own = durable.termAt(end)
   const theirs = leader.disk.written.termAt(end)
   if (typeof own !== 'number' || typeof theirs !== 'number') return
-  hold(
+  assertInvariant(
     own === theirs,
     'promise-durable',
     () => `${node.id} accepts up to ${end}, where its disk has term ${own} and its leader term ${theirs}`,
   )
-  hold(
+  assertInvariant(
     ledger.committedAt(end) !== undefined || durable.boundaryAtOrBelow(end) === end,
     'promise-durable',
     () => `${node.id} accepts up to ${end}, within an entry`,
@@ -120,14 +128,14 @@ export function promisedIsRecovered(ledger: Ledger, node: SimNode): void {
   const { term, end } = node.promised
   const expected = term === node.term ? end : Math.min(end, ledger.committedEnd)
   const has = node.disk.durable.endPosition()
-  hold(has >= expected, 'promise-durable', () => `${node.id} counts as recovered with ${has} of ${expected}`)
+  assertInvariant(has >= expected, 'promise-durable', () => `${node.id} counts as recovered with ${has} of ${expected}`)
 }
 
 /** For each peer, match <= next <= the end of the leader's log. */
 export function progressConsistent(node: SimNode): void {
   const { progress, endPosition } = node.raw!.status()
   for (const { id, match, next } of progress) {
-    hold(
+    assertInvariant(
       match <= next && next <= endPosition,
       'progress-consistent',
       () => `${node.id} has ${id} at match ${match}, next ${next}, of ${endPosition}`,
@@ -139,7 +147,7 @@ export function progressConsistent(node: SimNode): void {
 export function flushedWithinWritten(node: SimNode): void {
   const { persistedPosition, endPosition } = node.raw!.status()
   const { durable, written } = node.disk
-  hold(
+  assertInvariant(
     persistedPosition <= endPosition && persistedPosition <= durable.endPosition(),
     'flushed-within-written',
     () =>
@@ -149,7 +157,7 @@ export function flushedWithinWritten(node: SimNode): void {
   if (persistedPosition < Math.max(durable.startPosition(), written.startPosition())) return
   const flushed = durable.termAt(persistedPosition)
   const expected = written.termAt(persistedPosition)
-  hold(
+  assertInvariant(
     flushed === expected,
     'flushed-within-written',
     () => `${node.id} considers ${persistedPosition}@${expected} durable, its disk has term ${flushed} there`,
@@ -161,7 +169,7 @@ export function boundedWindow(node: SimNode, message: Message<number>, maxBytes:
   if (message.type !== 'append' || message.entries.length < 2) return
   let bytes = 0
   for (const entry of message.entries) bytes += entry.bytes
-  hold(
+  assertInvariant(
     bytes <= maxBytes,
     'bounded-window',
     () => `${node.id} sends ${bytes} bytes in ${message.entries.length} entries, at most ${maxBytes} are allowed`,

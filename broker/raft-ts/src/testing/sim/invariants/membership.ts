@@ -8,7 +8,7 @@ import type { NodeId, Position } from '../../../core/ids.ts'
 import { isMember } from '../../../core/membership.ts'
 import type { Ledger } from '../ledger.ts'
 import type { SimNode } from '../sim-node.ts'
-import { hold } from '../violation.ts'
+import { assertInvariant } from '../violation.ts'
 import { hearsMajority } from './elections.ts'
 
 /** A config entry results in the same configuration on every node. */
@@ -18,7 +18,7 @@ export function configurationsAgree(ledger: Ledger, node: SimNode, confState: Co
     const known = configs[i]!
     if (known.end < end) break
     if (known.end > end) continue
-    hold(
+    assertInvariant(
       showConf(known.confState) === showConf(confState),
       'configurations-agree',
       () => `${node.id} is in ${showConf(confState)} at ${end}, others in ${showConf(known.confState)}`,
@@ -36,16 +36,16 @@ export function configurationsOverlap(node: SimNode, before: ConfState, after: C
   const joint = after.votersOutgoing.length > 0
   const wasJoint = before.votersOutgoing.length > 0
   const detail = () => `${node.id} goes from ${showConf(before)} to ${showConf(after)}`
-  hold(after.voters.length > 0, 'configurations-overlap', detail)
+  assertInvariant(after.voters.length > 0, 'configurations-overlap', detail)
   if (joint && !wasJoint) {
-    hold(sameIds(after.votersOutgoing, before.voters), 'configurations-overlap', detail)
+    assertInvariant(sameIds(after.votersOutgoing, before.voters), 'configurations-overlap', detail)
   } else if (wasJoint && !joint) {
-    hold(sameIds(after.voters, before.voters), 'configurations-overlap', detail)
+    assertInvariant(sameIds(after.voters, before.voters), 'configurations-overlap', detail)
   } else if (wasJoint) {
-    hold(sameIds(after.voters, before.voters), 'configurations-overlap', detail)
-    hold(sameIds(after.votersOutgoing, before.votersOutgoing), 'configurations-overlap', detail)
+    assertInvariant(sameIds(after.voters, before.voters), 'configurations-overlap', detail)
+    assertInvariant(sameIds(after.votersOutgoing, before.votersOutgoing), 'configurations-overlap', detail)
   } else {
-    hold(differenceCount(before.voters, after.voters) <= 1, 'configurations-overlap', detail)
+    assertInvariant(differenceCount(before.voters, after.voters) <= 1, 'configurations-overlap', detail)
   }
 }
 
@@ -56,7 +56,7 @@ export function oneChangeAtATime(node: SimNode, entries: readonly Entry<number>[
     const { written } = node.disk
     const from = Math.max(node.app.position, node.app.confPosition, written.startPosition())
     const waiting = from < entry.base ? written.entries(from, entry.base, Number.POSITIVE_INFINITY) : []
-    hold(
+    assertInvariant(
       typeof waiting === 'string' || waiting.every((earlier) => earlier.kind !== 'config'),
       'one-change-at-a-time',
       () => `${node.id} appends a change at ${entry.base} while another waits to be applied`,
@@ -74,7 +74,7 @@ export function removalKeepsLiveMajority(
   if (before.voters.every((id) => after.voters.includes(id))) return
   // A new member cannot have been heard from yet, so it counts as alive.
   const known = after.voters.filter((id) => isMember(before, id))
-  hold(
+  assertInvariant(
     hearsMajority(node, known, electionTicks) || known.length < after.voters.length,
     'removal-keeps-live-majority',
     () => `${node.id} goes from ${showConf(before)} to ${showConf(after)} without a live majority`,

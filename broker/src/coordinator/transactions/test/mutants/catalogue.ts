@@ -139,14 +139,14 @@ export const TRANSACTION_MUTANTS: readonly PlantedBug<object>[] = [
     'does-not-fence-a-replaced-client',
     'this project (registered-producers.ts)',
     REGISTERED,
-    '    if (transaction.producerEpoch < registration.firstEpoch) return takenOver(transaction, transactionalId)\n',
+    '    if (transaction.producerEpoch < registration.firstEpoch) return fencedByNewClient(transaction, transactionalId)\n',
     '',
   ),
   plant(
     'serves-v1-clients-as-a-stale-leader',
     'this project (transaction-v1-clients.ts)',
     COORDINATOR,
-    '    if (needsLead && leader.isDeposed) return\n',
+    '    if (needsLeadershipCheck && leader.isDeposed) return\n',
     '',
   ),
   plant(
@@ -174,8 +174,8 @@ export const TRANSACTION_MUTANTS: readonly PlantedBug<object>[] = [
     'gives-a-transactional-id-to-two-producers',
     'this project (decisions.ts)',
     DECISIONS,
-    'records: [named, created]',
-    'records: [created, named]',
+    'records: [retired, created]',
+    'records: [created, retired]',
   ),
 ]
 

@@ -8,7 +8,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { type JsonMember, jsonItems, jsonMembers, nearestName } from '@stratalog/proto'
 import { invalidField } from '../../../../service/invalid-field.ts'
 import type { PlainRecord, PlainRecords } from '../../../../service/plain-records/record-types.ts'
-import { parsed } from '../../http-call.ts'
+import { parseJson } from '../../http-call.ts'
 
 type NewRecords = Pick<PlainRecords, 'acks' | 'records'>
 
@@ -28,7 +28,7 @@ const LONE_SURROGATE = /\p{Surrogate}/u
 /** Errors: INVALID_REQUEST, which names the field. */
 export async function readNewRecords(text: string): Promise<NewRecords> {
   // Validate first, because the raw-text functions require valid JSON.
-  parsed(text)
+  parseJson(text)
   const fields = fieldsOf(text, 'body', BODY_FIELDS)
   const acks = fields.get('acks') ?? '"all"'
   if (acks !== '"all"' && acks !== '"leader"') throw invalidField('acks', 'acks is neither "all" nor "leader"')
@@ -49,22 +49,25 @@ export async function readNewRecords(text: string): Promise<NewRecords> {
  * Parses a record that may have been exported from a topic, including its original position. Errors: INVALID_REQUEST.
  * @param text valid JSON.
  */
-export function readExportedRecord(text: string, place: string): PlainRecord {
-  return newRecord(text, place, READ_FIELDS)
+export function readExportedRecord(text: string, location: string): PlainRecord {
+  return newRecord(text, location, READ_FIELDS)
 }
 
-function newRecord(text: string, place: string, known: readonly string[] = RECORD_FIELDS): PlainRecord {
-  const fields = fieldsOf(text, place, known)
+function newRecord(text: string, location: string, known: readonly string[] = RECORD_FIELDS): PlainRecord {
+  const fields = fieldsOf(text, location, known)
   if (!fields.has('value') && !fields.has('valueBase64')) {
-    throw invalidField(`${place}.value`, `${place} has no value; to delete a key in a compacted topic, write null`)
+    throw invalidField(
+      `${location}.value`,
+      `${location} has no value; to delete a key in a compacted topic, write null`,
+    )
   }
-  const timestampMs = integerOf(fields, 'timestamp', place, 1, Number.MAX_SAFE_INTEGER)
-  const partition = integerOf(fields, 'partition', place, 0, PARTITION_MAX)
+  const timestampMs = integerOf(fields, 'timestamp', location, 1, Number.MAX_SAFE_INTEGER)
+  const partition = integerOf(fields, 'partition', location, 0, PARTITION_MAX)
   const headers = fields.get('headers')
   return {
-    key: bytesOf(fields, 'key', place),
-    value: bytesOf(fields, 'value', place),
-    headers: headers === undefined ? [] : itemsOf(headers, `${place}.headers`).map(headerReader(place)),
+    key: bytesOf(fields, 'key', location),
+    value: bytesOf(fields, 'value', location),
+    headers: headers === undefined ? [] : itemsOf(headers, `${location}.headers`).map(headerReader(location)),
     ...(timestampMs === null ? {} : { timestampMs }),
     ...(partition === null ? {} : { partition }),
   }
@@ -72,11 +75,11 @@ function newRecord(text: string, place: string, known: readonly string[] = RECOR
 
 function headerReader(record: string): (text: string, index: number) => { key: string; value: Buffer | null } {
   return (text, index) => {
-    const place = `${record}.headers.${index}`
-    const fields = fieldsOf(text, place, HEADER_FIELDS)
+    const location = `${record}.headers.${index}`
+    const fields = fieldsOf(text, location, HEADER_FIELDS)
     const key = fields.get('key') ?? ''
-    if (!key.startsWith('"')) throw invalidField(`${place}.key`, `${place}.key must be a text`)
-    return { key: textOf(key, `${place}.key`), value: bytesOf(fields, 'value', place) }
+    if (!key.startsWith('"')) throw invalidField(`${location}.key`, `${location}.key must be a text`)
+    return { key: textOf(key, `${location}.key`), value: bytesOf(fields, 'value', location) }
   }
 }
 
@@ -87,27 +90,28 @@ function headerReader(record: string): (text: string, index: number) => { key: s
 function bytesOf(fields: Fields, name: string, record: string): Buffer | null {
   const text = fields.get(name)
   const base64 = fields.get(`${name}Base64`)
-  const place = `${record}.${name}`
+  const location = `${record}.${name}`
   if (text !== undefined && base64 !== undefined) {
-    throw invalidField(place, `${record} has both ${name} and ${name}Base64; write one of them`)
+    throw invalidField(location, `${record} has both ${name} and ${name}Base64; write one of them`)
   }
-  if (base64 !== undefined) return decodedBase64(base64.startsWith('"') ? textOf(base64, place) : '?', `${place}Base64`)
+  if (base64 !== undefined)
+    return decodedBase64(base64.startsWith('"') ? textOf(base64, location) : '?', `${location}Base64`)
   if (text === undefined || text === 'null') return null
-  return Buffer.from(text.startsWith('"') ? textOf(text, place) : text)
+  return Buffer.from(text.startsWith('"') ? textOf(text, location) : text)
 }
 
 /** Errors: INVALID_REQUEST. */
-export function decodedBase64(encoded: string, place: string): Buffer {
+export function decodedBase64(encoded: string, location: string): Buffer {
   const bytes = Buffer.from(encoded, 'base64')
   if (bytes.toString('base64') === encoded) return bytes
-  throw invalidField(place, `${place} is not base64 with its padding, such as "aGk="`)
+  throw invalidField(location, `${location} is not base64 with its padding, such as "aGk="`)
 }
 
-function textOf(text: string, place: string): string {
+function textOf(text: string, location: string): string {
   if (!text.includes('\\')) return text.slice(1, -1)
   const content = String(JSON.parse(text))
   if (!LONE_SURROGATE.test(content)) return content
-  throw invalidField(place, `${place} has half of a surrogate pair, which no UTF-8 text can have`)
+  throw invalidField(location, `${location} has half of a surrogate pair, which no UTF-8 text can have`)
 }
 
 /** Returns null if the field is null or absent. */
@@ -119,22 +123,22 @@ function integerOf(fields: Fields, name: string, record: string, min: number, ma
   throw invalidField(`${record}.${name}`, `${record}.${name} is ${text}; it must be an integer from ${min} to ${max}`)
 }
 
-function itemsOf(text: string, place: string): string[] {
+function itemsOf(text: string, location: string): string[] {
   if (text.startsWith('[')) return jsonItems(text)
-  throw invalidField(place, text === '' ? `${place} is missing` : `${place} must be a list`)
+  throw invalidField(location, text === '' ? `${location} is missing` : `${location} must be a list`)
 }
 
-function fieldsOf(text: string, place: string, known: readonly string[]): Fields {
+function fieldsOf(text: string, location: string, known: readonly string[]): Fields {
   const members: readonly JsonMember[] | null = text.trimStart().startsWith('{') ? jsonMembers(text) : null
-  if (members === null) throw invalidField(place, `${place} must be an object`)
+  if (members === null) throw invalidField(location, `${location} must be an object`)
   const fields = new Map<string, string>()
   for (const { name, text: value } of members) {
-    const field = place === 'body' ? name : `${place}.${name}`
-    if (fields.has(name)) throw invalidField(field, `${place} has ${JSON.stringify(name)} twice`)
+    const field = location === 'body' ? name : `${location}.${name}`
+    if (fields.has(name)) throw invalidField(field, `${location} has ${JSON.stringify(name)} twice`)
     if (!known.includes(name)) {
       const near = nearestName(name, known)
       const advice = near === null ? `there are ${known.join(', ')}` : `did you mean ${near}?`
-      throw invalidField(field, `${place} has the unknown field ${JSON.stringify(name)}; ${advice}`)
+      throw invalidField(field, `${location} has the unknown field ${JSON.stringify(name)}; ${advice}`)
     }
     fields.set(name, value)
   }

@@ -1,15 +1,15 @@
 /** Reads a partition forwards, searches a topic backwards, and reports record counts over time. */
 import type { RecordsOperations } from '@stratalog/proto/http-api'
 import type { FetchApi } from '../../../../service/fetch/fetch-api.ts'
-import { decodeRecords } from '../../../../service/peer-requests.ts'
+import { decodeRecords } from '../../../../service/plain-records/record-messages.ts'
 import { whileAuthorized } from '../../../../service/request-context.ts'
-import { apiErrorOf } from '../../error-answer.ts'
+import { apiErrorOf } from '../../error-response.ts'
 import type { Handlers } from '../../handlers.ts'
 import { readPosition, readTime } from './read-position.ts'
 import { foundAsJson, recordAsJson } from './record-json.ts'
 
 /** Maximum size of one response, unless its first record is larger. */
-const ANSWER_BYTES_MAX = 1024 * 1024
+const RESPONSE_BYTES_MAX = 1024 * 1024
 const ANY_ID = new Uint8Array()
 
 export function readingHandlers(
@@ -18,9 +18,9 @@ export function readingHandlers(
   return {
     readRecords: async (call, { topic, partition, from, limit, waitMs }) => {
       const query = { topic, partition, topicId: ANY_ID, ...readPosition('from', from) }
-      const limits = { records: limit, bytes: ANSWER_BYTES_MAX }
-      const [answer] = await fetch.fetchRecords(call, { queries: [query], limits, maxWaitMs: waitMs, isReplay: false })
-      const { error, records, nextOffset, logStartOffset, visibleEnd } = answer!
+      const limits = { records: limit, bytes: RESPONSE_BYTES_MAX }
+      const [result] = await fetch.fetchRecords(call, { queries: [query], limits, maxWaitMs: waitMs, isReplay: false })
+      const { error, records, nextOffset, logStartOffset, visibleEnd } = result!
       if (error !== null) throw error
       return {
         records: decodeRecords(records).map((record) => recordAsJson(partition, record)),
@@ -31,13 +31,13 @@ export function readingHandlers(
     },
     searchRecords: async (call, { topic, filter, cursor = null, before, limit }) => {
       const beforeMs = before === undefined ? null : readTime('before', before)
-      const answer = await whileAuthorized(call, fetch.searchRecords(call, { topic, filter, cursor, beforeMs, limit }))
+      const result = await whileAuthorized(call, fetch.searchRecords(call, { topic, filter, cursor, beforeMs, limit }))
       return {
-        records: answer.matches.map(foundAsJson),
-        searchedCount: answer.recordCount,
-        searchedBackToMs: answer.reachedMs,
-        cursor: answer.cursor,
-        problems: answer.problems.map(apiErrorOf),
+        records: result.matches.map(foundAsJson),
+        searchedCount: result.recordCount,
+        searchedBackToMs: result.reachedMs,
+        cursor: result.cursor,
+        problems: result.problems.map(apiErrorOf),
       }
     },
     readActivity: async (call, { topic, parts }) => {

@@ -3,8 +3,8 @@ import { StratalogError } from '@stratalog/proto'
 import type { RecordsOperations } from '@stratalog/proto/http-api'
 import type { FetchApi } from '../../../../service/fetch/fetch-api.ts'
 import type { GroupApi } from '../../../../service/groups/group-api.ts'
-import { decodeRecords } from '../../../../service/peer-requests.ts'
-import { apiErrorOf } from '../../error-answer.ts'
+import { decodeRecords } from '../../../../service/plain-records/record-messages.ts'
+import { apiErrorOf } from '../../error-response.ts'
 import type { Handlers } from '../../handlers.ts'
 import { foundAsJson } from './record-json.ts'
 
@@ -31,9 +31,9 @@ export function singleRecordHandlers(
       const query = { topic, partition, topicId: ANY_ID, offset, anchor: null, timestampMs: null }
       // The first record is always returned, regardless of the byte limit.
       const request = { queries: [query], limits: { records: 1, bytes: 1 }, maxWaitMs: 0, isReplay: false }
-      const [answer] = await fetch.fetchRecords(call, request)
-      if (answer!.error !== null) throw answer!.error
-      const [record] = decodeRecords(answer!.records)
+      const [result] = await fetch.fetchRecords(call, request)
+      if (result!.error !== null) throw result!.error
+      const [record] = decodeRecords(result!.records)
       if (record?.offset !== offset || record.value === null) {
         const what = record?.offset === offset ? 'the value is null' : 'there is no such record'
         throw new StratalogError('RESOURCE_NOT_FOUND', `${topic}-${partition} at offset ${offset}: ${what}`)

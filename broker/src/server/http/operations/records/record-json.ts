@@ -4,7 +4,7 @@ import type { Record as JsonRecord, WrittenRecord } from '@stratalog/proto/http-
 import type { LogRecord } from '@stratalog/proto/records'
 import type { RecordResult } from '../../../../service/plain-records/record-types.ts'
 import type { FoundRecord } from '../../../../service/record-search/search-progress.ts'
-import { apiErrorOf } from '../../error-answer.ts'
+import { apiErrorOf } from '../../error-response.ts'
 
 interface FoundInPartition extends FoundRecord {
   readonly partition: number

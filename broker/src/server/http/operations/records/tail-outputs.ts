@@ -2,7 +2,7 @@
 import type { StratalogError } from '@stratalog/proto'
 import type { Gap, Record as JsonRecord, TailMessage } from '@stratalog/proto/http-api'
 import type { WebSocket } from 'ws'
-import { apiErrorOf } from '../../error-answer.ts'
+import { apiErrorOf } from '../../error-response.ts'
 import type { EventStream } from '../../event-stream.ts'
 import type { StreamingResponse } from '../../streaming-response.ts'
 import type { UnsentBytes } from '../../unsent-bytes.ts'
@@ -73,7 +73,7 @@ export class TailLines implements TailOutput {
 
   end(error: StratalogError | null): void {
     if (error === null) this.#lines.end()
-    else void this.#lines.write(`${JSON.stringify({ error: apiErrorOf(error) })}\n`).then(() => this.#lines.breakOff())
+    else void this.#lines.write(`${JSON.stringify({ error: apiErrorOf(error) })}\n`).then(() => this.#lines.abort())
   }
 }
 
@@ -91,18 +91,18 @@ export class TailSocket implements TailOutput {
   constructor(socket: WebSocket, unsent: UnsentBytes) {
     this.#unsent = unsent
     this.#socket = socket
-    let unanswered = 0
+    let missedPongs = 0
     const timer = setInterval(() => {
-      if (++unanswered > PINGS_MAX) socket.terminate()
+      if (++missedPongs > PINGS_MAX) socket.terminate()
       else socket.ping()
     }, PING_MS).unref()
     socket.on('pong', () => {
-      unanswered = 0
+      missedPongs = 0
     })
     socket.on('close', () => clearInterval(timer))
     // After an error, `ws` has already closed the socket with a matching close code.
     socket.on('error', () => undefined)
-    socket.on('message', () => socket.close(UNSUPPORTED_DATA, 'this WebSocket takes no messages'))
+    socket.on('message', () => socket.close(UNSUPPORTED_DATA, 'this WebSocket does not accept messages'))
   }
 
   get isOpen(): boolean {
@@ -112,14 +112,14 @@ export class TailSocket implements TailOutput {
   async send({ records, gap, nextOffset, positionAt }: TailPart): Promise<void> {
     const messages: TailMessage[] = records.map((record) => ({ next: positionAt(record.offset + 1), ...record }))
     if (gap !== null) messages.push({ next: positionAt(nextOffset), gap })
-    let taken: Promise<void> | null = null
+    let flushed: Promise<void> | null = null
     let length = 0
     for (const message of messages) {
       const text = JSON.stringify(message)
       length += text.length
-      taken = new Promise((resolve) => this.#socket.send(text, () => resolve()))
+      flushed = new Promise((resolve) => this.#socket.send(text, () => resolve()))
     }
-    if (taken !== null) await this.#unsent.holdDuring(length, taken)
+    if (flushed !== null) await this.#unsent.holdDuring(length, flushed)
   }
 
   end(error: StratalogError | null): void {

@@ -36,9 +36,9 @@ export function positionWriter(
   partition: number,
 ): (nextOffset: number) => string {
   const all = [...positions]
-  const place = all.findIndex(([each]) => each === partition)
-  const before = tailPositionsText(new Map(all.slice(0, place)))
-  const after = tailPositionsText(new Map(all.slice(place + 1)))
+  const index = all.findIndex(([each]) => each === partition)
+  const before = tailPositionsText(new Map(all.slice(0, index)))
+  const after = tailPositionsText(new Map(all.slice(index + 1)))
   const start = `${before}${before === '' ? '' : ','}${partition}@`
   const end = `${after === '' ? '' : ','}${after}`
   return (nextOffset) => `${start}${nextOffset}${end}`

@@ -13,8 +13,8 @@ import { invalidField } from '../../../../service/invalid-field.ts'
 import type { PlainRecord, RecordResult } from '../../../../service/plain-records/record-types.ts'
 import type { ProduceApi } from '../../../../service/produce/produce-api.ts'
 import { assertAuthorized, whileAuthorized } from '../../../../service/request-context.ts'
-import { apiErrorOf, errorHeaders, httpStatusOf } from '../../error-answer.ts'
-import { type HttpCall, parsed } from '../../http-call.ts'
+import { apiErrorOf, errorHeaders, httpStatusOf } from '../../error-response.ts'
+import { type HttpCall, parseJson } from '../../http-call.ts'
 import { readExportedRecord } from './new-records.ts'
 import { writtenRecord } from './record-json.ts'
 import { withTrace } from './trace-headers.ts'
@@ -51,25 +51,26 @@ export async function writeLines(
       assertAuthorized(call)
       const { records, fault } = recordsOf(lines)
       const results = records.length === 0 ? [] : await append(write, records)
-      const place = results.findIndex(({ error }) => error !== null)
-      if (place !== -1) return refuse(call, results[place]!.error!, lines[place]!.number, results.slice(place))
+      const position = results.findIndex(({ error }) => error !== null)
+      if (position !== -1)
+        return sendFailure(call, results[position]!.error!, lines[position]!.number, results.slice(position))
       writtenCount += records.length
       nextLine = lines[records.length]?.number ?? lines.at(-1)!.number + 1
       if (fault !== null) throw fault
     }
     return { writtenCount }
   } catch (error) {
-    if (isStratalogError(error)) return refuse(call, error, nextLine, [])
+    if (isStratalogError(error)) return sendFailure(call, error, nextLine, [])
     throw error
   }
 }
 
 /** @param results outcomes of the lines from `nextLine` on. */
-function refuse(call: HttpCall, error: StratalogError, nextLine: number, results: readonly RecordResult[]): null {
+function sendFailure(call: HttpCall, error: StratalogError, nextLine: number, results: readonly RecordResult[]): null {
   const hasWritten = results.some((result) => result.error === null)
   const records = hasWritten ? { records: results.map(writtenRecord) } : {}
-  const answer: LinesFailure = { error: apiErrorOf(error), nextLine, ...records }
-  call.sendJson(httpStatusOf(error, hasWritten || nextLine > 1), answer, errorHeaders(error))
+  const failure: LinesFailure = { error: apiErrorOf(error), nextLine, ...records }
+  call.sendJson(httpStatusOf(error, hasWritten || nextLine > 1), failure, errorHeaders(error))
   return null
 }
 
@@ -78,13 +79,13 @@ type Write = (records: readonly PlainRecord[]) => Promise<readonly RecordResult[
 /** Splits an oversized batch in halves, stopping at the first record that is too large by itself. */
 async function append(write: Write, records: readonly PlainRecord[]): Promise<readonly RecordResult[]> {
   const results = [...(await write(records))]
-  const large = results.flatMap(({ error }, place) => (error?.code === 'MESSAGE_TOO_LARGE' ? place : []))
+  const large = results.flatMap(({ error }, position) => (error?.code === 'MESSAGE_TOO_LARGE' ? position : []))
   if (large.length < 2) return results
   const middle = Math.ceil(large.length / 2)
-  for (const places of [large.slice(0, middle), large.slice(middle)]) {
-    const half = places.map((place) => ({ ...records[place]!, partition: results[place]!.partition }))
+  for (const indexes of [large.slice(0, middle), large.slice(middle)]) {
+    const half = indexes.map((position) => ({ ...records[position]!, partition: results[position]!.partition }))
     const written = await append(write, half)
-    for (const [i, place] of places.entries()) results[place] = written[i]!
+    for (const [i, position] of indexes.entries()) results[position] = written[i]!
     if (written.some(({ error }) => error !== null)) break
   }
   return results
@@ -103,11 +104,11 @@ function recordsOf(lines: readonly Line[]): { readonly records: readonly PlainRe
 
 /** Errors: INVALID_REQUEST, which names the line. */
 function recordOf({ number, bytes }: Line): PlainRecord {
-  const place = `line ${number}`
-  if (!isUtf8(bytes)) throw invalidField(place, `${place} is not UTF-8, as JSON must be`)
+  const position = `line ${number}`
+  if (!isUtf8(bytes)) throw invalidField(position, `${position} is not UTF-8, as JSON must be`)
   const text = bytes.toString()
-  parsed(text, place)
-  return readExportedRecord(text, place)
+  parseJson(text, position)
+  return readExportedRecord(text, position)
 }
 
 /** Yields batches of non-empty lines. Errors: MESSAGE_TOO_LARGE, OVERLOADED, INVALID_REQUEST. */
@@ -118,8 +119,8 @@ async function* batchesOf(call: HttpCall): AsyncGenerator<readonly Line[], void,
   let pieces: Buffer[] = []
   let heldBytes = 0
   const hold = (bytes: number): void => {
-    produceBudget.take(bytes)
-    produceBudget.give(heldBytes)
+    produceBudget.acquire(bytes)
+    produceBudget.release(heldBytes)
     heldBytes = bytes
   }
   const close = (): void => {

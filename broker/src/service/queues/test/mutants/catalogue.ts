@@ -14,7 +14,7 @@ export const DELAYED_MUTANTS: readonly PlantedBug<object>[] = [
     'takes-a-full-queue-for-an-answer-after-silence',
     OWN,
     SENDER,
-    "        if (error.code !== 'QUEUE_FULL') mayBeThere = true\n",
+    "        if (error.code !== 'QUEUE_FULL') mayBeWritten = true\n",
     '',
   ),
   plant(
@@ -22,7 +22,7 @@ export const DELAYED_MUTANTS: readonly PlantedBug<object>[] = [
     'rocketmq#7927',
     SENDER,
     '    this.#producers.set(targetOf(dispatch), {',
-    '    if (!isRepeat) this.#producers.set(targetOf(dispatch), {',
+    '    if (!isRetry) this.#producers.set(targetOf(dispatch), {',
   ),
   plant(
     'forgets-what-a-former-coordinator-has-begun',
@@ -36,7 +36,7 @@ export const DELAYED_MUTANTS: readonly PlantedBug<object>[] = [
     'passes-jobs-that-come-due-before-the-next-one',
     'bullmq#1658',
     TABLE,
-    '      if (firstDueMs <= this.#lookedUntilMs) this.#lookFromStart()\n',
+    '      if (firstDueMs <= this.#scannedUntilMs) this.#restartScan()\n',
     '',
   ),
   plant('puts-a-job-again-that-has-its-id', OWN, PLAN, 'value.isPut ? dueMs > this.#nowMs :', 'value.isPut ? false :'),

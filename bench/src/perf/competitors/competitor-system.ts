@@ -1,0 +1,73 @@
+/** A competing system whose servers run on this machine, and whose loads run in load processes or in programs of its own. */
+import type { ClientName } from '../clients/load-client.ts'
+import type { LoadResult } from '../load/job.ts'
+import { runLoad } from '../load/load-process.ts'
+import type {
+  CrashableSystem,
+  PartitionAdmin,
+  RunningSystem,
+  StartOptions,
+  SystemLoad,
+  SystemTopic,
+} from '../systems/system.ts'
+import { ServerGroup } from './server-group.ts'
+
+export interface RunningCompetitor {
+  /** For its client; see `ClientTarget`. */
+  readonly address: string
+  readonly settings: RunningSystem['settings']
+  readonly createTopic: (topic: SystemTopic) => Promise<void>
+  /**
+   * Name of the server that leads partition 0 of the topic. Only for systems whose clients survive the loss of a
+   * server.
+   */
+  readonly leaderOf?: (topic: string) => Promise<string>
+  /** See `CrashableSystem`. */
+  readonly untilReplicated?: (topic: string) => Promise<void>
+  /** See `CrashableSystem`. */
+  readonly partitions?: PartitionAdmin
+  /** Runs a load when no library of ours was chosen. */
+  readonly load?: RunningSystem['load']
+}
+
+/**
+ * Starts a competing system. `start` must add its servers to the group.
+ *
+ * Rejects as `start` does; no server is left running then. @param client null if the system runs its own load programs
+ */
+export async function startCompetitor(
+  client: ClientName | null,
+  options: StartOptions,
+  start: (servers: ServerGroup, options: StartOptions) => Promise<RunningCompetitor>,
+): Promise<RunningSystem> {
+  await using stack = new AsyncDisposableStack()
+  const servers = stack.use(new ServerGroup())
+  const { address, settings, createTopic, leaderOf, untilReplicated, partitions, ...peer } = await start(
+    servers,
+    options,
+  )
+  stack.move()
+  const load = async (load: SystemLoad, signal?: AbortSignal): Promise<LoadResult | null> =>
+    client === null
+      ? (peer.load?.(load, signal) ?? null)
+      : runLoad({ ...load, client, address, serverPids: servers.pids() }, options.nodeFlags, signal)
+  const system: RunningSystem = {
+    settings,
+    createTopic,
+    load,
+    pids: () => servers.pids(),
+    [Symbol.asyncDispose]: () => servers[Symbol.asyncDispose](),
+  }
+  if (leaderOf === undefined) return system
+  const crashes = {
+    leaderOf,
+    kill: (name: string) => servers.kill(name),
+    restart: async (name: string) => servers.restart(name),
+  }
+  return {
+    ...system,
+    ...crashes,
+    ...(untilReplicated && { untilReplicated }),
+    ...(partitions && { partitions }),
+  } satisfies CrashableSystem
+}

@@ -1,0 +1,28 @@
+/**
+ * Competing systems are installed outside of the repository, in `~/.cache/stratalog-peers` or the directory in STRATALOG_PEERS. The
+ * project does not depend on them; client libraries from npm are imported from that directory.
+ */
+import { readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { homedir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { pathToFileURL } from 'node:url'
+
+export const COMPETITORS_DIRECTORY = resolve(
+  process.env['STRATALOG_PEERS'] ?? join(homedir(), '.cache', 'stratalog-peers'),
+)
+
+export function installedPackageVersion(name: string): string | null {
+  try {
+    const manifest = readFileSync(join(COMPETITORS_DIRECTORY, 'node_modules', name, 'package.json'), 'utf8')
+    return (JSON.parse(manifest) as { readonly version: string }).version
+  } catch {
+    return null
+  }
+}
+
+/** `Module` is the part of the package's types that the caller relies on. */
+export async function importCompetitorPackage<Module>(name: string): Promise<Module> {
+  const path = createRequire(join(COMPETITORS_DIRECTORY, 'package.json')).resolve(name)
+  return (await import(pathToFileURL(path).href)) as Module
+}

@@ -1,0 +1,79 @@
+/**
+ * Three brokers far from each other: the write rate of a topic with three replicas, the latency of a record, and how
+ * long nothing can be written after the leader was killed. Clients are near the brokers.
+ */
+import { randomBytes } from 'node:crypto'
+import { mkdir, rm } from 'node:fs/promises'
+import { createProducer, type Producer } from '@stratalog/producer'
+import { ChaosCluster } from '../../verify/chaos/broker/chaos-cluster.ts'
+import { waitForHealth } from '../../verify/chaos/broker/cluster-health.ts'
+import { between } from '../../verify/chaos/network/link-rules.ts'
+import { percentile } from '../results/statistics.ts'
+
+export interface BrokerLinkResult {
+  readonly bytesPerSecond: number
+  /** One record at a time: median and longest. */
+  readonly ackMs: number
+  readonly slowestAckMs: number
+  readonly gapMs: number
+}
+
+const TOPIC = 'across'
+const PARTITION = { topic: TOPIC, partition: 0 }
+const VALUE = randomBytes(1_000)
+const SINGLE_COUNT = 30
+const HEALTH_TIMEOUT_MS = 60_000
+
+/** @param directory directory for the brokers' data; removed at the end */
+export async function measureBrokers(
+  roundTripMs: number,
+  seconds: number,
+  directory: string,
+): Promise<BrokerLinkResult> {
+  await rm(directory, { recursive: true, force: true })
+  await mkdir(directory, { recursive: true })
+  try {
+    const options = { brokerCount: 3, directory, hasProxy: roundTripMs > 0 }
+    await using cluster = await ChaosCluster.start(options)
+    await cluster.proxy?.setRules(between(cluster.ids, cluster.ids, { delayMs: roundTripMs / 2 }))
+    await cluster.client.admin.createTopic({ name: TOPIC, partitionCount: 1, replicationFactor: 3 })
+    await waitForHealth(cluster, [PARTITION], HEALTH_TIMEOUT_MS)
+    await using producer = createProducer(cluster.client)
+    const acksMs = await single(producer)
+    const bytesPerSecond = await bulk(producer, seconds)
+    const gapMs = await gap(cluster, producer)
+    return { bytesPerSecond, ackMs: percentile(acksMs, 0.5), slowestAckMs: Math.max(...acksMs), gapMs }
+  } finally {
+    await rm(directory, { recursive: true, force: true })
+  }
+}
+
+async function single(producer: Producer): Promise<number[]> {
+  const tookMs: number[] = []
+  for (let count = 0; count < SINGLE_COUNT; count++) {
+    const startedMs = performance.now()
+    await producer.send({ ...PARTITION, value: VALUE })
+    tookMs.push(performance.now() - startedMs)
+  }
+  return tookMs
+}
+
+async function bulk(producer: Producer, seconds: number): Promise<number> {
+  const startedMs = performance.now()
+  let count = 0
+  while (performance.now() < startedMs + seconds * 1000) {
+    if (producer.enqueue({ ...PARTITION, value: VALUE })) count++
+    else await producer.ready()
+  }
+  await producer.flush()
+  return (count * VALUE.length * 1000) / (performance.now() - startedMs)
+}
+
+/** @returns ms from the leader's death to an acknowledgement by the next one */
+async function gap(cluster: ChaosCluster, producer: Producer): Promise<number> {
+  const leader = cluster.broker((await cluster.leaderOf(TOPIC, 0)) ?? 1)
+  const startedMs = performance.now()
+  await leader.kill()
+  await producer.send({ ...PARTITION, value: VALUE })
+  return performance.now() - startedMs
+}

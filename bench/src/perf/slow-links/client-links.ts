@@ -1,0 +1,90 @@
+/** One client far from its broker: its link utilization for writes and reads, and the latency of a record. */
+import { randomBytes } from 'node:crypto'
+import { startDistantBroker } from '@stratalog/broker/testing'
+import { type Client, createClient } from '@stratalog/client'
+import { createConsumer } from '@stratalog/consumer'
+import { createProducer } from '@stratalog/producer'
+import { percentile } from '../results/statistics.ts'
+
+export interface LineKind {
+  readonly megabitsPerSecond: number
+  readonly roundTripMs: number
+}
+
+/** Shares of the link's rate, 0..1. */
+export interface ClientLinkResult {
+  readonly writeShare: number
+  readonly readShare: number
+  /** Median latency of single records during the bulk writes. */
+  readonly ackMs: number
+}
+
+const TOPIC = 'far'
+const PARTITION_COUNT = 4
+const VALUE_BYTES = 1_000
+/** Time in which the producer connects and measures the link: WARM_UP_MS and WARM_UP_ROUND_TRIPS together. */
+const WARM_UP_MS = 3_000
+const WARM_UP_ROUND_TRIPS = 10
+/** Random, so that they do not compress. */
+const VALUES: readonly Buffer[] = Array.from({ length: 64 }, () => randomBytes(VALUE_BYTES))
+
+export async function measureClient(kind: LineKind, seconds: number): Promise<ClientLinkResult> {
+  const bytesPerSecond = (kind.megabitsPerSecond * 1e6) / 8
+  await using broker = await startDistantBroker({ bytesPerSecond, delayMs: kind.roundTripMs / 2 })
+  await using client = createClient({ bootstrap: broker.bootstrap })
+  await client.admin.createTopic({ name: TOPIC, partitionCount: PARTITION_COUNT })
+  const written = await write(client, WARM_UP_MS + WARM_UP_ROUND_TRIPS * kind.roundTripMs, seconds)
+  const readRate = await read(client)
+  return {
+    writeShare: written.bytesPerSecond / bytesPerSecond,
+    readShare: readRate / bytesPerSecond,
+    ackMs: written.ackMs,
+  }
+}
+
+interface Written {
+  readonly bytesPerSecond: number
+  readonly ackMs: number
+}
+
+/** Writes bulk data at the highest rate, and single records that are awaited. */
+async function write(client: Client, warmUpMs: number, seconds: number): Promise<Written> {
+  await using producer = createProducer(client)
+  const acksMs: number[] = []
+  const probe = async (): Promise<void> => {
+    const sentMs = performance.now()
+    await producer.send({ topic: TOPIC, value: VALUES[0]! })
+    acksMs.push(performance.now() - sentMs)
+  }
+  const send = async (untilMs: number): Promise<void> => {
+    const probing = probe()
+    for (let count = 0; performance.now() < untilMs; ) {
+      const record = { topic: TOPIC, value: VALUES[count % VALUES.length]!, partition: count % PARTITION_COUNT }
+      if (producer.enqueue(record)) count++
+      else await producer.ready()
+    }
+    await probing
+  }
+  await send(performance.now() + warmUpMs)
+  acksMs.length = 0
+  const countBefore = producer.stats().recordsAcknowledged
+  const startedMs = performance.now()
+  while (performance.now() < startedMs + seconds * 1000) await send(performance.now() + 1000)
+  const tookMs = performance.now() - startedMs
+  const count = producer.stats().recordsAcknowledged - countBefore
+  await producer.flush()
+  return { bytesPerSecond: (count * VALUE_BYTES * 1000) / tookMs, ackMs: percentile(acksMs, 0.5) }
+}
+
+/** @returns bytes per second, from the moment of the connection */
+async function read(client: Client): Promise<number> {
+  await using consumer = createConsumer(client)
+  const subscription = await consumer.assign({ topics: [TOPIC], from: 'earliest', until: 'end' })
+  let startedMs = performance.now()
+  subscription.on('connected', () => {
+    startedMs = performance.now()
+  })
+  let bytes = 0
+  for await (const { value } of subscription) bytes += value?.length ?? 0
+  return (bytes * 1000) / (performance.now() - startedMs)
+}

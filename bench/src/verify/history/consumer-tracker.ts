@@ -1,0 +1,58 @@
+/** The position of one consumer in one partition, and the offsets that it skipped. */
+import type { AnomalyLedger } from './anomaly.ts'
+import type { PartitionLedger } from './partition-ledger.ts'
+
+interface Gap {
+  readonly from: number
+  readonly to: number
+  readonly isInternal: boolean
+}
+
+/** Keeps all gaps in memory. There are few: one or two control batches for each leader change. */
+export class ConsumerTracker {
+  readonly #consumer: number
+  readonly #partition: PartitionLedger
+  readonly #anomalies: AnomalyLedger
+  readonly #gaps: Gap[] = []
+  /** Last offset read; null = any offset may come next. */
+  #last: number | null = null
+
+  constructor(consumer: number, partition: PartitionLedger, anomalies: AnomalyLedger) {
+    this.#consumer = consumer
+    this.#partition = partition
+    this.#anomalies = anomalies
+  }
+
+  /** Sets the offset at which the next read must begin; -1 allows any. */
+  seek(offset: number): void {
+    this.#last = offset < 0 ? null : offset - 1
+  }
+
+  /** @param isInternal whether the offset before was in the same batch */
+  read(offset: number, isInternal: boolean): void {
+    const last = this.#last
+    if (last !== null && offset <= last) {
+      this.#anomalies.add(
+        isInternal ? 'int-nonmonotonic-poll' : 'nonmonotonic-poll',
+        () => `${this.#name()} read offset ${offset} after ${last}`,
+      )
+    } else if (last !== null && offset > last + 1) this.#gaps.push({ from: last, to: offset, isInternal })
+    this.#last = offset
+  }
+
+  /** Checks, once all values are known, whether one of them lies in a gap. */
+  finish(): void {
+    for (const { from, to, isInternal } of this.#gaps) {
+      const skipped = this.#partition.valueBetween(from, to)
+      if (skipped === null) continue
+      this.#anomalies.add(
+        isInternal ? 'int-poll-skip' : 'poll-skip',
+        () => `${this.#name()} went from offset ${from} to ${to}, and ${skipped} holds a value`,
+      )
+    }
+  }
+
+  #name(): string {
+    return `consumer ${this.#consumer} on partition ${this.#partition.partition}`
+  }
+}

@@ -1,0 +1,76 @@
+/** Generates random ACLs, and reports where two brokers authorize differently. */
+import { randomInt } from 'node:crypto'
+import { seededRandom } from '@stratalog/broker/testing'
+import { DescribeCluster, DescribeGroups, InitProducerId, Metadata } from '@stratalog/kafka'
+import { ACL_OPERATIONS, ACL_PERMISSIONS, PATTERN_TYPES, RESOURCE_TYPES } from '@stratalog/proto'
+import type { Report } from '../report.ts'
+import { AclBroker, type AclMessage, USER } from './acl-broker.ts'
+
+const ROUND_COUNT = 50
+const ACLS_MAX = 8
+const NAMES = ['a', 'ab', 'abc', 'b']
+const HOSTS = ['*', '*', '127.0.0.1', '127.0.0.0/8', '10.0.0.0/8', '::1']
+const { topic, group, cluster } = RESOURCE_TYPES
+
+/** @param addresses as for `comparePermissions` */
+export async function compareAcls(
+  addresses: readonly [string, string],
+  report: Report,
+  isChosen: (name: string) => boolean,
+): Promise<void> {
+  const seed = Number(process.env['TEST_SEED'] ?? randomInt(2 ** 31))
+  const name = `rights: what ${ROUND_COUNT} sets of random ACLs allow, TEST_SEED=${seed}`
+  if (!isChosen(name)) return
+  const random = seededRandom(seed)
+  using kafka = await AclBroker.connect(addresses[0])
+  using stratalog = await AclBroker.connect(addresses[1])
+  const brokers = [kafka, stratalog]
+  await Promise.all(brokers.map((broker) => broker.createTopics(NAMES)))
+  await report.check(name, async () => {
+    for (let round = 0; round < ROUND_COUNT; round++) {
+      const acls = Array.from({ length: 1 + Math.floor(random() * ACLS_MAX) }, () => randomAcl(random))
+      const [expected, found] = await Promise.all(brokers.map((broker) => allowedBy(broker, acls)))
+      if (expected !== found) throw new Error(`${JSON.stringify(acls)}\nKafka:     ${expected}\nStratalog: ${found}`)
+    }
+  })
+}
+
+function randomAcl(random: () => number): AclMessage {
+  const oneOf = <Item>(items: readonly Item[]): Item => items[Math.floor(random() * items.length)]!
+  const resourceType = oneOf([topic, topic, group, cluster])
+  const named = {
+    resourceName: oneOf([...NAMES, '*']),
+    resourcePatternType: oneOf([PATTERN_TYPES.literal, PATTERN_TYPES.prefixed]),
+  }
+  return {
+    resourceType,
+    ...(resourceType === cluster
+      ? { resourceName: 'kafka-cluster', resourcePatternType: PATTERN_TYPES.literal }
+      : named),
+    principal: oneOf([`User:${USER}`, `User:${USER}`, 'User:*', 'User:bob']),
+    host: oneOf(HOSTS),
+    operation: oneOf(Object.values(ACL_OPERATIONS)),
+    permissionType: oneOf([ACL_PERMISSIONS.allow, ACL_PERMISSIONS.allow, ACL_PERMISSIONS.deny]),
+  }
+}
+
+/** Returns the user's authorized operations on each resource as bit masks, and whether it gets a producer id. */
+async function allowedBy(broker: AclBroker, acls: readonly AclMessage[]): Promise<string> {
+  await broker.setAcls(acls)
+  const { topics } = await broker.kafka(Metadata, 12, {
+    topics: NAMES.map((name) => ({ name })),
+    includeTopicAuthorizedOperations: true,
+  })
+  const { groups } = await broker.kafka(DescribeGroups, 5, { groups: NAMES, includeAuthorizedOperations: true })
+  const { clusterAuthorizedOperations } = await broker.kafka(DescribeCluster, 1, {
+    includeClusterAuthorizedOperations: true,
+  })
+  const { errorCode } = await broker.kafka(InitProducerId, 4, { transactionalId: null })
+  const bits = (operations: number): string => operations.toString(2)
+  return JSON.stringify({
+    topics: topics.map((each) => [each.name, each.errorCode, bits(each.topicAuthorizedOperations)].join(' ')).sort(),
+    groups: groups.map((each) => [each.groupId, each.errorCode, bits(each.authorizedOperations)].join(' ')).sort(),
+    cluster: bits(clusterAuthorizedOperations),
+    producerId: errorCode,
+  })
+}

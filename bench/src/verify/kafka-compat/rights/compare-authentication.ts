@@ -1,0 +1,135 @@
+/**
+ * Sends raw SASL requests, in and out of order, and reports where two brokers respond differently or close the
+ * connection at different points.
+ */
+import { ApiVersions, Metadata, SaslAuthenticate, SaslHandshake } from '@stratalog/kafka'
+import type { Report } from '../report.ts'
+import { RawConnection } from '../requests/raw-connection.ts'
+import { USER, USERS } from './acl-broker.ts'
+
+/** Runs an exchange and returns the broker's reaction to each step. */
+type Exchange = (connection: RawConnection) => Promise<readonly unknown[]>
+
+const PASSWORD = USERS[USER]!
+const TOKEN_BYTES_MAX = 512 * 1024
+
+const EXCHANGES: Readonly<Record<string, Exchange>> = {
+  'the right password': async (connection) => [...(await authenticatePlain(connection)), await versions(connection)],
+  'a wrong password': async (connection) => [
+    ...(await authenticatePlain(connection, 'wrong')),
+    await connection.outcome(),
+  ],
+  'an unknown user': async (connection) => [
+    ...(await authenticatePlain(connection, PASSWORD, 'nobody')),
+    await connection.outcome(),
+  ],
+  'another authorisation id': async (connection) => [
+    await handshake(connection),
+    await authenticate(connection, `admin\0${USER}\0${PASSWORD}`),
+    await connection.outcome(),
+  ],
+  'an empty password': async (connection) => (await authenticatePlain(connection, '')).map(codeOf),
+  'a message in two parts': async (connection) => [
+    await handshake(connection),
+    codeOf(await authenticate(connection, `${USER}\0${PASSWORD}`)),
+  ],
+  'an unknown mechanism': async (connection) => [await handshake(connection, 'NONE'), await connection.outcome()],
+  'a lowercase mechanism': async (connection) => [await handshake(connection, 'plain'), await connection.outcome()],
+  'a second handshake': async (connection) => [
+    ...(await authenticatePlain(connection)),
+    await handshake(connection),
+    await versions(connection),
+  ],
+  'ApiVersions once': async (connection) => [await versions(connection), ...(await authenticatePlain(connection))],
+  'ApiVersions twice': async (connection) => [await versions(connection), await versions(connection)],
+  'a request before authentication': async (connection) => [await metadata(connection)],
+  // Kafka first responds without topics. The check is that neither broker serves anything afterwards.
+  'a request during authentication': async (connection) => {
+    const errorCode = await handshake(connection)
+    await metadata(connection)
+    return [errorCode, await versions(connection)]
+  },
+  'SaslAuthenticate without a handshake': async (connection) => [await authenticate(connection, `\0${USER}\0x`)],
+  'a token of more than 512 KiB': async (connection) => [
+    await handshake(connection),
+    await authenticate(connection, `\0${USER}\0${'x'.repeat(TOKEN_BYTES_MAX)}`),
+  ],
+  'bare messages after a handshake of version 0': async (connection) => [
+    await handshake(connection, 'PLAIN', 0),
+    await bareMessage(connection, `\0${USER}\0${PASSWORD}`),
+    await versions(connection),
+  ],
+  'a wrong password in a bare message': async (connection) => [
+    await handshake(connection, 'PLAIN', 0),
+    await bareMessage(connection, `\0${USER}\0wrong`),
+  ],
+}
+
+/** @param addresses as for `comparePermissions` */
+export async function compareAuthentication(
+  addresses: readonly [string, string],
+  report: Report,
+  isChosen: (name: string) => boolean,
+): Promise<void> {
+  for (const [what, exchange] of Object.entries(EXCHANGES)) {
+    const name = `rights: login, ${what}`
+    if (!isChosen(name)) continue
+    await report.check(name, async () => {
+      const [expected, found] = await Promise.all(addresses.map((address) => transcriptOf(address, exchange)))
+      if (expected !== found) throw new Error(`Kafka:     ${expected}\nStratalog: ${found}`)
+    })
+  }
+}
+
+async function transcriptOf(address: string, exchange: Exchange): Promise<string> {
+  using connection = await RawConnection.open(address)
+  return JSON.stringify(await exchange(connection))
+}
+
+async function authenticatePlain(
+  connection: RawConnection,
+  password = PASSWORD,
+  user = USER,
+): Promise<readonly unknown[]> {
+  return [await handshake(connection), await authenticate(connection, `\0${user}\0${password}`)]
+}
+
+function handshake(connection: RawConnection, mechanism = 'PLAIN', version = 1): Promise<unknown> {
+  return unlessClosed(async () => (await connection.call(SaslHandshake, version, { mechanism })).errorCode)
+}
+
+function authenticate(connection: RawConnection, message: string): Promise<unknown> {
+  return unlessClosed(async () => {
+    const response = await connection.call(SaslAuthenticate, 2, { authBytes: Buffer.from(message) })
+    return { code: response.errorCode, text: response.errorMessage || null, lifetimeMs: response.sessionLifetimeMs }
+  })
+}
+
+/** Reduces a response to its error code, because messages differ between brokers. */
+function codeOf(response: unknown): unknown {
+  return typeof response === 'object' && response !== null && 'code' in response ? response.code : response
+}
+
+function versions(connection: RawConnection): Promise<unknown> {
+  return unlessClosed(async () => (await connection.call(ApiVersions, 0, {})).errorCode)
+}
+
+function metadata(connection: RawConnection): Promise<unknown> {
+  return unlessClosed(async () => (await connection.call(Metadata, 9, { topics: [] })).topics.length)
+}
+
+async function bareMessage(connection: RawConnection, text: string): Promise<string> {
+  const size = Buffer.alloc(4)
+  size.writeInt32BE(Buffer.byteLength(text))
+  connection.sendBytes(Buffer.concat([size, Buffer.from(text)]))
+  return await connection.outcome()
+}
+
+async function unlessClosed(send: () => Promise<unknown>): Promise<unknown> {
+  try {
+    return await send()
+  } catch (error) {
+    if ((error as Error).message === 'closed') return 'closed'
+    throw error
+  }
+}

@@ -1,0 +1,115 @@
+/**
+ * Grants a user one permission at a time, and reports where two brokers respond to the same requests with different
+ * errors.
+ */
+import { readFile } from 'node:fs/promises'
+import { fileURLToPath } from 'node:url'
+import { expectedRefusal, KAFKA_ROWS, RIGHTS, type RightName } from '@stratalog/broker/testing'
+import { KAFKA_ERRORS } from '@stratalog/kafka'
+import type { Report } from '../report.ts'
+import { AclBroker } from './acl-broker.ts'
+
+/** The page that has a row for each deliberate difference. */
+const PAGE = fileURLToPath(new URL('../../../../../docs/kafka.md', import.meta.url))
+const NOT_BEGUN = 'the coordinator is queried immediately, and does not know the producer'
+const NO_FOLLOWERS = 'ClusterAction allows neither'
+const TOPIC_FIRST = 'topics are authorized before the group is looked up'
+/** The phrase in docs/kafka.md that documents each difference, by check name. */
+const DIFFERENCES: Readonly<Record<string, string>> = {
+  'rights: Produce, in a transaction': NOT_BEGUN,
+  'rights: InitProducerId, with a transactional id': NOT_BEGUN,
+  'rights: TxnOffsetCommit': NOT_BEGUN,
+  'rights: FindCoordinator, transactional id': NOT_BEGUN,
+  'rights: WriteTxnMarkers': 'Alter on the cluster lets operators abort, ClusterAction does not',
+  'rights: Fetch, as a follower': NO_FOLLOWERS,
+  'rights: AlterShareGroupOffsets': TOPIC_FIRST,
+  'rights: DeleteShareGroupOffsets': TOPIC_FIRST,
+  'rights: OffsetForLeaderEpoch': NO_FOLLOWERS,
+  'rights: Metadata, with auto-creation': 'the topic is created before the response is sent',
+}
+
+type Row = (typeof KAFKA_ROWS)[number]
+
+/**
+ * `addresses` are the HOST:PORT of the reference and of the broker under test. Both enforce ACLs and know {@link
+ * USERS}.
+ */
+export async function comparePermissions(
+  addresses: readonly [string, string],
+  report: Report,
+  isChosen: (name: string) => boolean,
+): Promise<void> {
+  const rows = KAFKA_ROWS.filter((row) => isChosen(nameOf(row)))
+  const page = await readFile(PAGE, 'utf8')
+  using kafka = await AclBroker.connect(addresses[0])
+  using stratalog = await AclBroker.connect(addresses[1])
+  const differences = new Map(rows.map((row) => [row, [] as string[]]))
+  for (const [granted, concerned] of grantsFor(rows)) {
+    const [expected = [], found = []] = await Promise.all(
+      [kafka, stratalog].map((broker) => outcomesOf(broker, concerned, granted)),
+    )
+    for (const [index, row] of concerned.entries()) {
+      if (expected[index] === found[index]) continue
+      const permissions = granted.join(', ') || 'nothing'
+      differences.get(row)?.push(`${permissions}: Kafka ${expected[index]}, Stratalog ${found[index]}`)
+    }
+  }
+  for (const [row, lines] of differences) {
+    const name = nameOf(row)
+    const difference = DIFFERENCES[name]
+    if (lines.length === 0) {
+      report.passed(name, difference === undefined ? '' : 'the same, although a difference is listed')
+    } else if (difference !== undefined && page.includes(difference)) report.passed(name, `differs: ${difference}`)
+    else report.failed(name, lines.join('\n'))
+  }
+}
+
+function nameOf({ request, remark }: Row): string {
+  return `rights: ${request}${remark === '' ? '' : `, ${remark}`}`
+}
+
+/** The permission sets to test: none, each one alone, and the combinations that some requests need. */
+function grantsFor(rows: readonly Row[]): [readonly RightName[], readonly Row[]][] {
+  const several = new Map<string, [readonly RightName[], Row[]]>()
+  for (const row of rows) {
+    const granted = row.needs.flatMap(({ anyOf }) => anyOf.slice(0, 1))
+    if (granted.length < 2) continue
+    const known = several.get(granted.join()) ?? [granted, []]
+    several.set(granted.join(), known)
+    known[1].push(row)
+  }
+  return [
+    [[], rows],
+    ...RIGHTS.map((permission): [RightName[], readonly Row[]] => [[permission], rows]),
+    ...several.values(),
+  ]
+}
+
+async function outcomesOf(broker: AclBroker, rows: readonly Row[], granted: readonly RightName[]): Promise<string[]> {
+  await broker.restore()
+  await broker.grant(granted)
+  const outcomes: string[] = []
+  for (const row of rows) {
+    try {
+      outcomes.push(outcomeOf(row, await row.send(broker)))
+      if (expectedRefusal(row, granted) === null) await broker.restore()
+    } catch (error) {
+      outcomes.push((error as Error).message)
+    }
+  }
+  return outcomes
+}
+
+function outcomeOf(row: Row, response: unknown): string {
+  const codes = [...new Set(errorCodesIn(response))]
+  if (codes.length > 0) return `error ${codes.join(', ')}`
+  return (row.isComplete as (response: unknown) => boolean)(response) ? 'no error' : 'incomplete response'
+}
+
+function errorCodesIn(response: unknown): number[] {
+  if (typeof response !== 'object' || response === null || response instanceof Uint8Array) return []
+  return Object.entries(response).flatMap(([name, value]: [string, unknown]) => {
+    if (!name.toLowerCase().endsWith('errorcode')) return errorCodesIn(value)
+    return value === KAFKA_ERRORS.NONE ? [] : [value as number]
+  })
+}

@@ -1,0 +1,42 @@
+/** Credentials for the programs of `bench/programs/kafka`; their README.md lists the environment variables. */
+import { createHash } from 'node:crypto'
+import { readFile, writeFile } from 'node:fs/promises'
+import type { SecuredCluster } from './secured-cluster.ts'
+
+/** `Basic`: user and password with each call, as gRPC clients send them. */
+export type Mechanism = 'SCRAM-SHA-512' | 'SCRAM-SHA-256' | 'PLAIN' | 'OAUTHBEARER' | 'Basic'
+
+export interface Credentials {
+  readonly mechanism: Mechanism
+  readonly user: string
+  /** The password, or the token for OAUTHBEARER. */
+  readonly password: string
+  /** The CA to trust. */
+  readonly authority?: 'security' | 'foreign'
+}
+
+export async function environmentOf(
+  cluster: SecuredCluster,
+  credentials: Credentials,
+): Promise<Record<string, string>> {
+  const { mechanism, user, password, authority } = credentials
+  const ca = cluster.path('ca.pem', authority)
+  return {
+    STRATALOG_TLS_CA: await readFile(ca, 'utf8'),
+    STRATALOG_USER: user,
+    STRATALOG_PASSWORD: password,
+    KAFKA_CA: ca,
+    KAFKA_MECHANISM: mechanism,
+    KAFKA_USER: user,
+    KAFKA_PASSWORD: password,
+    KAFKA_PROPERTIES: await writeProperties(cluster, credentials),
+  }
+}
+
+/** The file that `security init` wrote, with another user's name and password. */
+async function writeProperties(cluster: SecuredCluster, { user, password, authority }: Credentials): Promise<string> {
+  const text = await readFile(cluster.path('admin/client.properties', authority), 'utf8')
+  const path = cluster.path(`${user}-${createHash('sha256').update(password).digest('hex')}.properties`, authority)
+  await writeFile(path, text.replace(/username="[^"]*" password="[^"]*"/, `username="${user}" password="${password}"`))
+  return path
+}

@@ -1,0 +1,100 @@
+/**
+ * Warns when a broker starts without the data directory that it was registered with.
+ *
+ * Its replicas are rebuilt from other brokers, which is correct for a replaced disk but wasteful for one that was just
+ * not mounted. Both that broker and the active controller therefore log it, and it remains a health problem until the
+ * last replica is rebuilt.
+ */
+import type { BrokerImage, MetadataImage } from '../metadata/metadata-image.ts'
+import type { PartitionDescription } from '../partition/partition-types.ts'
+import { nodeOfReplica } from '../replication/raft-ids.ts'
+import type { EventLog } from '../runtime/event-log.ts'
+
+type Replica = { describe(): Pick<PartitionDescription, 'members' | 'generation'> }
+
+export interface RebuildNoticeOptions {
+  readonly brokerId: number
+  /** `<data>`, for messages; null if the data is not on disk. */
+  readonly dataDirectory: string | null
+  readonly partitions: () => Iterable<Replica>
+  readonly logger: EventLog
+}
+
+export class RebuildNotice {
+  readonly #options: RebuildNoticeOptions
+  /** Null once all replicas are rebuilt, or if the directory was never lost. */
+  #startedCount: number | null = null
+
+  constructor(options: RebuildNoticeOptions) {
+    this.#options = options
+  }
+
+  /** Call once the partitions are open, if the active controller found that this broker's data directory was lost. */
+  begin(): void {
+    const { logger, dataDirectory: dataDir } = this.#options
+    this.#startedCount = this.#missing().length
+    logger.warn(
+      { dataDir, replicas: this.#startedCount },
+      'the previous data directory of this broker is gone: its replicas are rebuilt from the other brokers. Is the right disk mounted?',
+    )
+  }
+
+  /** Call every few seconds. */
+  update(): void {
+    if (this.#startedCount === null || this.#missing().length > 0) return
+    this.#options.logger.info({ replicas: this.#startedCount }, 'the replicas of the lost data directory are rebuilt')
+    this.#startedCount = null
+  }
+
+  /** Whether the lost data directory is not completely rebuilt yet. */
+  get isActive(): boolean {
+    return this.#startedCount !== null
+  }
+
+  /** Returns the health problem as a sentence; null if nothing is being rebuilt. */
+  problem(): string | null {
+    if (this.#startedCount === null) return null
+    const left = this.#missing().length
+    if (left === 0) return null
+    const where = this.#options.dataDirectory === null ? '' : ` ${this.#options.dataDirectory}`
+    return (
+      `its data directory${where} was empty or an old copy when it started (is the right disk mounted?): ` +
+      `${left} replica${left === 1 ? ' is' : 's are'} still being rebuilt from the other brokers`
+    )
+  }
+
+  /** Returns the replicas that are not voters yet. */
+  #missing(): Replica[] {
+    const { brokerId, partitions } = this.#options
+    return [...partitions()].filter((partition) => {
+      const { members, generation } = partition.describe()
+      return !members.voters.includes(nodeOfReplica({ brokerId, generation }))
+    })
+  }
+}
+
+/** Detects from the metadata that a broker has lost its data directory. The active controller logs it. */
+export class LostDirectoryDetector {
+  readonly #logger: EventLog
+  /** The brokers of the previous image. Null before the first image, whose losses were logged earlier. */
+  #seen: ReadonlyMap<number, BrokerImage> | null = null
+
+  constructor(logger: EventLog) {
+    this.#logger = logger
+  }
+
+  /** Call after each metadata change. @param isLeader whether this broker leads the metadata log. */
+  update({ brokers }: MetadataImage, isLeader: boolean): void {
+    const before = this.#seen
+    this.#seen = brokers
+    if (before === null || before === brokers || !isLeader) return
+    for (const { brokerId, storageLost, run, directoryId } of brokers.values()) {
+      const known = before.get(brokerId)
+      if (!storageLost || known === undefined || known.run === run) continue
+      this.#logger.warn(
+        { peer: brokerId, directoryId, formerDirectoryId: known.directoryId },
+        'a broker has started without its previous data directory: its replicas are rebuilt from the others. Is its disk mounted?',
+      )
+    }
+  }
+}

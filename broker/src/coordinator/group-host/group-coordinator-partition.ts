@@ -1,0 +1,124 @@
+/**
+ * One partition of the offsets topic on this broker, and the groups in it.
+ *
+ * Every replica applies committed records to rows of the store (group-log-state.ts). A new leader waits until the rows
+ * cover the log that it had when elected, loads the groups from them, and then serves requests. A record that cannot be
+ * applied stops the partition permanently: clients get STORAGE_ERROR.
+ */
+import { isStratalogError, StratalogError } from '@stratalog/proto'
+import type { FeatureGate } from '../../config/feature-levels.ts'
+import { LogFollower } from '../../replication/log-follower.ts'
+import type { AppliedPosition } from '../applied-position.ts'
+import { GroupShard } from '../consumer-groups/group-shard.ts'
+import type { GroupConfig } from '../consumer-groups/group-types.ts'
+import type { TopicCatalog } from '../consumer-groups/topic-catalog.ts'
+import { CoordinatorPartition, type CoordinatorPartitionOptions, type Load } from '../coordinator-partition.ts'
+import { ActiveCoordinator } from './active-coordinator.ts'
+import { GroupLogState } from './group-log-state.ts'
+import type { GroupRecordStore } from './group-record-store.ts'
+
+export interface GroupCoordinatorPartitionOptions extends CoordinatorPartitionOptions {
+  readonly store: GroupRecordStore
+  readonly config: GroupConfig
+  readonly features: FeatureGate
+  /** See CheckpointWriter. */
+  readonly checkpointBytesMin: number
+  /** How long records are batched before they are applied to the rows, unless a caller waits for them. Default 500. */
+  readonly applyMs?: number
+  readonly topics: () => TopicCatalog
+  /** See ActiveCoordinator. */
+  readonly catchUpMetadata: () => Promise<void>
+  /** See ActiveCoordinator. */
+  readonly onRebalance?: () => void
+}
+
+/** This can be long, because only a new leader and delayed jobs read the rows, and both request an immediate apply. */
+const APPLY_MS = 500
+
+export class GroupCoordinatorPartition extends CoordinatorPartition<ActiveCoordinator> {
+  readonly #options: GroupCoordinatorPartitionOptions
+  readonly #rows: GroupLogState
+  readonly #follower: LogFollower
+  #lastPosition: AppliedPosition
+
+  private constructor(options: GroupCoordinatorPartitionOptions, rows: GroupLogState) {
+    super(options, 'group', (load) => {
+      this.#load(load).catch((error: unknown) => {
+        if (load.isCurrent()) this.fail(error)
+      })
+      return null
+    })
+    this.#options = options
+    this.#rows = rows
+    this.#lastPosition = rows.position
+    const { topic, partition, log, clock, applyMs = APPLY_MS, logger } = options
+    const listener = {
+      onAdvance: () => this.#onAdvance(),
+      onUnreadable: (err: unknown) => logger.warn({ topic, partition, err }, 'cannot read the group log; retrying'),
+      onFailed: (error: unknown) => this.fail(error),
+    }
+    this.#follower = new LogFollower(log, rows, listener, { clock, everyMs: applyMs })
+  }
+
+  /** Errors: StoreError. */
+  static async open(options: GroupCoordinatorPartitionOptions): Promise<GroupCoordinatorPartition> {
+    const { log, store, logger, topic, partition } = options
+    const rows = await GroupLogState.open(store, async (offset) => {
+      try {
+        await log.trimTo(offset)
+      } catch (err) {
+        // Retried after the next checkpoint.
+        if (isStratalogError(err, 'SHUTTING_DOWN')) return
+        logger.warn({ topic, partition, err }, 'could not trim the group log')
+      }
+    })
+    const groupPartition = new GroupCoordinatorPartition(options, rows)
+    groupPartition.#follower.start()
+    return groupPartition
+  }
+
+  async close(): Promise<void> {
+    this.end(new StratalogError('SHUTTING_DOWN'))
+    await this.#follower.close()
+  }
+
+  /** Called when leadership may have changed or more of the log was applied. */
+  #onAdvance(): void {
+    const { position } = this.#rows
+    const hasMoved = position !== this.#lastPosition
+    this.#lastPosition = position
+    if (hasMoved) this.activeOrNull?.onApplied(position)
+    this.checkLeadership()
+  }
+
+  async #load(load: Load<ActiveCoordinator>): Promise<void> {
+    const { topic, partition, config, features, log, store, clock, topics, logger } = this.#options
+    const { checkpointBytesMin, onRebalance, catchUpMetadata } = this.#options
+    const startMs = clock.monotonicMs()
+    await this.#follower.reached(log.logEndOffset)
+    if (!load.isCurrent()) return
+    const shard = new GroupShard(config, features)
+    for await (const record of store.records()) {
+      if (!load.isCurrent()) return
+      shard.apply(record)
+    }
+    if (!load.isCurrent()) return
+    const active: ActiveCoordinator = new ActiveCoordinator({
+      shard,
+      log,
+      store,
+      clock,
+      topics: topics(),
+      checkpointBytesMin,
+      onRebalance,
+      logger,
+      catchUpMetadata,
+      onFailed: (error) => this.onAppendFailed(active, error),
+      isFirstTerm: load.isFirst,
+      applyUpTo: (offset) => void this.#follower.reached(offset).catch(() => undefined),
+    })
+    if (!load.complete(active)) return
+    const tookMs = Math.round(clock.monotonicMs() - startMs)
+    logger.info({ topic, partition, groups: shard.groupCount, epoch: load.epoch, tookMs }, 'became group coordinator')
+  }
+}

@@ -1,0 +1,196 @@
+/**
+ * Matches waiting workers with jobs: suspects of a crash first, then other redeliveries, then new jobs.
+ *
+ * When there are fewer jobs than the workers have capacity for, they are divided evenly, so that slow jobs spread out.
+ */
+import type { Backlog } from './backlog.ts'
+import type { CrashIsolation } from './crash-isolation.ts'
+import type { JobPolicy } from './job-policy.ts'
+import { type JobSupply, serve } from './job-sharing.ts'
+import type { JobTransitions } from './job-transitions.ts'
+import type { KeyedJobs } from './keyed-jobs.ts'
+import type { KeyedSelection } from './keyed-selection.ts'
+import type { OpenJobs } from './open-jobs.ts'
+import type { Delivery, GroupControls, JobContent } from './queue-types.ts'
+import { RateLimiter } from './rate-limiter.ts'
+import type { Redeliveries } from './redeliveries.ts'
+import type { RestoredJobs } from './restored-jobs.ts'
+import { countedAttempts } from './stored-job.ts'
+import type { UnsentDeliveries } from './unsent-deliveries.ts'
+import { type Claim, isIn, type TrackedJob, WaitingWorkers, type Worker } from './waiting-workers.ts'
+
+export interface JobAssignerOptions {
+  readonly open: OpenJobs
+  readonly policy: JobPolicy
+  readonly backlog: Backlog
+  readonly restored: RestoredJobs
+  readonly transitions: JobTransitions
+  readonly redeliveries: Redeliveries
+  readonly isolation: CrashIsolation
+  /** Both are null unless the queue is ordered by key. */
+  readonly keyed: KeyedJobs | null
+  readonly selection: KeyedSelection | null
+  /** Null unless deliveries are saved before they are sent. */
+  readonly unsent: UnsentDeliveries | null
+}
+
+export class JobAssigner {
+  readonly waitingWorkers: WaitingWorkers = new WaitingWorkers()
+  readonly #options: JobAssignerOptions
+  /** Prefetch claims, which are served only when no other claim is waiting. */
+  readonly #prefetching = new WaitingWorkers()
+  #isPaused = false
+  #limiter: RateLimiter | null = null
+  #nextDeadlineMs = Number.POSITIVE_INFINITY
+
+  constructor(options: JobAssignerOptions) {
+    this.#options = options
+  }
+
+  /** The time at which the rate limit or crash isolation next allows a delivery; Infinity if neither blocks one. */
+  get nextDeadlineMs(): number {
+    return this.#nextDeadlineMs
+  }
+
+  /** Whether the rate limit still counts past deliveries. */
+  isLimiting(nowMs: number): boolean {
+    return this.#limiter?.isIdle(nowMs) === false
+  }
+
+  setControls({ isPaused, rateLimit }: GroupControls): void {
+    this.#isPaused = isPaused
+    if (rateLimit === null) this.#limiter = null
+    else if (this.#limiter === null) this.#limiter = new RateLimiter(rateLimit)
+    else this.#limiter.limit = rateLimit
+  }
+
+  grantCredit({ claim, prefetchClaim, options }: Worker, count: number, prefetchCount: number): void {
+    this.waitingWorkers.grow(claim, count)
+    if (!options.isExclusive) this.#prefetching.grow(prefetchClaim, prefetchCount)
+  }
+
+  withdraw(claim: Claim): void {
+    this.#close(claim)
+    this.#cancelUnsent((each) => each === claim)
+  }
+
+  removeWorker(worker: Worker): void {
+    for (const claim of [...this.waitingWorkers.leave(worker), ...this.#prefetching.leave(worker)]) claim.count = 0
+    this.#cancelUnsent((claim) => claim.worker === worker)
+    this.#options.isolation.removeWorker(worker)
+  }
+
+  run(nowMs: number): void {
+    const { policy, redeliveries, isolation, selection, unsent } = this.#options
+    unsent?.send(nowMs, (claim, count) =>
+      (claim === claim.worker.claim ? this.waitingWorkers : this.#prefetching).grow(claim, count),
+    )
+    this.#nextDeadlineMs = Number.POSITIVE_INFINITY
+    if (selection !== null) selection.isWaiting = false
+    if (this.#isPaused) return
+    const assigned = new Map<Claim, Delivery[]>()
+    const supply: JobSupply = {
+      isCountExact: selection === null && !policy.hasBindings && this.#limiter === null,
+      availableCount: (partitions) => this.#availableCount(partitions),
+      next: (claim) => this.#next(claim, nowMs),
+    }
+    serve(this.waitingWorkers, assigned, supply)
+    // A prefetched job waits in its worker, which would defeat ordering or a rate limit.
+    const isOrdered = selection !== null || policy.rules.hasPriorities || redeliveries.countOf(null) > 0
+    if (!isOrdered && this.#limiter === null) serve(this.#prefetching, assigned, supply)
+    this.#nextDeadlineMs = Math.min(this.#nextDeadlineMs, isolation.nextDeadlineMs(nowMs))
+    for (const [claim, deliveries] of assigned) {
+      if (claim.isOnce) this.#close(claim)
+      if (unsent === null) claim.deliver(deliveries)
+      else unsent.add(claim, deliveries)
+    }
+  }
+
+  #next(claim: Claim, nowMs: number): Delivery | null {
+    const { isolation, redeliveries, selection, backlog } = this.#options
+    const { options } = claim.worker
+    if (options.budget?.hasCapacity() === false || this.#isOverRate(nowMs)) return null
+    for (;;) {
+      const kind = isolation.isActive ? isolation.decide(claim, nowMs) : 'ordinary'
+      if (kind === 'none') return null
+      const waiting =
+        (kind === 'suspect' ? isolation.suspects : redeliveries).take(claim.partitions) ??
+        selection?.take(claim.partitions) ??
+        null
+      if (waiting === null) return selection === null ? this.#nextNew(claim, nowMs) : null
+      if (backlog.rejectOpen(waiting, nowMs, options.mayDeadLetter)) continue
+      this.#options.open.ledgerOf(waiting).take(waiting.job, nowMs + options.lockMs)
+      if (kind === 'suspect') isolation.begin(waiting, claim, nowMs)
+      return this.#assign(waiting, waiting.content!, claim, nowMs)
+    }
+  }
+
+  #nextNew(claim: Claim, nowMs: number): Delivery | null {
+    const { open, policy, backlog } = this.#options
+    const { lockMs, mayDeadLetter } = claim.worker.options
+    for (;;) {
+      const job = backlog.fresh.take((each) => this.#mayDeliverNew(each, claim.partitions), policy.rules.hasPriorities)
+      if (job === null) return null
+      if (backlog.reject(job, nowMs, mayDeadLetter)) continue
+      return this.#assign(
+        open.add(job, open.ledgerOf(job).takeNew(job.offset, nowMs + lockMs)),
+        job.content,
+        claim,
+        nowMs,
+      )
+    }
+  }
+
+  #assign(taken: TrackedJob, content: JobContent, claim: Claim, nowMs: number): Delivery {
+    const { worker } = claim
+    const { partition, job } = taken
+    taken.worker = worker
+    taken.lockMs = worker.options.lockMs
+    taken.mayDeadLetter = worker.options.mayDeadLetter
+    taken.isPrefetched = claim === worker.prefetchClaim
+    taken.hadNeighbours = worker.options.mayHoldOthers ?? false
+    worker.taken.add(taken)
+    worker.options.budget?.charge(content)
+    this.#limiter?.spend(nowMs)
+    return {
+      partition,
+      offset: job.offset,
+      attempt: job.attempts,
+      epoch: this.#options.open.epoch,
+      content,
+      lockedUntilMs: job.deadlineMs,
+      countedAttempts: countedAttempts(job),
+    }
+  }
+
+  #isOverRate(nowMs: number): boolean {
+    const allowedMs = this.#limiter?.nextAllowedMs(nowMs) ?? nowMs
+    if (allowedMs > nowMs) this.#nextDeadlineMs = allowedMs
+    return allowedMs > nowMs
+  }
+
+  #mayDeliverNew(partition: number, partitions: Claim['partitions']): boolean {
+    const { open, transitions, restored } = this.#options
+    if (!isIn(partitions, partition) || transitions.holdsBack(partition) || restored.holdsBack(partition)) return false
+    return open.hasCapacity(partition)
+  }
+
+  /** An upper bound on the number of deliverable jobs in these partitions. */
+  #availableCount(partitions: Claim['partitions']): number {
+    const { redeliveries, isolation, keyed, backlog } = this.#options
+    const count = redeliveries.countOf(partitions) + isolation.suspects.countOf(partitions)
+    if (keyed !== null) return count + keyed.lanes.count + backlog.fresh.countOf(() => true)
+    return count + backlog.fresh.countOf((partition) => this.#mayDeliverNew(partition, partitions))
+  }
+
+  #close(claim: Claim): void {
+    claim.count = 0
+    this.waitingWorkers.remove(claim)
+    this.#prefetching.remove(claim)
+  }
+
+  #cancelUnsent(isCancelled: (claim: Claim) => boolean): void {
+    const { unsent, transitions } = this.#options
+    for (const known of unsent?.cancel(isCancelled) ?? []) transitions.giveBack(known)
+  }
+}

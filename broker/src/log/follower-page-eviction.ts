@@ -1,0 +1,49 @@
+/**
+ * Evicts a follower's bulk writes from the page cache, except for the newest bytes.
+ *
+ * Consumers read from leaders, yet with a replication factor of 3, two thirds of a broker's writes are follower writes.
+ * Evicting them lets the cache hold three times as much for lagging consumers. Later writes also reuse the same pages
+ * instead of new ones, which a virtual machine may first have to get from its host. Logs with a low write rate are not
+ * evicted, because they may fit in the cache entirely.
+ */
+import type { LogCore } from './log-core.ts'
+import type { Segment } from './segment.ts'
+
+const MIB = 1024 * 1024
+/** Bytes dropped per call, aligned to this size, because the kernel drops only whole folios. */
+const STEP_BYTES = 2 * MIB
+/** Bytes that may be unsynced and so cannot be dropped: one write group. Keeping more would make reused pages cold. */
+const KEPT_BYTES = 4 * MIB
+/** Minimum growth rate at which a log counts as written in bulk. */
+const BULK_BYTES_PER_MS = (4 * MIB) / 1000
+
+export class FollowerPageEviction {
+  readonly #core: LogCore
+  #segment: Segment | null = null
+  /** Position in `#segment` below which pages were already dropped or are kept. */
+  #position = 0
+  #atMs = 0
+
+  constructor(core: LogCore) {
+    this.#core = core
+  }
+
+  /** False for small logs, and for compacted ones, which every replica reads again. */
+  static isNeededBy({ activeSegment, config }: LogCore): boolean {
+    return activeSegment.sizeBytes >= KEPT_BYTES && !config.isCompacted
+  }
+
+  /** Called after each write of a follower. */
+  advance(): void {
+    const { activeSegment: segment, fileSystem, options } = this.#core
+    const from = this.#position
+    const to = Math.floor((segment.sizeBytes - KEPT_BYTES) / STEP_BYTES) * STEP_BYTES
+    if (segment === this.#segment && to === from) return
+    const nowMs = options.clock.nowMs()
+    const isBulk = segment === this.#segment && to > from && to - from >= BULK_BYTES_PER_MS * (nowMs - this.#atMs)
+    if (isBulk) void fileSystem.dropPages?.(segment.logPath, from, to)
+    this.#segment = segment
+    this.#position = to
+    this.#atMs = nowMs
+  }
+}

@@ -1,0 +1,190 @@
+/**
+ * Creates, validates and removes the directories of replicas.
+ *
+ * ```
+ *  <topic>-<partition>               the replica in use
+ *  <topic>-<partition>.stale-g<n>    an abandoned replica of generation n
+ * ```
+ * Topic names can be reused, but ids cannot. So, as in Kafka, a directory is opened or removed only for the topic whose
+ * id is in its `partition.metadata`.
+ *
+ * A replica has no directory until its first write.
+ *
+ * A replica of an older generation may have cast votes and acknowledged entries that the Raft group no longer relies
+ * on, so it must not be reopened. Its directory is renamed and kept until the new replica is a voter.
+ */
+import { basename, dirname, join, sep } from 'node:path'
+import { StratalogError, topicPartitionKey } from '@stratalog/proto'
+import {
+  decodePartitionMetadata,
+  encodePartitionMetadata,
+  PARTITION_METADATA_FILE,
+  parseSegmentFileName,
+} from '@stratalog/proto/segment-files'
+import { DELETED_DIRECTORY_SUFFIX } from '../log/file-names.ts'
+import { type GroupStateRow, raftGroupKey } from '../replication/raft-group-state-store.ts'
+import { runBounded } from '../runtime/run-bounded.ts'
+import { type FileSystem, fileErrorCode } from '../storage/file-system.ts'
+import type { PartitionContext, PartitionSpec } from './partition-types.ts'
+
+/** `<topic>-<partition>`. */
+const PARTITION_DIRECTORY = /-\d+$/
+
+export function partitionDirectory(topicsDirectory: string, topic: string, partition: number): string {
+  // Builds a flat string, because thousands of idle partitions retain it. `path.join` or a template would also retain
+  // its parts.
+  return [topicsDirectory, topicPartitionKey(topic, partition)].join(sep)
+}
+
+/**
+ * Ensures that the directory exists and belongs to the topic.
+ *
+ * @param isNew whether the partition was never written here. A missing directory is created only in that case.
+ * Durability: the topic id and the entry of a new directory are synced when this resolves.
+ * Errors: PARTITION_DAMAGED if the directory of a previously written partition is missing or empty; STORAGE_ERROR if
+ * the directory belongs to another topic.
+ */
+export async function claimDirectory(
+  fileSystem: FileSystem,
+  location: {
+    readonly topic: string
+    readonly topicId: string
+    readonly partition: number
+    readonly directory: string
+  },
+  isNew: boolean,
+): Promise<void> {
+  const { topic, partition, topicId, directory } = location
+  if (isNew && !(await fileSystem.exists(directory))) return await createDirectory(fileSystem, directory, topicId)
+  const found = await directoryTopicId(fileSystem, directory)
+  if (found === topicId) return
+  const where = { topic, partition, metadata: { directory } }
+  if (found !== null) {
+    throw new StratalogError('STORAGE_ERROR', `${directory} belongs to another topic, with id ${found}`, {
+      ...where,
+      hint: 'Move the directory away; the next start creates an empty partition.',
+    })
+  }
+  const names = await namesIn(fileSystem, directory)
+  if (names.some((name) => parseSegmentFileName(name) !== null)) {
+    const text = `${directory} contains segments but no ${PARTITION_METADATA_FILE} that identifies their topic`
+    const hint = 'Restore the file from a backup, or move the directory away.'
+    throw new StratalogError('STORAGE_ERROR', text, { ...where, hint })
+  }
+  if (!isNew) throw new StratalogError('PARTITION_DAMAGED', `the files of ${directory} are missing`, where)
+  await createDirectory(fileSystem, directory, topicId)
+}
+
+async function createDirectory(fileSystem: FileSystem, directory: string, topicId: string): Promise<void> {
+  await fileSystem.makeDirectory(directory)
+  const steps = [
+    () => fileSystem.writeFileAtomic(join(directory, PARTITION_METADATA_FILE), encodePartitionMetadata(topicId)),
+    () => fileSystem.syncDirectory(dirname(directory)),
+  ]
+  await runBounded(steps, steps.length, (step) => step())
+}
+
+/** Whether `name` is a partition directory whose deletion has begun. */
+export function isDeletedDirectory(name: string): boolean {
+  return (
+    name.endsWith(DELETED_DIRECTORY_SUFFIX) && PARTITION_DIRECTORY.test(name.slice(0, -DELETED_DIRECTORY_SUFFIX.length))
+  )
+}
+
+/** The id of the topic that the directory belongs to; null if directory or id is missing. */
+export async function directoryTopicId(fileSystem: FileSystem, directory: string): Promise<string | null> {
+  try {
+    return decodePartitionMetadata(await fileSystem.readFile(join(directory, PARTITION_METADATA_FILE)))
+  } catch (error) {
+    if (fileErrorCode(error) === 'ENOENT') return null
+    throw error
+  }
+}
+
+/** Names in a directory; none if it is missing. */
+export async function namesIn(fileSystem: FileSystem, directory: string): Promise<string[]> {
+  try {
+    return await fileSystem.readDirectory(directory)
+  } catch (error) {
+    if (fileErrorCode(error) === 'ENOENT') return []
+    throw error
+  }
+}
+
+const STALE_SUFFIX = /\.stale-g\d+$/
+
+/** Whether the replica was never written, so that it needs no directory. */
+export function isUnwritten(row: GroupStateRow | null): boolean {
+  return row === null || (row.isUnwritten === true && row.resetTo === null)
+}
+
+/**
+ * Ensures that the directory holds the generation to open. An older one is renamed, and its stored Raft state deleted.
+ *
+ * Safe to repeat after a crash. Errors: those of {@link claimDirectory}; STORAGE_ERROR if a newer generation has run here.
+ * @returns whether there is a directory: a replica that was never written needs none.
+ */
+export async function claimReplica(spec: PartitionSpec, context: PartitionContext): Promise<boolean> {
+  const { topic, topicId, partition, generation, directory } = spec
+  const { groupStates, fileSystem } = context
+  const key = raftGroupKey(topicId, partition)
+  const stored = groupStates.get(key)
+  if (stored !== null && stored.generation > generation) {
+    const text = `generation ${stored.generation} of ${topic}-${partition} has run here; the metadata has generation ${generation}`
+    throw new StratalogError('STORAGE_ERROR', text, {
+      topic,
+      partition,
+      hint: 'The metadata is older than the last rebuild of this replica: was it restored from an old copy of the data directory?',
+    })
+  }
+  if (generation > 0 && stored?.generation !== generation) {
+    await renameAsStale(fileSystem, directory, topicId, stored?.generation ?? null, generation)
+    if (stored !== null) await groupStates.put(key, null)
+  }
+  const row = groupStates.get(key)
+  const mayLackDirectory = isUnwritten(row) && context.features.allows('late-folders')
+  if (mayLackDirectory && !(spec.hasDirectory ?? (await fileSystem.exists(directory)))) return false
+  // If the first write was a snapshot, a crash may have come between storing its position and creating the directory.
+  await claimDirectory(fileSystem, spec, row === null || row.isUnwritten === true)
+  return true
+}
+
+/** Removes the directories of abandoned replicas. @param names the candidates; null = list the parent directory. */
+export async function removeStaleReplicas(
+  fileSystem: FileSystem,
+  directory: string,
+  names: readonly string[] | null = null,
+): Promise<void> {
+  const parent = dirname(directory)
+  for (const name of names ?? (await namesIn(fileSystem, parent))) {
+    if (withoutStaleSuffix(name) !== basename(directory) || name === basename(directory)) continue
+    await fileSystem.removeDirectory(join(parent, name))
+  }
+}
+
+/** The name without the suffix of an abandoned replica. */
+export function withoutStaleSuffix(name: string): string {
+  return name.replace(STALE_SUFFIX, '')
+}
+
+/** Renames the directory of an older generation. @param stored that generation; null if unknown. */
+async function renameAsStale(
+  fileSystem: FileSystem,
+  directory: string,
+  topicId: string,
+  stored: number | null,
+  generation: number,
+): Promise<void> {
+  if (!(await fileSystem.exists(directory))) return
+  const found = await directoryTopicId(fileSystem, directory)
+  if (found !== null && found !== topicId) return
+  const stalePath = `${directory}.stale-g${stored ?? generation - 1}`
+  if (await fileSystem.exists(stalePath)) {
+    // An interrupted start already renamed the old directory, so this one belongs to the new replica and is still
+    // empty.
+    if (stored === null) return
+    await fileSystem.removeDirectory(stalePath)
+  }
+  await fileSystem.rename(directory, stalePath)
+  await fileSystem.syncDirectory(dirname(directory))
+}

@@ -1,0 +1,147 @@
+/**
+ * The interface to other brokers: Raft messages, requests and announcements over connections that may fail.
+ *
+ * Messages and announcements may be lost when a connection breaks, and messages may be reordered between connections. A
+ * request either resolves or rejects, never both; after a timeout or a broken connection it may have taken effect.
+ */
+import type { ErrorName } from '@stratalog/proto'
+import type { Message } from 'raft-ts'
+import type { PeerTransport } from '../replication/peer-transport.ts'
+import type { PeerStats } from './peer-stats.ts'
+
+/** The address at which a broker accepts peer connections. */
+export interface PeerAddress {
+  readonly host: string
+  readonly port: number
+}
+
+/** The addresses of a broker, tried in turn until it responds. */
+export interface PeerRoute extends PeerAddress {
+  readonly alternatives?: readonly PeerAddress[] | undefined
+}
+
+/** All addresses of a route, the first choice first; at least one. */
+export function addressesOf({ host, port, alternatives = [] }: PeerRoute): readonly PeerAddress[] {
+  return [{ host, port }, ...alternatives]
+}
+
+/** Wildcard hosts of a broker that listens on all interfaces and advertises no address. Peers cannot dial them. */
+const WILDCARD_HOSTS: ReadonlySet<string> = new Set(['', '0.0.0.0', '::'])
+
+export function isReachable({ host }: PeerAddress): boolean {
+  return !WILDCARD_HOSTS.has(host)
+}
+
+/** The identity that a broker sends in its hello. */
+export interface PeerIdentity {
+  /** Null while it belongs to no cluster yet. */
+  readonly clusterId: string | null
+  /**
+   * Distinguishes separate bootstraps of clusters with the same id. Null while unknown, and in releases before 0.3.0.
+   */
+  readonly foundingId: string | null
+  readonly brokerId: number
+  /** Identifies its data directory; changes when the directory is wiped. */
+  readonly directoryId: string
+  /**
+   * Ids of the directory's latest runs, the current one last. An old backup of the directory lacks the last registered
+   * run.
+   */
+  readonly runs: readonly string[]
+  /**
+   * Position of this run's registration in the metadata log; null before it registers. A broker that has not applied
+   * the log that far cannot validate the run.
+   */
+  readonly registeredAt: number | null
+  /** Its release, such as 0.1.0. */
+  readonly version: string
+  /** The highest feature level that it knows; see config/feature-levels.ts. */
+  readonly featureLevelMax: number
+  /** Client addresses of its additional listeners, by listener name. */
+  readonly listeners?: ReadonlyMap<string, PeerAddress>
+}
+
+/** A broker that was rejected because it has a different cluster id or founding id. */
+export interface ForeignPeer {
+  readonly brokerId: number
+  readonly reason: string
+  /** Whether this broker opened the connection, to an address of `brokerId`. */
+  readonly isDialled: boolean
+  /** Whether it has this cluster's id but a different founding id. */
+  readonly isOtherFounding: boolean
+}
+
+/** Why a connection between brokers is refused. */
+export interface Rejection {
+  /** A sentence without a full stop, from the point of view of the rejecting side. */
+  readonly reason: string
+  readonly code: ErrorName
+}
+
+/** Receives input from peers. Its methods are called synchronously and must not throw. */
+export interface PeerListener {
+  /**
+   * Whether this peer's Raft messages are accepted, which requires it to be the process registered under its id. Called
+   * for every frame. Requests are accepted from every peer that is not rejected.
+   */
+  mayReplicate(peer: PeerIdentity): boolean
+  /** Returns the reason to reject connections with a peer, or null. Called for every hello and every incoming frame. */
+  refusal(peer: PeerIdentity): Rejection | null
+  onMessage(message: Message<Buffer>): void
+  /**
+   * Called when a message could not be sent because its queue was full or its peer is not connected. Never called from
+   * within `send`.
+   */
+  onSendFailed(message: Message<Buffer>): void
+  /** Handles a request; a thrown StratalogError is returned to the requesting broker. */
+  onRequest(kind: string, body: Buffer, from: PeerIdentity): Promise<Buffer>
+  /** Announcements arrive in order on each connection. */
+  onAnnouncement(kind: string, body: Buffer, from: number): void
+  /** A peer became reachable: both its connections have completed the handshake. */
+  onPeerUp(peer: PeerIdentity): void
+  /** A peer became unreachable: its connection broke or timed out. */
+  onPeerDown(brokerId: number): void
+  onForeignPeer?(peer: ForeignPeer): void
+  /** A peer has refused this broker because it was decommissioned. May be called repeatedly. */
+  onDecommissioned?(reportedBy: number): void
+}
+
+/** The peer network. Each broker has one. */
+export interface Peers extends PeerTransport {
+  /** Maintains connections to these peers, by broker id, and closes all others. An entry for this broker is ignored. */
+  setPeers(peers: ReadonlyMap<number, PeerRoute>): void
+  /**
+   * Sends a request to a peer. Errors: BROKER_NOT_AVAILABLE, REQUEST_TIMED_OUT, and the peer's errors. @param timeoutMs
+   * > 0.
+   */
+  request(brokerId: number, kind: string, body: Buffer, timeoutMs: number): Promise<Buffer>
+  /** Sends a request to the broker at an address, on a dedicated connection. Errors: as {@link request}. */
+  requestAt(address: PeerAddress, kind: string, body: Buffer, timeoutMs: number): Promise<PeerResponse>
+  /** Sends an announcement to all reachable peers, or to one. Either it is delivered or its connection closes. */
+  broadcast(kind: string, body: Buffer, to?: number): void
+  isUp(brokerId: number): boolean
+  close(): Promise<void>
+}
+
+export interface PeerResponse {
+  readonly body: Buffer
+  readonly peer: PeerIdentity
+}
+
+/** The peer network with its lifecycle methods. */
+export interface PeerNetwork extends Peers {
+  readonly address: PeerAddress
+  readonly stats: Readonly<PeerStats>
+  /**
+   * Starts accepting and opening connections. Call it once, before any other method except {@link Peers.setPeers}.
+   * @param advertised the address that this broker sends in its hello; default {@link address}.
+   */
+  begin(listener: PeerListener, advertised?: PeerAddress): void
+  /** Sends a new hello to all peers after this broker has joined a cluster. */
+  sendHello(): void
+  /**
+   * Notifies all peers, before returning, that this broker will pause for up to `forMs`, so that they do not consider
+   * it down.
+   */
+  announcePause(forMs: number): void
+}

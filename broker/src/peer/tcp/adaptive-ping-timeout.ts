@@ -1,0 +1,66 @@
+/**
+ * The adaptive ping timeout after which a peer is considered dead. It is needed because a hung process or a broken link
+ * does not close its connections.
+ *
+ * A peer that always responds immediately gets a short timeout. One that is sometimes slow, as on an overloaded
+ * machine, gets a longer one, because declaring a leader dead would only add load. A peer announces intentional pauses.
+ * Pure: time is passed in as a number.
+ */
+
+/** The timeout is based on the slowest response in the current and the previous period. */
+const PERIOD_MS = 15_000
+/** Until it has sent this many responses, a peer gets the full timeout. */
+const WARM_UP_RESPONSES = 10
+/** Minimum timeout as a fraction of the limit. Garbage collection and busy disks rarely stall a peer for that long. */
+const MIN_FRACTION = 0.5
+/** The timeout is this multiple of the slowest response time. */
+const SLOWEST_FACTOR = 4
+/** Upper bound on announced pauses. */
+const PAUSE_MS_MAX = 5_000
+
+export class AdaptivePingTimeout {
+  readonly #limitMs: number
+  #responseCount = 0
+  #slowestMs = 0
+  #lastSlowestMs = 0
+  #periodStartMs = 0
+  /** The pause that the peer has announced; 0 once it has responded to a later ping. */
+  #pauseMs = 0
+  #pauseEndMs = 0
+
+  /** @param limitMs the timeout for a peer that is slow or not measured yet. */
+  constructor(limitMs: number) {
+    this.#limitMs = limitMs
+  }
+
+  get ms(): number {
+    return this.#pauseMs + this.#usualMs
+  }
+
+  /** Records that the peer will pause for up to `forMs` from now. */
+  recordPause(forMs: number, nowMs: number): void {
+    this.#pauseMs = Math.min(forMs, PAUSE_MS_MAX)
+    this.#pauseEndMs = nowMs + this.#pauseMs
+  }
+
+  recordResponse(roundTripMs: number, nowMs: number): void {
+    if (this.#pauseMs > 0) {
+      if (nowMs - roundTripMs < this.#pauseEndMs) return
+      this.#pauseMs = 0
+    }
+    this.#responseCount++
+    if (nowMs - this.#periodStartMs >= PERIOD_MS) {
+      this.#lastSlowestMs = this.#slowestMs
+      this.#slowestMs = 0
+      this.#periodStartMs = nowMs
+    }
+    this.#slowestMs = Math.max(this.#slowestMs, roundTripMs)
+  }
+
+  get #usualMs(): number {
+    const limitMs = this.#limitMs
+    if (this.#responseCount < WARM_UP_RESPONSES) return limitMs
+    const slowestMs = Math.max(this.#slowestMs, this.#lastSlowestMs)
+    return Math.min(limitMs, Math.max(limitMs * MIN_FRACTION, slowestMs * SLOWEST_FACTOR))
+  }
+}

@@ -1,0 +1,149 @@
+/**
+ * Authenticates gRPC calls by the first of: the `authorization` header, the connection's client certificate, or
+ * ANONYMOUS if that is allowed.
+ */
+import { Metadata } from '@grpc/grpc-js'
+import { asStratalogError, REAUTHENTICATE_HEADER, SESSION_HEADER } from '@stratalog/proto'
+import type { Clock } from '../../runtime/clock.ts'
+import { assertAuthorized, type CallAuthorization } from '../../service/request-context.ts'
+import { HeaderAuthenticator } from '../../service/security/header-authenticator.ts'
+import type { LoginApi } from '../../service/security/login-api.ts'
+import type { Session } from '../../service/security/session.ts'
+import type { OutboundStream } from '../stream-call.ts'
+import type { CallContext } from './call-context.ts'
+
+export interface IncomingCall {
+  readonly metadata: Metadata
+  sendMetadata(metadata: Metadata): void
+}
+
+type IdentifiedStream = Pick<OutboundStream<never>, 'fail' | 'onClose'> & { readonly context: CallContext }
+
+/** The only service without authentication, because load balancers call it. */
+const PUBLIC_SERVICE = '/grpc.health.v1.Health/'
+const HEADER = 'authorization'
+/**
+ * Initial metadata of a stream with the session lifetime, so that the client can re-authenticate or reopen it in time.
+ */
+const LIFETIME_HEADER = 'stratalog-session-lifetime-ms'
+
+export function isPublicMethod(path: string): boolean {
+  return path.startsWith(PUBLIC_SERVICE)
+}
+
+export class CallAuthenticator {
+  readonly #logins: LoginApi
+  readonly #headers: HeaderAuthenticator
+
+  constructor(logins: LoginApi, clock: Pick<Clock, 'monotonicMs'>) {
+    this.#logins = logins
+    this.#headers = new HeaderAuthenticator(logins, clock)
+  }
+
+  /**
+   * Authenticates a call, and watches it until the caller releases `context.authorization`.
+   * @returns null if it completed synchronously. Errors: SASL_AUTHENTICATION_FAILED, or the error of a veto.
+   */
+  identify(path: string, context: CallContext, metadata: Metadata): Promise<void> | null {
+    if (isPublicMethod(path))
+      return this.#reauthenticate(path, context, metadata) ?? this.#authenticateIfPresent(context, metadata)
+    const session = this.#admittedSession(path, context, metadata)
+    if (session instanceof Promise) return session.then((known) => this.#admit(context, known, metadata))
+    this.#admit(context, session, metadata)
+    return null
+  }
+
+  /** As {@link identify}, for a call whose request has not been read yet: it is not watched. */
+  authenticate(path: string, context: CallContext, metadata: Metadata): Promise<unknown> | null {
+    if (isPublicMethod(path)) return this.#authenticateIfPresent(context, metadata)
+    const session = this.#admittedSession(path, context, metadata)
+    return session instanceof Promise ? session : null
+  }
+
+  /** Starts a stream once it is authenticated, and fails it on revocation. @param work never throws. */
+  begin(path: string, stream: IdentifiedStream, call: IncomingCall, work: () => void): void {
+    if (isPublicMethod(path)) {
+      void this.#authenticateIfPresent(stream.context, call.metadata)
+      work()
+      return
+    }
+    const begin = (authenticated: Session): void => {
+      const session = authenticated.forRequest()
+      const authorization = this.#watch(stream.context, session, call.metadata)
+      stream.onClose(() => authorization.release())
+      authorization.onRevoked((error) => stream.fail(error))
+      const { revocation } = authorization
+      if (revocation !== null) {
+        stream.fail(revocation)
+        return
+      }
+      announceLifetime(session, call)
+      work()
+    }
+    const session = this.#admittedSession(path, stream.context, call.metadata)
+    if (!(session instanceof Promise)) {
+      begin(session)
+      return
+    }
+    session.then(
+      (known) => {
+        if (!stream.context.signal.aborted) begin(known)
+      },
+      (error: unknown) => stream.fail(asStratalogError(error)),
+    )
+  }
+
+  /** Extends the client's open calls on this connection, like Kafka's re-authentication (KIP-368). @returns null if there is nothing to do. */
+  #reauthenticate(path: string, context: CallContext, metadata: Metadata): Promise<void> | null {
+    const { reauthorizer } = this.#logins
+    if (metadata.get(REAUTHENTICATE_HEADER).length === 0 || !reauthorizer.hasRenewableCalls(context.connection))
+      return null
+    return Promise.resolve(this.#admittedSession(path, context, metadata)).then((session) => {
+      const key = renewalKeyOf(session, metadata)
+      if (key !== null) reauthorizer.renew(context.connection, key, session.forRequest())
+    })
+  }
+
+  /** Optional authentication for public methods. The call is never rejected, but credentials are used if present. */
+  #authenticateIfPresent(context: CallContext, metadata: Metadata): Promise<void> | null {
+    const { newcomer } = context.connection
+    newcomer?.mayStay()
+    if (newcomer === null || metadata.get(HEADER).length === 0) return null
+    const done = (): void => undefined
+    return Promise.resolve(this.#sessionOf(context, metadata)).then(done, done)
+  }
+
+  #admittedSession(path: string, context: CallContext, metadata: Metadata): Session | Promise<Session> {
+    const refusal = this.#logins.staleGate.admit(context, path)
+    return refusal === null ? this.#sessionOf(context, metadata) : Promise.reject(refusal)
+  }
+
+  #sessionOf(context: CallContext, metadata: Metadata): Session | Promise<Session> {
+    const header = this.#logins.isOff ? undefined : metadata.get(HEADER)[0]
+    return this.#headers.sessionOf(context, header === undefined ? null : String(header))
+  }
+
+  #admit(context: CallContext, session: Session, metadata: Metadata): void {
+    this.#watch(context, session.forRequest(), metadata)
+    assertAuthorized(context)
+  }
+
+  #watch(context: CallContext, session: Session, metadata: Metadata): CallAuthorization {
+    context.principal = session.principal
+    context.authorization = this.#logins.reauthorizer.watch(context, session, renewalKeyOf(session, metadata))
+    return context.authorization
+  }
+}
+
+/** Returns null if the session does not expire or its client does not re-authenticate. */
+function renewalKeyOf({ principal, mechanism, endsAtMs }: Session, metadata: Metadata): string | null {
+  const sessionId = endsAtMs === null ? undefined : metadata.get(SESSION_HEADER)[0]
+  return sessionId === undefined ? null : JSON.stringify([sessionId, mechanism, principal.kind, principal.name])
+}
+
+function announceLifetime({ remainingMs }: Session, call: IncomingCall): void {
+  if (remainingMs === null) return
+  const head = new Metadata()
+  head.set(LIFETIME_HEADER, String(remainingMs))
+  call.sendMetadata(head)
+}

@@ -1,0 +1,39 @@
+/** The restrictions on requests from web pages: `console.records`, `console.mode` and `http.origins`. */
+import { StratalogError } from '@stratalog/proto'
+import type { Operation } from './api-description.ts'
+import { isFromBrowser, isMutationAllowed } from './browser-guard.ts'
+import type { HttpServerOptions } from './call-pipeline.ts'
+import { isReadOnly } from './http-authenticator.ts'
+import type { HttpCall } from './http-call.ts'
+
+/** Operations outside the `records` area that return record contents. */
+const JOB_READS = new Set(['listSchedules', 'listDelayedJobs', 'peekJobs', 'takeJobs', 'listJobs', 'getJob'])
+
+/** Errors: CLUSTER_AUTHORIZATION_FAILED. */
+export function assertBrowserAllowed(
+  call: HttpCall,
+  { id, method, area, isOpen }: Operation,
+  { settings, browsers }: Pick<HttpServerOptions, 'settings' | 'browsers'>,
+): void {
+  if (!isFromBrowser(call.request)) return
+  if (!settings.showsRecords && (area === 'records' || JOB_READS.has(id))) {
+    throw browserDeniedError('console.records is false: this broker shows no records to web pages')
+  }
+  // Browsers hide a cross-origin GET response from the page, but not WebSocket messages.
+  if (method === 'GET' && call.openWebSocket === null) return
+  if (!isMutationAllowed(call.request.headers, browsers)) {
+    const what = method === 'GET' ? 'open WebSockets' : 'make changes'
+    throw browserDeniedError(`cross-origin pages may not ${what} unless http.origins lists them`)
+  }
+  if (method === 'GET') return
+  if (!isOpen && isReadOnly(settings.console, call)) {
+    const reason = settings.console === 'auto' ? 'log in to make changes' : `console = ${settings.console}`
+    throw browserDeniedError(`web pages may only read here: ${reason}`)
+  }
+}
+
+export function browserDeniedError(text: string): StratalogError {
+  return new StratalogError('CLUSTER_AUTHORIZATION_FAILED', text, {
+    hint: 'See docs/http.md, and the settings http.origins and console.mode.',
+  })
+}

@@ -1,0 +1,95 @@
+/**
+ * Authenticates HTTP requests by the first of: the `authorization` header, the browser's session cookie, the
+ * connection's client certificate, or ANONYMOUS if that is allowed.
+ *
+ * The cookie holds a token of {@link ConsoleSessions}, which every broker of the cluster accepts.
+ */
+import { hostOf } from '../../config/host-port.ts'
+import type { Clock } from '../../runtime/clock.ts'
+import type { ClientServices } from '../../service/client-services.ts'
+import type { ConsoleSessions } from '../../service/security/console-sessions.ts'
+import { HeaderAuthenticator } from '../../service/security/header-authenticator.ts'
+import type { LoginApi } from '../../service/security/login-api.ts'
+import type { Session } from '../../service/security/session.ts'
+import { isOnThisHost } from './browser-guard.ts'
+import type { HttpCall } from './http-call.ts'
+import { watchCall } from './reauthorization.ts'
+
+export const SESSION_COOKIE = 'stratalog-session'
+const SESSION_TOKEN = new RegExp(`(?:^|; *)${SESSION_COOKIE}=([\\w.-]+)`)
+
+export class HttpAuthenticator {
+  readonly #logins: LoginApi
+  readonly #headers: HeaderAuthenticator
+  readonly #sessions: ConsoleSessions
+
+  constructor(services: Pick<ClientServices, 'login' | 'consoleSessions'>, clock: Pick<Clock, 'monotonicMs'>) {
+    this.#logins = services.login
+    this.#headers = new HeaderAuthenticator(services.login, clock)
+    this.#sessions = services.consoleSessions
+  }
+
+  /** Errors: SASL_AUTHENTICATION_FAILED. */
+  async identify(call: HttpCall): Promise<void> {
+    const { authorization } = call.request.headers
+    const session = (await this.#sessionOfCookie(call)) ?? (await this.#headers.sessionOf(call, authorization ?? null))
+    call.session = session
+    call.connection.newcomer?.loggedIn()
+    watchCall(this.#logins.reauthorizer, call, session)
+  }
+
+  /**
+   * Optional authentication for open operations: identifies a caller with valid credentials and ignores invalid ones.
+   */
+  async authenticateIfPresent(call: HttpCall): Promise<void> {
+    call.connection.newcomer?.mayStay()
+    call.session = (await this.#sessionOfCookie(call)) ?? this.#logins.withoutLogin(call.connection)
+    const { authorization } = call.request.headers
+    if (authorization === undefined || this.#logins.isOff) return
+    call.session = await Promise.resolve(this.#headers.sessionOf(call, authorization)).catch(() => null)
+  }
+
+  /** Starts a browser session. Errors: SASL_AUTHENTICATION_FAILED. */
+  async logIn(call: HttpCall, user: string, password: string): Promise<void> {
+    const header = `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`
+    const session = await this.#headers.sessionOf(call, header)
+    call.session = session
+    // With `auth = off` no password is checked, and there is no session to remember.
+    if (session.credential === null) return
+    // End the session of the cookie being replaced, because the browser discards it and could never log it out.
+    const replaced = tokenOf(call)
+    if (replaced !== null) await this.#sessions.end(replaced)
+    const { token, lifetimeMs } = this.#sessions.issue(session.credential, session.endsAtMs)
+    setCookie(call, token, Math.ceil(lifetimeMs / 1000))
+  }
+
+  async logOut(call: HttpCall): Promise<void> {
+    const token = tokenOf(call)
+    if (token !== null) await this.#sessions.end(token)
+    setCookie(call, '', 0)
+  }
+
+  async #sessionOfCookie(call: HttpCall): Promise<Session | null> {
+    const token = call.request.headers.authorization === undefined ? tokenOf(call) : null
+    return token === null ? null : await this.#sessions.resume(token)
+  }
+}
+
+/** Whether web pages are read-only. In `auto` mode they are, unless the user is authenticated or on this host. */
+export function isReadOnly(mode: 'auto' | 'read-only' | 'off', { connection, session, request }: HttpCall): boolean {
+  if (mode !== 'auto') return true
+  if ((session?.mechanism ?? null) !== null) return false
+  return !isOnThisHost(hostOf(connection.clientAddress).replace('::ffff:', ''), request.headers)
+}
+
+function tokenOf({ request }: HttpCall): string | null {
+  return SESSION_TOKEN.exec(request.headers.cookie ?? '')?.[1] ?? null
+}
+
+function setCookie({ connection, request, response }: HttpCall, token: string, ageS: number): void {
+  // `x-forwarded-proto` need not come from a trusted proxy here, because `Secure` only restricts the sender's own
+  // cookie. If the header is a list, its first entry describes the browser's connection.
+  const isHttps = connection.isEncrypted || /^\s*https\b/i.test(String(request.headers['x-forwarded-proto']))
+  const attributes = `Max-Age=${ageS}; Path=/; HttpOnly; SameSite=Strict${isHttps ? '; Secure' : ''}`
+  response.setHeader('set-cookie', `${SESSION_COOKIE}=${token}; ${attributes}`)
+}

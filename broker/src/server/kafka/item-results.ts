@@ -1,0 +1,74 @@
+/** Helpers for requests about several topics or partitions, in which each item succeeds or fails independently. */
+import { KAFKA_ERRORS } from '@stratalog/kafka'
+import { isStratalogError, type StratalogError } from '@stratalog/proto'
+import { runBounded } from '../../runtime/run-bounded.ts'
+import { errorMessageOf, kafkaErrorCode } from './error-codes.ts'
+
+const CONCURRENCY_MAX = 32
+
+/** Returns the results in item order. @param onError builds the result of a failed item. */
+export async function mapItemResults<Item, Result, Failure>(
+  items: readonly Item[],
+  handle: (item: Item) => Result | Promise<Result>,
+  onError: (item: Item, error: StratalogError) => Failure,
+): Promise<(Result | Failure)[]> {
+  const results: (Result | Failure)[] = []
+  await runBounded(items.entries(), CONCURRENCY_MAX, async ([index, item]) => {
+    try {
+      results[index] = await handle(item)
+    } catch (error) {
+      if (!isStratalogError(error)) throw error
+      results[index] = onError(item, error)
+    }
+  })
+  return results
+}
+
+export interface ErrorFields {
+  readonly errorCode: number
+  readonly errorMessage: string
+}
+
+/** Converts an error to the fields of an admin response. */
+export function errorFields(error: StratalogError): ErrorFields {
+  // This broker is stopping; NOT_CONTROLLER makes clients look for another that accepts changes.
+  const errorCode = error.code === 'SHUTTING_DOWN' ? KAFKA_ERRORS.NOT_CONTROLLER : kafkaErrorCode(error)
+  return { errorCode, errorMessage: errorMessageOf(error) }
+}
+
+/** Returns the response, or only the error fields if the caller lacks the required cluster permission. */
+export async function orAuthorizationError<Result>(
+  handle: () => Result | Promise<Result>,
+): Promise<Result | ErrorFields> {
+  try {
+    return await handle()
+  } catch (error) {
+    if (!isStratalogError(error, 'CLUSTER_AUTHORIZATION_FAILED')) throw error
+    return errorFields(error)
+  }
+}
+
+/** Returns the top-level error for responses that repeat it in addition to the item errors; empty if no item has it. */
+export function topLevelError(items: readonly { readonly error: StratalogError | null }[]): Partial<ErrorFields> {
+  const refused = items.find(({ error }) => isStratalogError(error, 'CLUSTER_AUTHORIZATION_FAILED'))
+  return refused === undefined ? {} : errorFields(refused.error!)
+}
+
+/** The error fields of a successful item in an admin response. */
+export const NO_ERROR: { readonly errorCode: number; readonly errorMessage: null } = {
+  errorCode: KAFKA_ERRORS.NONE,
+  errorMessage: null,
+}
+
+/** Returns a service's results for all items. If it rejects the whole request, each item gets that error. */
+export async function resultsOrError<Result>(
+  items: readonly unknown[],
+  handle: () => Promise<readonly Result[]>,
+): Promise<readonly (Result | StratalogError)[]> {
+  try {
+    return await handle()
+  } catch (error) {
+    if (!isStratalogError(error)) throw error
+    return items.map(() => error)
+  }
+}

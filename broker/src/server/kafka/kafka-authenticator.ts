@@ -1,0 +1,214 @@
+/**
+ * SASL authentication of one connection: calls the service and responds as Kafka does.
+ *
+ * After a failure the response is delayed, nothing more is read, and the connection closes. After a version 0
+ * handshake, the client's messages have no headers and a failure gets no response.
+ */
+import {
+  type Draft,
+  KAFKA_ERRORS,
+  type SaslAuthenticateRequest,
+  type SaslAuthenticateResponse,
+  type SaslHandshakeRequest,
+  type SaslHandshakeResponse,
+  SIZE_BYTES,
+} from '@stratalog/kafka'
+import { invariant } from '@stratalog/proto'
+import type { Clock } from '../../runtime/clock.ts'
+import {
+  ANONYMOUS,
+  type CallAuthorization,
+  type ClientConnection,
+  type Principal,
+} from '../../service/request-context.ts'
+import {
+  AuthenticationError,
+  type Login,
+  type LoginApi,
+  type Mechanism,
+  type SaslExchange,
+} from '../../service/security/login-api.ts'
+import type { Identity } from '../../service/security/reauthorizer.ts'
+import type { Session } from '../../service/security/session.ts'
+import type { RequestOutcome } from './request-outcome.ts'
+import { NOT_AUTHENTICATED, SaslState } from './sasl-state.ts'
+
+export interface KafkaAuthenticatorOptions {
+  readonly logins: LoginApi
+  readonly clock: Pick<Clock, 'nowMs'>
+  readonly connection: ClientConnection
+}
+
+interface Caller {
+  readonly apiVersion: number
+  readonly clientId: string
+}
+
+/** The result of an authentication step: the response and session lifetime, or the reason for the failure. */
+type Outcome = { readonly response: Buffer; readonly sessionLifetimeMs: number } | { readonly failure: string }
+
+const MISSING_SASL =
+  'it sent a request without authenticating: give the client security.protocol=SASL_SSL (SASL_PLAINTEXT without TLS), sasl.mechanism, a user and a password'
+
+export class KafkaAuthenticator {
+  /**
+   * The connection's authorization, which the connection releases. Expiry does not revoke it, because the client can
+   * still re-authenticate.
+   */
+  readonly authorization: CallAuthorization
+  readonly #options: KafkaAuthenticatorOptions
+  readonly #state: SaslState
+  /** The connection's session; null while it is unauthenticated. */
+  #session: Session | null
+  #exchange: SaslExchange | null = null
+  #mechanism: Mechanism | null = null
+  #clientId = ''
+  #expectsRawSaslToken = false
+  #isBusy = false
+  #endReason: string | null = null
+
+  constructor(options: KafkaAuthenticatorOptions) {
+    const { logins, connection } = options
+    this.#options = options
+    this.#session = logins.withoutLogin(connection)
+    this.#state = new SaslState(this.#session, logins.isOff)
+    const isRevoked = (): boolean => this.#session?.isRevoked === true
+    this.authorization = logins.reauthorizer.watch(this, {
+      endsAtMs: null,
+      get isOver() {
+        return isRevoked()
+      },
+    })
+  }
+
+  get connection(): ClientConnection {
+    return this.#options.connection
+  }
+
+  /** Watches a long-polling request for revocation of the current session. */
+  watchRequest(request: Identity): CallAuthorization {
+    invariant(this.#session !== null, 'requests that wait are served only within a session')
+    return this.#options.logins.reauthorizer.watch(request, this.#session)
+  }
+
+  /** The principal of the connection's requests. */
+  get principal(): Principal {
+    return this.#state.session?.principal ?? ANONYMOUS
+  }
+
+  /** Whether only authentication requests are served. */
+  get isNeeded(): boolean {
+    return this.#state.session === null
+  }
+
+  /** Whether requests can start as they arrive. */
+  get isSettled(): boolean {
+    return this.#state.isServing
+  }
+
+  /** Whether a response is being computed or delayed, during which nothing must be read. */
+  get isBusy(): boolean {
+    return this.#isBusy
+  }
+
+  /** Whether the next message must go to {@link handleRawSaslToken}. */
+  get expectsRawSaslToken(): boolean {
+    return this.#expectsRawSaslToken
+  }
+
+  /** The reason to close the connection after the next response; null if it stays open. */
+  get endReason(): string | null {
+    return this.#endReason
+  }
+
+  /** Call before starting each request. @returns the reason to close the connection instead, or null. */
+  refusalOf(apiKey: number, clientId: string): string | null {
+    const refusal = this.authorization.revocation?.message ?? this.#state.refusalOf(apiKey)
+    const { logins, connection } = this.#options
+    connection.hasNoLogin = this.#state.isServing && this.#state.session?.mechanism === null
+    if (refusal === NOT_AUTHENTICATED) {
+      logins.refused({ connection, clientId }, { protocol: 'Kafka', reason: MISSING_SASL })
+    }
+    return refusal
+  }
+
+  async handshake(
+    { apiVersion, clientId }: Caller,
+    { mechanism }: SaslHandshakeRequest,
+  ): Promise<Draft<SaslHandshakeResponse>> {
+    const { logins, clock, connection } = this.#options
+    const offered = logins.mechanismsFor(connection)
+    const { error, begins } = this.#state.handshake(mechanism, offered, clock.nowMs())
+    this.#clientId = clientId
+    if (begins) {
+      this.#mechanism = mechanism as Mechanism
+      this.#exchange = logins.begin(this.#mechanism)
+      this.#expectsRawSaslToken = apiVersion === 0
+    } else if (error === 'UNSUPPORTED_SASL_MECHANISM') {
+      const text = `this SASL mechanism is not available here; use one of ${offered.join(', ')}`
+      await this.#fail(mechanism, new AuthenticationError(text))
+    }
+    return { errorCode: KAFKA_ERRORS[error], mechanisms: [...offered] }
+  }
+
+  async authenticate(_: Caller, { authBytes }: SaslAuthenticateRequest): Promise<Draft<SaslAuthenticateResponse>> {
+    if (this.#state.isServing) {
+      return { errorCode: KAFKA_ERRORS.ILLEGAL_SASL_STATE, errorMessage: 'the client is already authenticated' }
+    }
+    const outcome = await this.#next(authBytes)
+    if ('failure' in outcome) {
+      return { errorCode: KAFKA_ERRORS.SASL_AUTHENTICATION_FAILED, errorMessage: outcome.failure }
+    }
+    return { authBytes: outcome.response, sessionLifetimeMs: outcome.sessionLifetimeMs }
+  }
+
+  /** Handles a message without a header. */
+  async handleRawSaslToken(message: Buffer): Promise<RequestOutcome> {
+    const outcome = await this.#next(message)
+    if ('failure' in outcome) return { closeReason: outcome.failure, isExpected: true }
+    const size = Buffer.alloc(SIZE_BYTES)
+    size.writeInt32BE(outcome.response.length)
+    return [size, outcome.response]
+  }
+
+  async #next(message: Buffer): Promise<Outcome> {
+    const exchange = this.#exchange
+    const mechanism = this.#mechanism
+    invariant(exchange !== null && mechanism !== null, 'a login begins with a handshake')
+    this.#isBusy = true
+    try {
+      const refusal = this.#state.mechanismChangeError
+      if (refusal !== null) throw new AuthenticationError(refusal)
+      const { response, login } = await exchange.next(message)
+      return { response, sessionLifetimeMs: login === null ? 0 : this.#admit(login) }
+    } catch (error) {
+      if (!(error instanceof AuthenticationError)) throw error
+      await this.#fail(mechanism, error)
+      return { failure: error.message }
+    } finally {
+      this.#isBusy = false
+    }
+  }
+
+  /** @returns the session lifetime in ms; 0 for no limit. */
+  #admit(login: Login): number {
+    const { logins, connection } = this.#options
+    const session = logins.admitted({ connection, clientId: this.#clientId }, login)
+    const refusal = this.#state.authenticated(session)
+    if (refusal !== null) throw new AuthenticationError(refusal)
+    this.#session = session
+    this.#exchange = null
+    this.#expectsRawSaslToken = false
+    return session.remainingMs ?? 0
+  }
+
+  /** Resolves when the failure delay has passed. */
+  async #fail(mechanism: string, error: AuthenticationError): Promise<void> {
+    const { logins, connection } = this.#options
+    this.#isBusy = true
+    this.#state.failed()
+    await logins.failed({ connection, clientId: this.#clientId }, mechanism, error)
+    this.#isBusy = false
+    this.#endReason = error.message
+  }
+}

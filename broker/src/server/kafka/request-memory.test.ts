@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { ManualClock } from '../../testing/manual-clock.ts'
+import { type ArrivingRequest, RequestMemory } from './request-memory.ts'
+
+const MIB = 1024 * 1024
+
+class Arriving implements ArrivingRequest {
+  isHeldBack = false
+  resumeCount = 0
+  closeReason: string | null = null
+
+  resume(): void {
+    this.resumeCount++
+  }
+
+  close(reason: string): void {
+    this.closeReason = reason
+  }
+}
+const three = (): [Arriving, Arriving, Arriving] => [new Arriving(), new Arriving(), new Arriving()]
+
+test('above the limit only the oldest request is read, until it releases its memory', () => {
+  const memory = new RequestMemory(10 * MIB, new ManualClock())
+  const [first, second, third] = three()
+  memory.hold(first, 4 * MIB)
+  memory.hold(second, 4 * MIB)
+  assert.ok(![first, second, third].some((request) => memory.mustWait(request)))
+  memory.hold(first, 8 * MIB)
+  assert.ok(memory.isOver)
+  assert.ok(!memory.mustWait(first))
+  assert.ok(memory.mustWait(second))
+  assert.ok(!memory.mustWait(third), 'one that holds nothing')
+  memory.hold(first, 100 * MIB)
+  assert.equal(second.resumeCount, 0)
+  memory.hold(first, 0)
+  assert.equal(second.resumeCount, 1)
+  assert.ok(!memory.mustWait(second))
+  memory.hold(second, 0)
+  assert.equal(memory.usedBytes, 0)
+})
+
+test('while others wait, a request that arrives too slowly loses its connection', async () => {
+  const clock = new ManualClock()
+  const memory = new RequestMemory(10 * MIB, clock)
+  const [slow, heldBack, waiting] = three()
+  heldBack.isHeldBack = true
+  memory.hold(slow, 5 * MIB)
+  memory.hold(heldBack, 5 * MIB)
+  memory.hold(waiting, MIB)
+  await clock.advance(200_000)
+  assert.equal(slow.closeReason, null)
+  assert.ok(memory.mustWait(waiting))
+  await clock.advance(5_000)
+  assert.notEqual(slow.closeReason, null)
+  assert.equal(heldBack.closeReason, null)
+  assert.equal(waiting.closeReason, null)
+})

@@ -1,0 +1,100 @@
+/**
+ * Limits the memory of partially received and queued requests across all Kafka connections.
+ *
+ * Above the limit, only the connection with the oldest request is read, so that one request always completes and
+ * releases its memory. Meanwhile clients that send slower than {@link BYTES_PER_SECOND_MIN} are disconnected.
+ * Invariant: the memory held is at most the limit, plus the largest request, plus one read per connection.
+ */
+import type { Clock } from '../../runtime/clock.ts'
+import { current, type Live } from '../../runtime/live.ts'
+
+/** A connection that is receiving a large request. */
+export interface ArrivingRequest {
+  /** Whether reading is paused for a reason outside the client's control. */
+  readonly isHeldBack: boolean
+  /** Called when memory may be available; the connection checks {@link RequestMemory.mustWait} again. */
+  resume(): void
+  close(reason: string): void
+}
+
+interface Held {
+  bytes: number
+  sinceMs: number
+}
+
+/** Smaller requests are not counted, because the connection limit bounds them. */
+export const COUNTED_BYTES_MIN: number = 64 * 1024
+const CHECK_MS = 1000
+const GRACE_MS = 10_000
+const BYTES_PER_SECOND_MIN = 64 * 1024
+
+export class RequestMemory {
+  readonly #limitBytes: Live<number>
+  readonly #clock: Pick<Clock, 'monotonicMs' | 'every'>
+  /** In the order in which the requests began. */
+  readonly #held = new Map<ArrivingRequest, Held>()
+  readonly #waiting = new Set<ArrivingRequest>()
+  readonly #stopChecking: () => void
+  #usedBytes = 0
+
+  constructor(limitBytes: Live<number>, clock: Pick<Clock, 'monotonicMs' | 'every'>) {
+    this.#limitBytes = limitBytes
+    this.#clock = clock
+    this.#stopChecking = clock.every(CHECK_MS, () => this.#closeSlow())
+  }
+
+  get usedBytes(): number {
+    return this.#usedBytes
+  }
+
+  get isOver(): boolean {
+    return this.#usedBytes >= current(this.#limitBytes)
+  }
+
+  /** @param bytes the connection's current usage; 0 once the request is being processed or the connection is closed. */
+  hold(request: ArrivingRequest, bytes: number): void {
+    const held = this.#held.get(request)
+    const before = held?.bytes ?? 0
+    this.#usedBytes += bytes - before
+    if (bytes === 0) {
+      this.#held.delete(request)
+      this.#waiting.delete(request)
+    } else if (held === undefined) {
+      this.#held.set(request, { bytes, sinceMs: this.#clock.monotonicMs() })
+    } else {
+      held.bytes = bytes
+    }
+    if (bytes < before) this.#wake()
+  }
+
+  /** Whether the connection must not be read until {@link ArrivingRequest.resume}. */
+  mustWait(request: ArrivingRequest): boolean {
+    if (!this.isOver || !this.#held.has(request)) return false
+    const [first] = this.#held.keys()
+    if (first === request) return false
+    this.#waiting.add(request)
+    return true
+  }
+
+  close(): void {
+    this.#stopChecking()
+  }
+
+  #wake(): void {
+    if (this.#waiting.size === 0) return
+    const woken = [...this.#waiting]
+    this.#waiting.clear()
+    for (const request of woken) request.resume()
+  }
+
+  #closeSlow(): void {
+    if (this.#waiting.size === 0) return
+    const nowMs = this.#clock.monotonicMs()
+    for (const [request, held] of [...this.#held]) {
+      if (this.#waiting.has(request) || request.isHeldBack) held.sinceMs = nowMs
+      else if (nowMs - held.sinceMs > GRACE_MS + (held.bytes / BYTES_PER_SECOND_MIN) * 1000) {
+        request.close('memory is low and the request is arriving too slowly')
+      }
+    }
+  }
+}

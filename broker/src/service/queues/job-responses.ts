@@ -1,0 +1,197 @@
+/**
+ * Request-reply over a queue: the caller waits for the result of the worker's handler.
+ *
+ * ```
+ *  caller ─► any broker ── job with `reply-to` (this broker) and `correlation-id` ──► queue ──► worker
+ *              ▲ waits                                                                            │
+ *              └──── that broker ◄───────────── any broker ◄────────── response ──────────────────┘
+ * ```
+ * The broker that received the request keeps the caller in memory under an unguessable id, and returns the first
+ * response to it. Responses are not stored: if that broker fails, the call fails, but the job is still processed. If
+ * the job is dead-lettered, the caller receives the reason.
+ *
+ * Every reader of the topic sees the correlation id, so knowing it does not authorize a response. The id ends with the
+ * name of the queue that the request was sent to, and only a user who may work in that queue's own group may respond.
+ */
+import { randomBytes } from 'node:crypto'
+import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
+import type { RecordHeader } from '@stratalog/proto/records'
+import type { PeerRequests } from '../../peer/peer-requests.ts'
+import { type Clock, sleepOn } from '../../runtime/clock.ts'
+import type { AccessControl } from '../../security/access-control.ts'
+import { invalidField } from '../invalid-field.ts'
+import { LEADERSHIP } from '../leader-errors.ts'
+import type { PlainRecord, PlainRecords, RecordResult } from '../plain-records/record-types.ts'
+import type { RequestContext } from '../request-context.ts'
+import type { Quotas } from '../security/quotas.ts'
+import { ANSWER_JOB, type JobResponse } from './response-messages.ts'
+
+export interface JobRequest {
+  readonly queue: string
+  readonly job: PlainRecord
+  /** Time to wait for the response; 0 = 30 s. */
+  readonly timeoutMs: number
+}
+
+export interface JobResponsesOptions {
+  readonly brokerId: number
+  readonly access: Pick<AccessControl, 'assert' | 'isEnforced'>
+  readonly quotas: Pick<Quotas, 'admitWrite'>
+  readonly produce: {
+    appendRecords(context: RequestContext, request: PlainRecords): Promise<readonly RecordResult[]>
+  }
+  readonly requests: Pick<PeerRequests, 'send' | 'serve'>
+  readonly clock: Pick<Clock, 'schedule'>
+}
+
+interface Caller {
+  readonly resolve: (value: Buffer | null) => void
+  readonly reject: (error: StratalogError) => void
+}
+
+const REPLY_TO = 'reply-to'
+const CORRELATION_ID = 'correlation-id'
+const BROKER_ADDRESS = /^broker:(\d{1,10})$/
+/** Brokers of release 0.2.0 issue ids without the queue. */
+const ID_WITH_QUEUE = /^[0-9a-f]{32}:(.+)$/
+const TIMEOUT_MS = { default: 30_000, max: 3_600_000 }
+const RESPONSE_BYTES_MAX = 1024 * 1024
+/** Maximum waiting callers per broker. */
+const CALLER_COUNT_MAX = 10_000
+/** Forwarding is retried because the connection between the brokers may be reconnecting. */
+const FORWARD_ATTEMPTS = 5
+const FORWARD_BACKOFF_MS = 500
+const ELECTION_PAUSE_MS = 100
+
+export class JobResponses {
+  readonly #options: JobResponsesOptions
+  readonly #callers = new Map<string, Caller>()
+
+  constructor(options: JobResponsesOptions) {
+    this.#options = options
+    options.requests.serve(ANSWER_JOB, (answer) => this.#receive(answer))
+  }
+
+  /**
+   * Enqueues the job and resolves with the worker's response. Errors: JOB_FAILED with the worker's reason;
+   * REQUEST_TIMED_OUT and CANCELLED, after which the job is still processed; OVERLOADED; those of
+   * ProduceApi.appendRecords.
+   * @param partition null = any, or by key.
+   */
+  async request(
+    context: RequestContext,
+    { queue, job, timeoutMs }: JobRequest,
+    partition: number | null,
+  ): Promise<Buffer | null> {
+    if (timeoutMs > TIMEOUT_MS.max) {
+      throw invalidField('timeout_ms', `timeout_ms is ${timeoutMs}; at most ${TIMEOUT_MS.max} is allowed`)
+    }
+    const given = job.headers ?? []
+    const taken = given.find(({ key }) => key === REPLY_TO || key === CORRELATION_ID)
+    if (taken !== undefined) throw invalidField('headers', `the header ${taken.key} is reserved for the broker`)
+    if (this.#callers.size >= CALLER_COUNT_MAX) {
+      throw new StratalogError(
+        'OVERLOADED',
+        `${CALLER_COUNT_MAX} callers are already waiting for workers on this broker`,
+      )
+    }
+    const { brokerId, clock } = this.#options
+    const { promise, resolve, reject } = withResolvers<Buffer | null>()
+    const id = `${randomBytes(16).toString('hex')}:${queue}`
+    const limitMs = timeoutMs || TIMEOUT_MS.default
+    const stopTimer = clock.schedule(limitMs, () => {
+      reject(new StratalogError('REQUEST_TIMED_OUT', `no worker of ${queue} responded within ${limitMs} ms`))
+    })
+    const onAbort = (): void => reject(new StratalogError('CANCELLED'))
+    context.signal.addEventListener('abort', onAbort, { once: true })
+    this.#callers.set(id, { resolve, reject })
+    const headers = [...given, headerOf(REPLY_TO, `broker:${brokerId}`), headerOf(CORRELATION_ID, id)]
+    const request = { topic: queue, partition, acks: 'all', timeoutMs: 0, records: [{ ...job, headers }] } as const
+    this.#put(context, request, () => this.#callers.has(id)).catch(reject)
+    try {
+      return await promise
+    } finally {
+      this.#callers.delete(id)
+      stopTimer()
+      context.signal.removeEventListener('abort', onAbort)
+    }
+  }
+
+  /**
+   * Delivers a worker's response. Resolves when the caller has received it or has disconnected.
+   * Errors: TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED, INVALID_REQUEST; those of {@link
+   * Quotas.admitWrite}.
+   */
+  async answer(context: RequestContext, queue: string, answer: JobResponse): Promise<void> {
+    const { access, quotas } = this.#options
+    const requested = queueOf(answer.correlationId) ?? queue
+    access.assert(context, 'read', 'topic', requested)
+    access.assert(context, 'read', 'group', requested)
+    if ((answer.value?.length ?? 0) > RESPONSE_BYTES_MAX) {
+      throw invalidField(
+        'value',
+        `the response has ${answer.value?.length} bytes; at most ${RESPONSE_BYTES_MAX} are allowed`,
+      )
+    }
+    await quotas.admitWrite(context, () => (answer.value?.length ?? 0) + Buffer.byteLength(answer.failure ?? ''))
+    await this.#forward(answer)
+  }
+
+  /** Reports a job's permanent failure to the caller that is waiting for its response, if any. */
+  async failed(queue: string, headers: readonly RecordHeader[], reason: string): Promise<void> {
+    const [replyTo, correlationId] = [REPLY_TO, CORRELATION_ID].map((name) => textOf(headers, name))
+    if (!replyTo || !correlationId) return
+    // Any writer can copy these headers into a job of another queue, and fail it there.
+    if (this.#options.access.isEnforced && (queueOf(correlationId) ?? queue) !== queue) return
+    await this.#forward({ replyTo, correlationId, value: null, failure: reason })
+  }
+
+  /** Enqueues the job, waiting for a partition leader as long as the caller is waiting. */
+  async #put(context: RequestContext, request: PlainRecords, isAwaited: () => boolean): Promise<void> {
+    const { produce, clock } = this.#options
+    for (;;) {
+      const [result] = await produce.appendRecords(context, request)
+      const error = result?.error ?? null
+      if (error === null) return
+      if (!LEADERSHIP.has(error.code) || !isAwaited()) throw error
+      await sleepOn(clock, ELECTION_PAUSE_MS)
+    }
+  }
+
+  async #forward(answer: JobResponse): Promise<void> {
+    const { requests, clock } = this.#options
+    const [, brokerId] = BROKER_ADDRESS.exec(answer.replyTo) ?? []
+    // An application may use these header names for its own purposes.
+    if (brokerId === undefined) return
+    for (let attempt = 1; ; attempt++) {
+      try {
+        await requests.send(Number(brokerId), ANSWER_JOB, answer)
+        return
+      } catch (error) {
+        if (!isStratalogError(error)) throw error
+        // If that broker is down, its caller has already received an error.
+        if (error.code !== 'BROKER_NOT_AVAILABLE' || attempt === FORWARD_ATTEMPTS) return
+        await sleepOn(clock, FORWARD_BACKOFF_MS)
+      }
+    }
+  }
+
+  #receive({ correlationId, value, failure }: JobResponse): null {
+    const caller = this.#callers.get(correlationId)
+    if (failure === null) caller?.resolve(value)
+    else caller?.reject(new StratalogError('JOB_FAILED', failure))
+    return null
+  }
+}
+
+function queueOf(correlationId: string): string | null {
+  return ID_WITH_QUEUE.exec(correlationId)?.[1] ?? null
+}
+
+function headerOf(key: string, text: string): RecordHeader {
+  return { key, value: Buffer.from(text) }
+}
+
+function textOf(headers: readonly RecordHeader[], name: string): string | undefined {
+  return headers.findLast(({ key }) => key === name)?.value?.toString()
+}

@@ -1,0 +1,190 @@
+/** Tests whether a record matches a filter. Pure. */
+import { isUtf8 } from 'node:buffer'
+import { compareDecimals, isDecimal } from '@stratalog/proto'
+import type { LogRecord } from '@stratalog/proto/records'
+import type { Comparison, Condition, Term, TextTerm } from './filter-text.ts'
+import { valuesAt } from './json-values.ts'
+
+type Test = (record: SearchedRecord) => boolean
+
+/** A value to compare with a condition: a string, or the JSON text of a number, boolean, null, array or object. */
+interface Candidate {
+  readonly text: string
+  readonly isText: boolean
+}
+
+/** Term kinds by cost. Those that do not need the record's value come first. */
+const ORDER: readonly (Term['kind'] | Condition['subject']['kind'])[] = ['offset', 'key', 'header', 'text', 'field']
+
+/** @returns whether any record of the partition can match. */
+export function mayHaveMatches(terms: readonly Term[], partition: number): boolean {
+  return terms.every((term) => {
+    if (term.kind !== 'condition' || term.subject.kind !== 'partition') return true
+    return isMet(term, [{ text: String(partition), isText: false }])
+  })
+}
+
+/** Compiles the terms into a predicate. Partition terms are ignored, so check {@link mayHaveMatches} first. */
+export function recordPredicate(terms: readonly Term[]): (record: LogRecord) => boolean {
+  const costOf = (term: Term): number => ORDER.indexOf(term.kind === 'text' ? 'text' : term.subject.kind)
+  const tests = [...terms].sort((a, b) => costOf(a) - costOf(b)).map(testOf)
+  return (record) => {
+    const searched = new SearchedRecord(record)
+    return tests.every((test) => test(searched))
+  }
+}
+
+/** A record whose parts are decoded at most once, and only if a term needs them. */
+class SearchedRecord {
+  readonly record: LogRecord
+  #valueText: string | null = null
+  #isJson: boolean | null = null
+
+  constructor(record: LogRecord) {
+    this.record = record
+  }
+
+  get valueText(): string {
+    this.#valueText ??= this.record.value?.toString() ?? ''
+    return this.#valueText
+  }
+
+  /** Whether the value is valid JSON, which `jsonMembers` and `jsonItems` require. */
+  get isJson(): boolean {
+    this.#isJson ??= isUtf8(this.record.value ?? EMPTY) && isJson(this.valueText)
+    return this.#isJson
+  }
+}
+
+const EMPTY = Buffer.alloc(0)
+
+function testOf(term: Term): Test {
+  if (term.kind === 'text') return textTest(term)
+  const { subject } = term
+  switch (subject.kind) {
+    case 'partition':
+      return () => true
+    case 'offset':
+      return ({ record }) => isMet(term, [{ text: String(record.offset), isText: false }])
+    case 'key':
+      return ({ record }) => isMet(term, textsOf([record.key]))
+    case 'header': {
+      const { name } = subject
+      return ({ record }) =>
+        isMet(term, textsOf(record.headers.flatMap(({ key, value }) => (key === name ? value : []))))
+    }
+    case 'field': {
+      const { name } = subject
+      const lastName = name.split('.').at(-1)!
+      return (searched) => {
+        const { valueText } = searched
+        // A name with escapes may be spelled differently in the text, and a numeric name may be an array index.
+        const mayHaveName = valueText.includes(lastName) || valueText.includes('\\u') || /^\d+$/.test(lastName)
+        return mayHaveName && searched.isJson && isMet(term, jsonCandidates(valueText, name))
+      }
+    }
+  }
+}
+
+function textTest({ text }: TextTerm): Test {
+  const wanted = text.toLowerCase()
+  const isIn = (content: string): boolean => content.toLowerCase().includes(wanted)
+  return (searched) => {
+    const { key, headers } = searched.record
+    if (key !== null && isIn(key.toString())) return true
+    const { valueText } = searched
+    if (isIn(valueText) || (valueText.includes('\\') && isIn(unescaped(valueText)))) return true
+    return headers.some((header) => isIn(header.key) || (header.value !== null && isIn(header.value.toString())))
+  }
+}
+
+/** Decodes JSON escapes, because many programs write `\u00e9` for é. */
+function unescaped(text: string): string {
+  return text.replace(/\\(?:u([0-9a-f]{4})|(["\\/]))/gi, (_, code: string | undefined, letter: string) =>
+    code === undefined ? letter : String.fromCharCode(Number.parseInt(code, 16)),
+  )
+}
+
+function textsOf(contents: readonly (Buffer | null)[]): Candidate[] {
+  return contents.flatMap((content) => (content === null ? [] : { text: content.toString(), isText: true }))
+}
+
+function* jsonCandidates(text: string, path: string): Generator<Candidate, void, undefined> {
+  for (const value of valuesAt(text, path)) {
+    const isText = value.startsWith('"')
+    yield { text: isText ? String(JSON.parse(value)) : value, isText }
+  }
+}
+
+/** `!=` holds if a value exists and none is equal. Other operators hold if any value satisfies them. */
+function isMet(condition: Condition, candidates: Iterable<Candidate>): boolean {
+  const { comparison } = condition
+  if (comparison !== '=' && comparison !== '!=') {
+    for (const candidate of candidates) if (isInOrder(condition, comparison, candidate)) return true
+    return false
+  }
+  const isEqual = equalityOf(condition)
+  let hasAny = false
+  for (const candidate of candidates) {
+    hasAny = true
+    if (isEqual(candidate)) return comparison === '='
+  }
+  return hasAny && comparison === '!='
+}
+
+function equalityOf({ operand, isQuoted }: Condition): (candidate: Candidate) => boolean {
+  if (isQuoted) return ({ text, isText }) => isText && text === operand
+  if (operand.includes('*')) {
+    const pieces = operand.split('*')
+    return ({ text }) => matchesPieces(text, pieces)
+  }
+  const isNumber = isDecimal(operand)
+  return ({ text, isText }) =>
+    text === operand || (isNumber && !isText && isDecimal(text) && compareDecimals(text, operand) === 0)
+}
+
+/** Whether the pieces follow each other in the text, the first at its beginning and the last at its end. */
+function matchesPieces(text: string, pieces: readonly string[]): boolean {
+  const first = pieces[0]!
+  const last = pieces.at(-1)!
+  if (!text.startsWith(first)) return false
+  let at = first.length
+  for (const piece of pieces.slice(1, -1)) {
+    const found = text.indexOf(piece, at)
+    if (found === -1) return false
+    at = found + piece.length
+  }
+  return text.length - last.length >= at && text.endsWith(last)
+}
+
+/** Compares numbers numerically, even if they are written as strings, and everything else lexically. */
+function isInOrder(
+  { operand, isQuoted }: Condition,
+  comparison: Exclude<Comparison, '=' | '!='>,
+  { text, isText }: Candidate,
+): boolean {
+  const isNumber = !isQuoted && isDecimal(operand)
+  if (isNumber ? !isDecimal(text) : !isText) return false
+  const order = isNumber ? compareDecimals(text, operand) : text < operand ? -1 : text > operand ? 1 : 0
+  switch (comparison) {
+    case '<':
+      return order < 0
+    case '<=':
+      return order <= 0
+    case '>':
+      return order > 0
+    case '>=':
+      return order >= 0
+  }
+}
+
+function isJson(text: string): boolean {
+  const first = text.trimStart()[0]
+  if (first !== '{' && first !== '[') return false
+  try {
+    JSON.parse(text)
+    return true
+  } catch {
+    return false
+  }
+}

@@ -1,0 +1,140 @@
+/**
+ * Authenticates gRPC and HTTP calls by their `authorization` header: `Basic` with user and password, or `Bearer` with a
+ * token.
+ *
+ * Every call carries the header, and verifying a password takes milliseconds. So each connection caches its sessions,
+ * keyed by a digest of the header that is useless elsewhere.
+ */
+import { createHmac, randomBytes } from 'node:crypto'
+import { StratalogError } from '@stratalog/proto'
+import type { Clock } from '../../runtime/clock.ts'
+import type { ClientConnection } from '../request-context.ts'
+import {
+  AuthenticationError,
+  isPrivate,
+  type Login,
+  type LoginApi,
+  type LoginCaller,
+  type Mechanism,
+} from './login-api.ts'
+import type { Session } from './session.ts'
+
+const CACHE_TTL_MS = 5 * 60_000
+/** Maximum cached headers per connection. More concurrent verifications than this are rejected. */
+const HEADERS_MAX = 16
+
+interface CachedSession {
+  /** A promise while verification is in progress. */
+  session: Session | Promise<Session>
+  untilMs: number
+  /** A token is verified again after the keys change, because its key may have been revoked. */
+  readonly tokenKeysVersion: object | null
+}
+
+export class HeaderAuthenticator {
+  readonly #logins: LoginApi
+  readonly #clock: Pick<Clock, 'monotonicMs'>
+  readonly #secret: Buffer = randomBytes(32)
+  readonly #known = new WeakMap<ClientConnection, Map<string, CachedSession>>()
+
+  constructor(logins: LoginApi, clock: Pick<Clock, 'monotonicMs'>) {
+    this.#logins = logins
+    this.#clock = clock
+  }
+
+  /**
+   * Returns the session of a call. An invalid header always fails: there is no fallback to the client certificate or to
+   * ANONYMOUS.
+   *
+   * Errors: SASL_AUTHENTICATION_FAILED, after the delay for a failed authentication.
+   * @param header null for none.
+   */
+  sessionOf(caller: LoginCaller, header: string | null): Session | Promise<Session> {
+    if (header === null || this.#logins.isOff) {
+      const session = this.#logins.withoutLogin(caller.connection)
+      if (session !== null && !session.isOver) {
+        caller.connection.hasNoLogin = session.mechanism === null
+        return session
+      }
+      return this.#fail(caller, 'none', new AuthenticationError('this call requires authentication'))
+    }
+    const headers = this.#headersOf(caller.connection)
+    const key = createHmac('sha256', this.#secret).update(header).digest('base64')
+    const known = headers.get(key)
+    if (known !== undefined && (known.session instanceof Promise || this.#isValid(known))) return known.session
+    headers.delete(key)
+    if (headers.size >= HEADERS_MAX && !this.#evictOne(headers)) {
+      return this.#fail(
+        caller,
+        'none',
+        new AuthenticationError('too many concurrent authentications on one connection'),
+      )
+    }
+    const session = this.#authenticate(caller, header)
+    const { tokenKeysVersion } = this.#logins
+    const entry: CachedSession = { session, untilMs: this.#clock.monotonicMs() + CACHE_TTL_MS, tokenKeysVersion }
+    headers.set(key, entry)
+    session.then(
+      (known) => {
+        entry.session = known
+      },
+      () => headers.delete(key),
+    )
+    return session
+  }
+
+  #headersOf(connection: ClientConnection): Map<string, CachedSession> {
+    let headers = this.#known.get(connection)
+    if (headers === undefined) {
+      headers = new Map()
+      this.#known.set(connection, headers)
+    }
+    return headers
+  }
+
+  #isValid({ session, untilMs, tokenKeysVersion }: CachedSession): boolean {
+    if (tokenKeysVersion !== this.#logins.tokenKeysVersion) return false
+    return !(session instanceof Promise) && !session.isOver && this.#clock.monotonicMs() < untilMs
+  }
+
+  /**
+   * Evicts one cached header.
+   * @returns false if all are still being verified.
+   */
+  #evictOne(headers: Map<string, CachedSession>): boolean {
+    for (const [key, { session }] of headers) if (!(session instanceof Promise)) return headers.delete(key)
+    return false
+  }
+
+  async #authenticate(caller: LoginCaller, header: string): Promise<Session> {
+    const [, scheme = '', value = ''] = /^(basic|bearer) +(\S+)$/i.exec(header) ?? []
+    const mechanism: Mechanism = scheme.toLowerCase() === 'bearer' ? 'OAUTHBEARER' : 'PLAIN'
+    try {
+      if (scheme === '') throw new AuthenticationError('the authorization header must be "Basic ..." or "Bearer ..."')
+      if (!this.#logins.mechanismsFor(caller.connection).includes(mechanism)) {
+        throw new AuthenticationError(refusalOf(mechanism, caller.connection))
+      }
+      const login = mechanism === 'PLAIN' ? await this.#byPassword(value) : await this.#logins.byToken(value)
+      return this.#logins.admitted(caller, login)
+    } catch (error) {
+      if (!(error instanceof AuthenticationError)) throw error
+      return await this.#fail(caller, mechanism, error)
+    }
+  }
+
+  #byPassword(encoded: string): Promise<Login> {
+    const text = Buffer.from(encoded, 'base64').toString()
+    const end = text.indexOf(':')
+    return this.#logins.byPassword(text.slice(0, Math.max(0, end)), text.slice(end + 1))
+  }
+
+  async #fail(caller: LoginCaller, mechanism: string, error: AuthenticationError): Promise<never> {
+    await this.#logins.failed(caller, mechanism, error)
+    throw new StratalogError('SASL_AUTHENTICATION_FAILED', error.message)
+  }
+}
+
+function refusalOf(mechanism: Mechanism, connection: ClientConnection): string {
+  if (mechanism !== 'PLAIN') return 'tokens are not accepted here'
+  return isPrivate(connection) ? 'passwords are not accepted here' : 'passwords are accepted over TLS only'
+}

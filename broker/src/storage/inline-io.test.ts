@@ -1,0 +1,75 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { InlineIo } from './inline-io.ts'
+
+/** Calls of a given duration, on a clock that only they advance. */
+function setUp(): {
+  call: (name: string, ms: number) => Promise<string>
+  endTurn: () => void
+  wait: (ms: number) => void
+} {
+  let nowMs = 0
+  let next: (() => void)[] = []
+  const quick = new InlineIo({ nowMs: () => nowMs, nextTurn: (task) => next.push(task) })
+  const call = (name: string, ms: number): Promise<string> =>
+    quick.run(
+      () => {
+        nowMs += ms
+        return `${name} at once`
+      },
+      async () => `${name} in the pool`,
+    )
+  const endTurn = (): void => {
+    const tasks = next
+    next = []
+    for (const task of tasks) task()
+  }
+  return {
+    call,
+    endTurn,
+    wait: (ms) => {
+      nowMs += ms
+    },
+  }
+}
+
+test('calls run synchronously until one is slow, and again after a pause', async () => {
+  const { call, endTurn, wait } = setUp()
+  assert.equal(await call('first', 0.01), 'first at once')
+  assert.equal(await call('slow', 8), 'slow at once')
+  assert.equal(await call('next', 0.01), 'next in the pool')
+  endTurn()
+  wait(50)
+  assert.equal(await call('last', 0.01), 'last at once')
+})
+
+test('once a turn of the event loop exceeds its budget, further calls run in later turns, in order', async () => {
+  const { call, endTurn } = setUp()
+  const done: string[] = []
+  for (let i = 1; i <= 12; i++) void call(`${i}`, 2).then(() => done.push(`${i}`))
+  await settled()
+  assert.deepEqual(done, ['1', '2', '3', '4', '5'])
+  endTurn()
+  await settled()
+  assert.equal(done.length, 10)
+  void call('13', 2).then(() => done.push('13'))
+  endTurn()
+  await settled()
+  assert.deepEqual(done.slice(10), ['11', '12', '13'])
+  endTurn()
+})
+
+test('the error of a call is passed on', async () => {
+  const quick = new InlineIo({ nextTurn: () => undefined })
+  const failing = (): never => {
+    throw new Error('no room')
+  }
+  await assert.rejects(
+    quick.run(failing, async () => undefined),
+    /no room/,
+  )
+})
+
+async function settled(): Promise<void> {
+  for (let i = 0; i < 5; i++) await Promise.resolve()
+}

@@ -1,0 +1,82 @@
+/**
+ * Runs small disk calls synchronously on the main thread as long as they are fast. They take microseconds while the
+ * kernel has the data cached. Through the thread pool each costs 0.1 ms of CPU time, and opening a partition or writing
+ * to it for the first time takes twenty calls.
+ *
+ * A slow call means that the disk has to be read or is busy, so for a while calls run concurrently in the pool. When a
+ * turn of the event loop has run long, calls wait for the next one.
+ */
+import { performance } from 'node:perf_hooks'
+
+/** Duration at which a call counts as slow. Other processes on a busy machine delay a call by up to 3 ms. */
+const SLOW_MS = 5
+/** Time until calls are tried on the main thread again. */
+const PAUSE_MS = 50
+/** Time budget per turn of the event loop for calls and the work between them. */
+const TURN_MS = 10
+
+export interface InlineIoOptions {
+  /** Default: `performance.now`. */
+  readonly nowMs?: () => number
+  /** Runs a task in the next turn of the event loop. Default: `setImmediate`. */
+  readonly nextTurn?: (task: () => void) => void
+}
+
+export class InlineIo {
+  readonly #nowMs: () => number
+  readonly #nextTurn: (task: () => void) => void
+  /** When the first call of this turn began; null before it. */
+  #turnStartMs: number | null = null
+  #pausedUntilMs = 0
+  /** Calls that wait for the next turn, first come first served. */
+  #waiting: (() => void)[] = []
+
+  constructor({ nowMs = () => performance.now(), nextTurn = setImmediate }: InlineIoOptions = {}) {
+    this.#nowMs = nowMs
+    this.#nextTurn = nextTurn
+  }
+
+  /**
+   * @param syncCall the synchronous call.
+   * @param asyncCall the same call through the thread pool. Errors: those of the call.
+   */
+  run<T>(syncCall: () => T, asyncCall: () => Promise<T>): Promise<T> {
+    const nowMs = this.#nowMs()
+    this.#beginTurn(nowMs)
+    if (this.#waiting.length === 0 && !this.#isTurnOver(nowMs)) return this.#call(syncCall, asyncCall, nowMs)
+    return new Promise((resolve) => {
+      this.#waiting.push(() => resolve(this.#call(syncCall, asyncCall, this.#nowMs())))
+    })
+  }
+
+  #call<T>(syncCall: () => T, asyncCall: () => Promise<T>, startMs: number): Promise<T> {
+    if (startMs < this.#pausedUntilMs) return asyncCall()
+    try {
+      return Promise.resolve(syncCall())
+    } catch (error) {
+      return Promise.reject(error)
+    } finally {
+      const endMs = this.#nowMs()
+      if (endMs - startMs > SLOW_MS) this.#pausedUntilMs = endMs + PAUSE_MS
+    }
+  }
+
+  #beginTurn(nowMs: number): void {
+    if (this.#turnStartMs !== null) return
+    this.#turnStartMs = nowMs
+    this.#nextTurn(() => this.#endTurn())
+  }
+
+  #endTurn(): void {
+    this.#turnStartMs = null
+    if (this.#waiting.length === 0) return
+    this.#beginTurn(this.#nowMs())
+    let count = 0
+    while (count < this.#waiting.length && !this.#isTurnOver(this.#nowMs())) this.#waiting[count++]!()
+    this.#waiting.splice(0, count)
+  }
+
+  #isTurnOver(nowMs: number): boolean {
+    return nowMs - this.#turnStartMs! >= TURN_MS
+  }
+}

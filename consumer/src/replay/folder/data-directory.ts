@@ -1,0 +1,175 @@
+/**
+ * A broker's data directory, or a copy of it: its partitions and their committed offsets.
+ *
+ * A broker may be running on the directory, so a file is cached only while it is unchanged.
+ */
+import { readdir, readFile, stat } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import {
+  COMMITTED_OFFSETS_FILE,
+  type CommittedOffsets,
+  decodeCommittedOffsets,
+  StratalogError,
+  type TopicPartition,
+  topicPartitionKey,
+} from '@stratalog/proto'
+import { partitionError } from '../errors.ts'
+import { isMissing, listSegments, orMissing, readTopicId } from './partition-files.ts'
+
+export interface FoundPartition extends TopicPartition {
+  readonly directory: string
+  /** 32 hexadecimal digits. */
+  readonly topicId: string
+}
+
+const PARTITION_DIRECTORY = /^(.+)-(\d{1,10})$/
+/** Within this time a running broker has removed an abandoned partition from the file of committed offsets. */
+const COMMITTED_FILE_DELAY_MS = 1_500
+
+export class DataDirectory {
+  readonly path: string
+  /** The cached file of committed offsets. It covers all partitions, which are queried one at a time. */
+  #committed: { readonly version: string; readonly byPartition: ReadonlyMap<string, CommittedOffsets> } | null = null
+
+  constructor(path: string) {
+    this.path = path
+  }
+
+  /** From `meta.properties`; null when it is missing. */
+  async clusterId(): Promise<string | null> {
+    const text = await orMissing(readFile(join(this.path, 'meta.properties'), 'utf8'), '')
+    return /^cluster\.id=(.+)$/m.exec(text)?.[1]?.trim() ?? null
+  }
+
+  /**
+   * The topic's partitions in ascending order, including those without a directory. Errors: UNKNOWN_TOPIC_OR_PARTITION.
+   */
+  async partitionsOf(topic: string): Promise<FoundPartition[]> {
+    const names = await this.#partitionDirectories()
+    const numbers = names.flatMap((name) => {
+      const match = PARTITION_DIRECTORY.exec(name)
+      return match?.[1] === topic ? [Number(match[2])] : []
+    })
+    const found = await Promise.all(numbers.map((partition) => this.partition(topic, partition)))
+    const others = await this.#withoutDirectory(topic, found[0]?.topicId ?? null)
+    if (found.length + others.length === 0) throw await this.#unknownTopic(topic, names)
+    return [...found, ...others].sort((a, b) => a.partition - b.partition)
+  }
+
+  /**
+   * Partitions in the file of committed offsets that have no directory, because it is missing or they were never
+   * written.
+   */
+  async #withoutDirectory(topic: string, knownId: string | null): Promise<FoundPartition[]> {
+    const find = async (): Promise<CommittedOffsets[]> => {
+      const names = new Set(await this.#partitionDirectories())
+      return [...(await this.#readCommitted()).values()].filter(
+        (line) =>
+          line.topic === topic &&
+          line.topicId === (knownId ?? line.topicId) &&
+          belongsToSource(line, knownId !== null) &&
+          !names.has(basename(this.#directoryOf(topic, line.partition))),
+      )
+    }
+    let lines = await find()
+    if (lines.some(({ committedEnd }) => committedEnd > 0)) {
+      await delay(COMMITTED_FILE_DELAY_MS)
+      lines = await find()
+    }
+    return lines.map(({ topicId, partition }) => {
+      return { topic, partition, directory: this.#directoryOf(topic, partition), topicId }
+    })
+  }
+
+  async #unknownTopic(topic: string, names: readonly string[]): Promise<StratalogError> {
+    const written = names.flatMap((name) => PARTITION_DIRECTORY.exec(name)?.[1] ?? [])
+    const topics = new Set([...written, ...Array.from((await this.#readCommitted()).values(), (line) => line.topic)])
+    const text = `${this.path} holds no partition of topic ${topic}`
+    const hint = `It holds ${topics.size === 0 ? 'no topics' : `partitions of ${[...topics].slice(0, 10).join(', ')}`}.`
+    return new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', text, { topic, hint })
+  }
+
+  /** Errors: UNKNOWN_TOPIC_OR_PARTITION; STORAGE_ERROR if the directory does not identify its topic. */
+  async partition(topic: string, partition: number): Promise<FoundPartition> {
+    const directory = this.#directoryOf(topic, partition)
+    const topicId = await readTopicId(directory)
+    if (topicId !== null) return { topic, partition, directory, topicId }
+    const names = await this.#partitionDirectories()
+    // While a broker creates the directory, it exists without the id.
+    const exists = (await listSegments(directory)).length > 0
+    if (!exists) {
+      const hasOthers = names.some((name) => PARTITION_DIRECTORY.exec(name)?.[1] === topic)
+      for (const line of (await this.#readCommitted()).values()) {
+        if (line.topic !== topic || line.partition !== partition || !belongsToSource(line, hasOthers)) continue
+        return { topic, partition, directory, topicId: line.topicId }
+      }
+    }
+    const topicPartition = { topic, partition }
+    if (!exists) {
+      const message = `${this.path} holds no partition ${partition} of ${topic}`
+      throw partitionError('UNKNOWN_TOPIC_OR_PARTITION', topicPartition, message)
+    }
+    // A broker writes the id before the first segment, and may have written both since the first read.
+    const lateId = await readTopicId(directory)
+    if (lateId !== null) return { topic, partition, directory, topicId: lateId }
+    throw partitionError(
+      'STORAGE_ERROR',
+      topicPartition,
+      `${directory} has no partition.metadata that names its topic`,
+      {
+        hint: 'Copy the file along with the segments.',
+      },
+    )
+  }
+
+  /** Returns null if the broker has recorded nothing for the partition. Errors: STORAGE_ERROR for a corrupt file. */
+  async committed({ topicId, partition }: FoundPartition): Promise<CommittedOffsets | null> {
+    return (await this.#readCommitted()).get(topicPartitionKey(topicId, partition)) ?? null
+  }
+
+  #directoryOf(topic: string, partition: number): string {
+    return join(this.path, 'topics', `${topic}-${partition}`)
+  }
+
+  async #readCommitted(): Promise<ReadonlyMap<string, CommittedOffsets>> {
+    const path = join(this.path, COMMITTED_OFFSETS_FILE)
+    const found = await orMissing(stat(path, { bigint: true }), null)
+    if (found === null) return new Map()
+    // The broker replaces the file as a whole.
+    const version = `${found.ino} ${found.mtimeNs} ${found.size}`
+    if (this.#committed?.version === version) return this.#committed.byPartition
+    const bytes = await orMissing(readFile(path), null)
+    const entries = bytes === null ? [] : decodeCommittedOffsets(bytes)
+    if (entries === null) {
+      throw new StratalogError('STORAGE_ERROR', `${path} is corrupt`, {
+        hint: 'Copy it again, or start and stop the broker, which writes a new one.',
+      })
+    }
+    const byPartition = new Map(entries.map((entry) => [topicPartitionKey(entry.topicId, entry.partition), entry]))
+    this.#committed = { version, byPartition }
+    return byPartition
+  }
+
+  async #partitionDirectories(): Promise<string[]> {
+    const topics = join(this.path, 'topics')
+    try {
+      return (await readdir(topics)).filter((name) => PARTITION_DIRECTORY.test(name))
+    } catch (error) {
+      if (!isMissing(error)) throw error
+      const message = `${this.path} is not a data directory: it has no subdirectory ${basename(topics)}`
+      throw new StratalogError('STORAGE_ERROR', message, {
+        cause: error,
+        hint: "Specify a broker's --data directory, or a copy of it.",
+      })
+    }
+  }
+}
+
+/**
+ * Whether a partition without a directory belongs to this source: either it was never written, or other partitions of
+ * its topic are present, so its files are missing.
+ */
+function belongsToSource({ committedEnd }: CommittedOffsets, hasOthers: boolean): boolean {
+  return committedEnd === 0 || hasOthers
+}

@@ -1,0 +1,74 @@
+/**
+ * Verifies a copy of a broker's data directory: checks that a broker could open every partition and the key-value
+ * store.
+ */
+import { type SegmentProblem, verifySegment, verifyStore } from '@stratalog/broker'
+import type { BackupDirectory } from './backup-directory.ts'
+
+export interface VerifiedPartition {
+  /** Relative to the data directory, such as `topics/orders-0`. */
+  readonly path: string
+  readonly endOffset: number
+  readonly recordCount: number
+  readonly bytes: number
+  readonly problems: readonly string[]
+}
+
+export interface DataDirectoryVerdict {
+  readonly isSound: boolean
+  readonly partitions: readonly VerifiedPartition[]
+  readonly problems: readonly string[]
+}
+
+/** Identifies a broker's data directory. */
+const META_FILE = 'meta.properties'
+const PARTITION_PARENTS = ['metadata', 'topics']
+
+export function isDataDirectory(directory: BackupDirectory): boolean {
+  return directory.files.exists(directory.pathOf(META_FILE))
+}
+
+/** Errors: CANCELLED; I/O errors. Other problems are returned in the result. */
+export async function verifyDataDirectory(
+  directory: BackupDirectory,
+  signal: AbortSignal,
+  onPartition: (partition: VerifiedPartition) => void,
+): Promise<DataDirectoryVerdict> {
+  const partitions: VerifiedPartition[] = []
+  for (const path of partitionDirectories(directory)) {
+    signal.throwIfAborted()
+    const partition = await verifyPartition(directory, path)
+    partitions.push(partition)
+    onPartition(partition)
+  }
+  const store = await verifyStore(directory.path)
+  const problems = partitions.flatMap((partition) => partition.problems)
+  if (store !== null) problems.push(`the key-value store cannot be opened: ${store}`)
+  return { isSound: problems.length === 0, partitions, problems }
+}
+
+function partitionDirectories(directory: BackupDirectory): string[] {
+  const { files } = directory
+  return PARTITION_PARENTS.filter((parent) => files.exists(directory.pathOf(parent))).flatMap((parent) =>
+    files
+      .list(directory.pathOf(parent))
+      // Abandoned replicas, as `orders-0.stale-g1`, are not opened.
+      .filter(({ name, isFolder }) => isFolder && /-\d+$/.test(name))
+      .map(({ name }) => `${parent}/${name}`),
+  )
+}
+
+async function verifyPartition(directory: BackupDirectory, path: string): Promise<VerifiedPartition> {
+  const { segments, problems } = await verifySegment(directory.pathOf(path))
+  return {
+    path,
+    endOffset: segments.at(-1)!.endOffset,
+    recordCount: segments.reduce((sum, { recordCount }) => sum + recordCount, 0),
+    bytes: segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+    problems: problems.map(problemText),
+  }
+}
+
+function problemText({ path, position, reason }: SegmentProblem): string {
+  return `${path} at byte ${position}: ${reason}`
+}

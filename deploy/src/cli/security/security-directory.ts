@@ -1,0 +1,129 @@
+/**
+ * The directory that `stratalog security` maintains: the CA, and a subdirectory for each broker and client with the
+ * files for its host.
+ *
+ * ```
+ * ca.pem  ca.key  cluster.json
+ * broker-1/  broker.toml  broker.pem  broker.key  ca.pem  admin.password
+ * admin/     client.env  client.properties  client.pem  client.key  ca.pem
+ * ```
+ */
+import { access, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { KeyedCertificate } from '@stratalog/broker'
+import { decodeText } from '@stratalog/proto'
+import { CommandError, fileError } from '../command-error.ts'
+import { EXIT_STATUS } from '../exit-status.ts'
+import type { BrokerHost } from './broker-host.ts'
+
+/** The content of `cluster.json`. */
+export interface ClusterRecord {
+  readonly clusterId: string
+  /** Sorted by id. */
+  readonly founders: readonly BrokerHost[]
+  /** Brokers that joined later. */
+  readonly joined: readonly BrokerHost[]
+}
+
+const AUTHORITY_HINT = 'give the directory that `stratalog security init` wrote with --dir'
+
+export class SecurityDirectory {
+  readonly path: string
+
+  constructor(path: string) {
+    this.path = path
+  }
+
+  /** Errors: `OUTPUT_EXISTS` if there is already a CA, because replacing it would invalidate its certificates. */
+  async mustBeNew(): Promise<void> {
+    if (!(await this.has('ca.key'))) return
+    const hint = 'add brokers and clients with `stratalog security issue`, or give another directory with --dir'
+    const message = `${this.path} already contains a cluster CA`
+    throw new CommandError('OUTPUT_EXISTS', message, hint, EXIT_STATUS.alreadyExists)
+  }
+
+  /** Errors: `FILE_NOT_FOUND`, `FILE_UNREADABLE`. */
+  async authority(): Promise<KeyedCertificate> {
+    return { certificate: await this.read('ca.pem'), key: await this.read('ca.key') }
+  }
+
+  async cluster(): Promise<ClusterRecord> {
+    const text = await this.read('cluster.json')
+    try {
+      return JSON.parse(text) as ClusterRecord
+    } catch {
+      throw new CommandError('INPUT_INVALID', `${join(this.path, 'cluster.json')} is not JSON`, AUTHORITY_HINT)
+    }
+  }
+
+  /**
+   * Writes the files of one broker or client. Each is replaced atomically, because a broker may be reading it. All
+   * except certificates are readable only by their owner.
+   */
+  async write(owner: string, files: Readonly<Record<string, string>>): Promise<void> {
+    const directory = join(this.path, owner)
+    try {
+      await mkdir(directory, { recursive: true, mode: 0o700 })
+      for (const [name, content] of Object.entries(files)) {
+        const path = join(directory, name)
+        await rm(`${path}.new`, { force: true })
+        await writeFile(`${path}.new`, content, { mode: name.endsWith('.pem') ? 0o644 : 0o600, flag: 'wx' })
+        await rename(`${path}.new`, path)
+      }
+    } catch (cause) {
+      throw writeError(directory, cause)
+    }
+  }
+
+  has(path: string): Promise<boolean> {
+    return access(join(this.path, path)).then(
+      () => true,
+      () => false,
+    )
+  }
+
+  /** The names of the clients that have a certificate, sorted. */
+  async clients(): Promise<string[]> {
+    const names: string[] = []
+    for (const name of await readdir(this.path)) if (await this.has(`${name}/client.pem`)) names.push(name)
+    return names.sort()
+  }
+
+  /** Keeps the keys out of a repository that the directory is in. Does nothing in a directory that has other files. */
+  async hideFromGit(): Promise<void> {
+    const isEmpty = (await readdir(this.path).catch(() => [])).length === 0
+    if (isEmpty) await this.write('.', { '.gitignore': '*\n' })
+  }
+
+  async readIfPresent(name: string): Promise<string | null> {
+    return (await this.has(name)) ? await this.read(name) : null
+  }
+
+  /** Errors: `FILE_NOT_FOUND`, `FILE_UNREADABLE`. */
+  async read(name: string): Promise<string> {
+    const path = join(this.path, name)
+    try {
+      return decodeText(await readFile(path))
+    } catch (cause) {
+      const { code, message, exitStatus } = fileError(path, cause)
+      throw new CommandError(code, message, AUTHORITY_HINT, exitStatus)
+    }
+  }
+}
+
+export function allBrokers({ founders, joined }: ClusterRecord): BrokerHost[] {
+  return [...founders, ...joined]
+}
+
+export function renderCluster(record: ClusterRecord): string {
+  return `${JSON.stringify(record, null, 2)}\n`
+}
+
+function writeError(path: string, cause: unknown): CommandError {
+  const code = cause instanceof Error && 'code' in cause ? String(cause.code) : String(cause)
+  return new CommandError(
+    'OUTPUT_FAILED',
+    `${path} cannot be written (${code})`,
+    'check its permissions and free space',
+  )
+}

@@ -1,0 +1,18 @@
+/** A temporary directory that is removed after a test. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+/** A disposable temporary directory. */
+export class TemporaryDirectory implements Disposable {
+  readonly path: string = mkdtempSync(join(tmpdir(), 'stratalog-command-'))
+
+  /** A path inside it. */
+  join(...names: string[]): string {
+    return join(this.path, ...names)
+  }
+
+  [Symbol.dispose](): void {
+    rmSync(this.path, { recursive: true, force: true })
+  }
+}

@@ -1,0 +1,126 @@
+/**
+ * A produce stream to one broker that moves its requests to a data connection once the traffic is bulk. On a data
+ * connection, batches are not copied and cost the broker less. If the broker offers none, or it is unreachable, the
+ * stream continues unchanged.
+ *
+ * When the data connection is lost, the stream is half-closed: the broker responds to what it has received and ends the
+ * stream.
+ */
+import type { Socket } from 'node:net'
+import {
+  type BrokerAddress,
+  type BrokerStream,
+  type Client,
+  WRITE_BUFFER_BYTES_MAX,
+  type WriteListeners,
+} from '@stratalog/client'
+import { ProduceService, produceFrame, stratalog, writeFrame } from '@stratalog/proto'
+import type { ProduceHandlers, ProduceStream } from './sender-environment.ts'
+
+type ProduceRequest = stratalog.v1.ProduceRequest.$Properties
+
+/**
+ * Throughput, in bytes per second, from which a data connection is used. A slower link stays on the gRPC stream, whose
+ * flow control shows progress.
+ */
+const BULK_BYTES = 4 * 1024 * 1024
+const BULK_MS = 1000
+const SWITCH_MESSAGE_BYTES = 8
+/** Middleboxes may silently drop an idle connection. */
+const KEEP_ALIVE_MS = 30_000
+
+export class UpgradableStream implements ProduceStream {
+  readonly #client: Client
+  readonly #handlers: ProduceHandlers
+  readonly #stream: BrokerStream<ProduceRequest, stratalog.v1.ProduceResponse>
+  #hasRequestedUpgrade: boolean
+  #recentBytes = 0
+  #recentSinceMs = 0
+  /** The data connection; null until the broker offers one. */
+  #socket: Socket | null = null
+  #isUpgraded = false
+  #isFull = false
+
+  /** Errors: CLIENT_CLOSED, thrown. */
+  constructor(client: Client, broker: BrokerAddress, handlers: ProduceHandlers) {
+    this.#client = client
+    this.#handlers = handlers
+    // An in-process broker needs no data connection.
+    this.#hasRequestedUpgrade = client.options.transport !== null
+    this.#stream = client.openStream(ProduceService.produceStream, broker, 'produce', {
+      onMessage: (response) => this.#onResponse(response),
+      onDrain: handlers.onDrain,
+      onEnd: (error) => {
+        this.#socket?.destroy()
+        handlers.onEnd(error)
+      },
+    })
+  }
+
+  get receivedBytes(): number {
+    return this.#stream.receivedBytes
+  }
+
+  write(message: ProduceRequest, bytes: number, listeners: WriteListeners): boolean {
+    if (this.#isUpgraded) return this.#writeData(this.#socket!, message)
+    // With `acks: 'none'`, stay on the stream, because its end confirms that the broker has received everything.
+    if (this.#hasRequestedUpgrade || message.acks === stratalog.v1.Acks.ACKS_NONE || !this.#isBulk(bytes)) {
+      return this.#stream.write(message, bytes, listeners)
+    }
+    this.#hasRequestedUpgrade = true
+    return this.#stream.write({ ...message, wantsDataConnection: true }, bytes, listeners)
+  }
+
+  end(): void {
+    this.#stream.end()
+  }
+
+  close(options: { readonly discardConnection: boolean }): void {
+    this.#stream.close(options)
+    this.#socket?.destroy()
+  }
+
+  #isBulk(bytes: number): boolean {
+    const nowMs = performance.now()
+    if (nowMs - this.#recentSinceMs > BULK_MS) {
+      this.#recentSinceMs = nowMs
+      this.#recentBytes = 0
+    }
+    this.#recentBytes += bytes
+    return this.#recentBytes >= BULK_BYTES
+  }
+
+  #onResponse(response: stratalog.v1.ProduceResponse): void {
+    const { dataTicket, dataReady } = response
+    if (dataTicket.length > 0) this.#open(dataTicket)
+    if (dataReady && this.#socket?.destroyed === false) {
+      this.#stream.write({ dataMoves: true }, SWITCH_MESSAGE_BYTES)
+      this.#isUpgraded = true
+    }
+    this.#handlers.onMessage(response)
+  }
+
+  #open(ticket: Uint8Array): void {
+    const socket = this.#client.openDataSocket(this.#stream.address, ticket)
+    this.#socket = socket
+    // Read only to detect the close. The sender's timers keep the process alive while batches are in flight.
+    socket.resume().unref().setKeepAlive(true, KEEP_ALIVE_MS)
+    socket.once('close', () => {
+      if (this.#isUpgraded && !this.#stream.ended) this.#stream.end()
+    })
+  }
+
+  /** Writes the batches without copying them, so they must not change until the broker has responded. */
+  #writeData(socket: Socket, message: ProduceRequest): boolean {
+    if (socket.destroyed) return false
+    writeFrame(socket, produceFrame(message), () => this.#onWritten(socket))
+    if (socket.writableLength >= WRITE_BUFFER_BYTES_MAX) this.#isFull = true
+    return !this.#isFull
+  }
+
+  #onWritten(socket: Socket): void {
+    if (!this.#isFull || socket.destroyed || socket.writableLength >= WRITE_BUFFER_BYTES_MAX / 2) return
+    this.#isFull = false
+    this.#handlers.onDrain()
+  }
+}
