@@ -1,6 +1,7 @@
 /** The broker as clients meet it: every service over real gRPC, across restarts and stops. */
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
+import * as proto from '@stratalog/proto'
 import {
   AdminService,
   FetchService,
@@ -230,6 +231,18 @@ test('health: the whole, each service, unknown names, and news of a stop', async
   assert.ok(isStratalogError(await watch.end(), 'SHUTTING_DOWN'))
 })
 
+/** Every service of the gRPC schema, from the paths of its methods. */
+const SERVICE_NAMES: readonly string[] = Object.entries(proto)
+  .filter(([name]) => name.endsWith('Service') && name !== 'HealthService')
+  .map(([, methods]) => (Object.values(methods) as { path: string }[])[0]!.path.split('/')[1]!)
+
+test('the health check knows every service', async (t) => {
+  const { client } = await start(t)
+  assert.ok(SERVICE_NAMES.includes('stratalog.v1.Transactions'))
+  for (const service of SERVICE_NAMES)
+    assert.equal((await client.call(HealthService.check, { service })).status, 1, service)
+})
+
 test('reflection lists the services', async (t) => {
   const { client } = await start(t, { settings: { 'reflection.enabled': true } })
   const method = {
@@ -247,7 +260,7 @@ test('reflection lists the services', async (t) => {
     stream.send(listServices)
     const answer = await stream.next((bytes) => bytes, 'an answer').catch(() => null)
     stream.cancel()
-    return answer?.includes('stratalog.v1.Produce') === true && answer.includes('grpc.health.v1.Health')
+    return answer !== null && [...SERVICE_NAMES, 'grpc.health.v1.Health'].every((name) => answer.includes(name))
   }, 'the list of services')
 })
 

@@ -51,6 +51,8 @@ const SERVICE_NAMES: readonly string[] = [
   'stratalog.v1.Admin',
   'stratalog.v1.Groups',
   'stratalog.v1.Queues',
+  'stratalog.v1.QueueAdmin',
+  'stratalog.v1.Transactions',
   'stratalog.v1.Backup',
 ]
 

@@ -17,6 +17,10 @@ const SCHEMA_FILES: readonly string[] = [
   'stratalog/v1/metadata.proto',
   'stratalog/v1/admin.proto',
   'stratalog/v1/groups.proto',
+  'stratalog/v1/queues.proto',
+  'stratalog/v1/queue_admin.proto',
+  'stratalog/v1/transactions.proto',
+  'stratalog/v1/backup.proto',
   'grpc/health/v1/health.proto',
 ]
 
