@@ -26,11 +26,12 @@ export class DeferredMessages {
     this.#count++
     try {
       for (const lookup of lookups) await this.#storage.loadBoundary(lookup)
-      this.#deliver(message)
     } catch {
       // The log reports corruption itself. After a truncation or retention, the message is outdated and can be dropped.
+      return
     } finally {
       this.#count--
     }
+    this.#deliver(message)
   }
 }
