@@ -7,8 +7,8 @@ import { startReference, startStratalog } from './servers.ts'
 import { runInOwnProcess, ToolProcess } from './tool-process.ts'
 import { MASKS, TOOL_FILES, TOOL_STEPS, type ToolStep } from './tool-steps.ts'
 
-/** Limit on the compared part of a tool's stdout, and of its stderr, which has its warnings and logs. */
-const OUTPUT_CHARACTERS_MAX = 2000
+/** Limit on the compared end of a tool's stderr, which also has its warnings and logs. */
+const STDERR_CHARACTERS_MAX = 2000
 /** A tool that cannot start prints the same for both brokers, which must not count as a pass. */
 const NO_TOOL = /ClassNotFoundException/
 
@@ -43,6 +43,6 @@ async function printedBy(step: ToolStep, tools: ToolProcess, brokers: string, di
   const { status, stdout, stderr } = await run(mainClass, args(brokers, directory), input)
   const text = [...masks, ...MASKS].reduce((all, [pattern, mask]) => all.replace(pattern, mask), stdout).trim()
   const lines = text.split('\n').map((line) => line.trim())
-  const failure = status === '0' ? '' : `\nstatus ${status}: ${stderr.trim().slice(-OUTPUT_CHARACTERS_MAX)}`
-  return (isSorted ? lines.sort() : lines).join('\n').slice(0, OUTPUT_CHARACTERS_MAX) + failure
+  const failure = status === '0' ? '' : `\nstatus ${status}: ${stderr.trim().slice(-STDERR_CHARACTERS_MAX)}`
+  return (isSorted ? lines.sort() : lines).join('\n') + failure
 }
