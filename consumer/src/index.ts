@@ -11,6 +11,7 @@ export {
   tuneHeapForPayloads,
 } from '@stratalog/client'
 export type { TopicPartition } from '@stratalog/proto'
+export { DEAD_LETTER_HEADERS } from '@stratalog/proto'
 export type { RecordHeader } from '@stratalog/proto/records'
 export type { AssignedPartition } from './base-subscription.ts'
 export { type AssignCallOptions, type Consumer, createConsumer } from './consumer.ts'
@@ -18,7 +19,6 @@ export type { ConsumerBatch } from './consumer-batch.ts'
 export type { ConsumerRecord } from './consumer-record.ts'
 export type { Committable } from './group/group-commits.ts'
 export type { GroupSubscription } from './group/group-subscription.ts'
-export { DEAD_LETTER_HEADERS } from './group/run/dead-letter.ts'
 export type {
   DeadLetterSend,
   ErrorDecision,

@@ -1,2 +1,24 @@
+/** The names of dead-letter topics and of the headers that a dead letter gains. */
+
 /** The suffix that turns a queue's name into the name of its dead-letter topic. */
 export const DEAD_SUFFIX = '.dead'
+
+export const DEAD_LETTER_HEADER_PREFIX = 'stratalog.dead-letter.'
+
+/** They follow the record's own headers, in this order. */
+export const DEAD_LETTER_HEADERS = {
+  topic: 'stratalog.dead-letter.topic',
+  /** The partition and the offset are -1 for a job that its queue has rejected. */
+  partition: 'stratalog.dead-letter.partition',
+  offset: 'stratalog.dead-letter.offset',
+  /** The record's timestamp, in ms since 1970. */
+  timestamp: 'stratalog.dead-letter.timestamp',
+  group: 'stratalog.dead-letter.group',
+  attempts: 'stratalog.dead-letter.attempts',
+  /** The code or name of the handler's error. Absent for a job if none was reported. */
+  error: 'stratalog.dead-letter.error',
+  message: 'stratalog.dead-letter.message',
+} as const
+
+/** The stack of the handler's error, if it was reported. Only the dead letters of queues have it. */
+export const DEAD_LETTER_STACK_HEADER = 'stratalog.dead-letter.stack'

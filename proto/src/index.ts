@@ -3,7 +3,9 @@ import './node-version.ts'
 
 export { google, grpc, stratalog } from '../generated/messages.js'
 export * from './access-codes.ts'
+export { bufferOf } from './buffer-of.ts'
 export { bytesAsJson, hasBinaryPrefix, isText } from './bytes-as-text.ts'
+export type { BalanceStep, ClusterProblem, ProblemPlace } from './cluster-types.ts'
 export {
   COMMITTED_OFFSETS_FILE,
   type CommittedOffsets,
@@ -12,8 +14,15 @@ export {
   encodeCommittedOffsetsLine,
 } from './committed-offsets.ts'
 export { compareDecimals, isDecimal } from './compare-decimals.ts'
-export { DEAD_SUFFIX } from './dead-letter-topic.ts'
+export { counted, formatCount } from './count-text.ts'
+export {
+  DEAD_LETTER_HEADER_PREFIX,
+  DEAD_LETTER_HEADERS,
+  DEAD_LETTER_STACK_HEADER,
+  DEAD_SUFFIX,
+} from './dead-letter-topic.ts'
 export { decodeText } from './decode-text.ts'
+export { parseDuration } from './duration.ts'
 export { ERRORS, type ErrorEntry, type ErrorName, type GrpcStatusName } from './error-codes.ts'
 export { freeMemory, keepFreedMemory } from './free-memory.ts'
 export * from './ids.ts'
@@ -21,6 +30,7 @@ export { InvariantError, invariant } from './invariant.ts'
 export { JOB_HEADERS, jobPlacement } from './job-headers.ts'
 export { type JsonMember, jsonItems, jsonMembers } from './json-members.ts'
 export { LineRate, UNKNOWN_LINE_BYTES, type UnderWay } from './link-rate.ts'
+export { isLoopbackHost } from './loopback.ts'
 export { murmur2, partitionForKey } from './murmur2.ts'
 export { nearestName } from './nearest-name.ts'
 export { type Advice, checkOptions, type OptionNames, unknownOption } from './option-names.ts'

@@ -18,11 +18,6 @@ export function hostOf(address: string): string {
   return address.slice(0, address.lastIndexOf(':'))
 }
 
-/** Whether the address is reachable only from the local host. */
-export function isLoopback(host: string): boolean {
-  return host === 'localhost' || host === '::1' || host.startsWith('127.')
-}
-
 /** Parses a validated comma-separated list, which may be empty. */
 export function parseHostPorts(text: string): HostPort[] {
   return text === '' ? [] : text.split(',').map(parseHostPort)

@@ -2,7 +2,8 @@
  * Detects unsecured ports. The broker reports them at startup and in the cluster health, and in some cases refuses to
  * start.
  */
-import { type HostPort, isLoopback, parseHostPort, parseListeners } from './host-port.ts'
+import { isLoopbackHost } from '@stratalog/proto'
+import { type HostPort, parseHostPort, parseListeners } from './host-port.ts'
 import type { Settings } from './settings.ts'
 
 type ClientPorts = Pick<Settings, 'listen' | 'listeners' | 'tls' | 'tls.client.certificates' | 'auth'>
@@ -50,7 +51,7 @@ export function unsecuredPortProblems(
 }
 
 function isLoopbackAddress({ host }: HostPort): boolean {
-  return isLoopback(host)
+  return isLoopbackHost(host)
 }
 
 function clientAddresses({ listen, listeners }: ClientPorts): readonly HostPort[] {

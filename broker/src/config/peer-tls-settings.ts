@@ -1,5 +1,6 @@
 /** Settings for TLS between brokers. */
-import { isLoopback, parseHostPort } from './host-port.ts'
+import { isLoopbackHost } from '@stratalog/proto'
+import { parseHostPort } from './host-port.ts'
 import { boolean, choice, type Setting, text } from './setting.ts'
 import type { TlsSettings } from './tls-settings.ts'
 
@@ -56,5 +57,5 @@ const NOTICES: Readonly<Record<PeerTlsSettings['peer.tls'], string | null>> = {
 export function peerTlsNotices(settings: PeerTlsSettings & { readonly 'peer.listen': string }): readonly string[] {
   const { 'peer.tls': mode, 'peer.listen': listen } = settings
   const notice = NOTICES[mode]
-  return notice === null || (mode === 'off' && isLoopback(parseHostPort(listen).host)) ? [] : [notice]
+  return notice === null || (mode === 'off' && isLoopbackHost(parseHostPort(listen).host)) ? [] : [notice]
 }

@@ -1,13 +1,5 @@
 /** Formats numbers and names for messages to operators. */
-
-/** `1 partition`, `1,234 partitions`. */
-export function counted(count: number, noun: string): string {
-  return `${grouped(count)} ${noun}${count === 1 ? '' : 's'}`
-}
-
-export function grouped(count: number): string {
-  return String(count).replace(/\B(?=(\d{3})+$)/g, ',')
-}
+import { formatCount } from '@stratalog/proto'
 
 /** `broker 2`, `brokers 2, 3 and 5`. */
 export function brokersNamed(ids: readonly number[]): string {
@@ -17,7 +9,7 @@ export function brokersNamed(ids: readonly number[]): string {
 /** `a, b and c`. A long list is cut to its first names and a count of the rest. */
 export function joined(names: readonly string[], countMax = 5): string {
   if (names.length > countMax + 1) {
-    return `${names.slice(0, countMax).join(', ')} and ${grouped(names.length - countMax)} more`
+    return `${names.slice(0, countMax).join(', ')} and ${formatCount(names.length - countMax)} more`
   }
   return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`
 }

@@ -5,8 +5,7 @@
  */
 import { withAbort } from '@stratalog/client'
 import { createProducer, type Producer } from '@stratalog/producer'
-import { DEAD_SUFFIX, JOB_HEADERS } from '@stratalog/proto'
-import { DEAD_LETTER_HEADERS } from '../group/run/dead-letter.ts'
+import { DEAD_LETTER_HEADER_PREFIX, DEAD_LETTER_HEADERS, DEAD_SUFFIX, JOB_HEADERS } from '@stratalog/proto'
 import type { HeldJob } from './job-locks.ts'
 import { headersOf, headerText, idOf, type JobDelivery, type JobMessage } from './job-messages.ts'
 import type { JobRecord } from './job-tracing.ts'
@@ -92,7 +91,7 @@ async function move(
 
 function recordOf(letter: JobMessage, topic: string, hasPriorities: boolean): JobRecord {
   const all = headersOf(letter.headers)
-  const headers = all.filter(({ key }) => !key.startsWith('stratalog.dead-letter.') && !REPLACED_HEADERS.has(key))
+  const headers = all.filter(({ key }) => !key.startsWith(DEAD_LETTER_HEADER_PREFIX) && !REPLACED_HEADERS.has(key))
   const origin = Number(headerText(all, DEAD_LETTER_HEADERS.partition))
   // A delayed job that the topic rejected has partition -1, and has failed for all groups.
   const group = origin < 0 ? null : headerText(all, DEAD_LETTER_HEADERS.group)

@@ -1,7 +1,13 @@
 /** The dead letters of a queue: jobs that failed permanently or expired. They are the jobs of a second queue, `NAME.dead`. */
 import { BYTES_SERDE } from '@stratalog/client'
-import { checkOptions, DEAD_SUFFIX, type OptionNames, QueueAdminService } from '@stratalog/proto'
-import { DEAD_LETTER_HEADERS } from '../group/run/dead-letter.ts'
+import {
+  checkOptions,
+  DEAD_LETTER_HEADERS,
+  DEAD_LETTER_STACK_HEADER,
+  DEAD_SUFFIX,
+  type OptionNames,
+  QueueAdminService,
+} from '@stratalog/proto'
 import { redriveInClient } from './client-redrive.ts'
 import type { PeekedJob } from './job-info.ts'
 import { headerText, type JobError } from './job-messages.ts'
@@ -27,7 +33,6 @@ export interface RedriveOptions extends QueueCallOptions {
 }
 
 const REDRIVE: OptionNames<RedriveOptions> = { ids: 'list', signal: true }
-const STACK_HEADER = 'stratalog.dead-letter.stack'
 const LETTER_ID = /^\d+@\d+$/
 /** Maximum dead letters per redrive request. */
 const REDRIVE_COUNT_MAX = 1000
@@ -140,7 +145,7 @@ function letterOf({ id, putId, key, value, headers, attempt, putAt }: PeekedJob<
     error: {
       name: text(DEAD_LETTER_HEADERS.error),
       message: text(DEAD_LETTER_HEADERS.message),
-      stack: text(STACK_HEADER),
+      stack: text(DEAD_LETTER_STACK_HEADER),
     },
     group: text(DEAD_LETTER_HEADERS.group),
     attempts: Number(text(DEAD_LETTER_HEADERS.attempts)),

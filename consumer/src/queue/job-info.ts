@@ -1,8 +1,8 @@
 /** Read-only views of jobs, as returned by `peek`, `getJob` and the listings. */
 import type { Deserialize } from '@stratalog/client'
-import { stratalog } from '@stratalog/proto'
+import { bufferOf, stratalog } from '@stratalog/proto'
 import type { Job } from './job.ts'
-import { attemptOf, bufferOf, deserializeValue, headersOf, idOf, type JobMessage, putIdOf } from './job-messages.ts'
+import { attemptOf, deserializeValue, headersOf, idOf, type JobMessage, putIdOf } from './job-messages.ts'
 import { PRIORITIES, type Priority } from './put-options.ts'
 
 /** `value` throws SERIALIZATION_FAILED if it cannot be read. `attempt` is the number of attempts so far. */

@@ -1,7 +1,7 @@
 /** Conversions between the protocol's job messages and the values that applications use. */
 import type { Deserialize, Serialize } from '@stratalog/client'
 import { headerList, type RecordHeaders } from '@stratalog/producer'
-import { JOB_HEADERS, messageOf, StratalogError, type stratalog } from '@stratalog/proto'
+import { bufferOf, JOB_HEADERS, messageOf, StratalogError, type stratalog } from '@stratalog/proto'
 import type { RecordBytes, RecordHeader } from '@stratalog/proto/records'
 import { isBytes } from './option-checks.ts'
 
@@ -26,11 +26,6 @@ export function idOf({ partition, offset }: JobDelivery): string {
 /** Returns the job's attempt number. Brokers before release 0.3.0 count every delivery as an attempt. */
 export function attemptOf({ countedAttempts, delivery }: JobMessage): number {
   return countedAttempts ?? delivery?.attempt ?? 0
-}
-
-export function bufferOf(bytes: Uint8Array | null | undefined): Buffer | null {
-  if (Buffer.isBuffer(bytes)) return bytes
-  return bytes ? Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength) : null
 }
 
 export function bytesOf(content: RecordBytes | undefined): Uint8Array | null {

@@ -2,12 +2,14 @@
  * Reports jobs on the tracing channels of records: `stratalog:producer:send` around each put, and `stratalog:consumer:process` around each
  * call of a handler. A header such as `traceparent` that a subscriber adds to the first is visible in the second.
  */
+
 import { tracingChannel } from 'node:diagnostics_channel'
 import { isTraced } from '@stratalog/client'
 import { isSendTraced, type ProducerRecord, TracedRecord } from '@stratalog/producer'
+import { bufferOf } from '@stratalog/proto'
 import type { RecordBytes, RecordHeader } from '@stratalog/proto/records'
 import type { Job } from './job.ts'
-import { bufferOf, type JobMessage } from './job-messages.ts'
+import type { JobMessage } from './job-messages.ts'
 
 export type JobRecord = ProducerRecord<NonNullable<RecordBytes>, NonNullable<RecordBytes>>
 

@@ -2,13 +2,12 @@
 
 import { type BackoffOptions, backoffDelayMs, type Deserialize, delay, type TransactionId } from '@stratalog/client'
 import type { TransactionOffsets } from '@stratalog/producer'
-import { checkOptions, isStratalogError, type OptionNames, StratalogError } from '@stratalog/proto'
+import { bufferOf, checkOptions, isStratalogError, type OptionNames, StratalogError } from '@stratalog/proto'
 import type { RecordHeader } from '@stratalog/proto/records'
 import { jobErrorOf } from './job-error.ts'
 import type { HeldJob } from './job-locks.ts'
 import {
   attemptOf,
-  bufferOf,
   deserializeValue,
   headersOf,
   idOf,

@@ -1,5 +1,5 @@
 /** Turns the bounds of a replay into an offset of each partition. */
-import type { TopicPartition } from '@stratalog/proto'
+import { parseDuration, type TopicPartition } from '@stratalog/proto'
 import { onlyNameOf } from '../positions.ts'
 import { invalidField, partitionError } from './errors.ts'
 import type { ReplayBound } from './plan-options.ts'
@@ -10,17 +10,6 @@ export type CheckedBound =
   | { readonly kind: 'offset'; readonly offsetOf: (topicPartition: TopicPartition) => number }
   | { readonly kind: 'timestamp'; readonly timestampMs: number }
   | { readonly kind: 'group'; readonly groupId: string }
-
-const DURATION = /^(?:\d+(?:\.\d+)?\s*(?:ms|s|m|h|d|w)\s*)+$/
-const DURATION_PART = /(\d+(?:\.\d+)?)\s*(ms|s|m|h|d|w)/g
-const UNIT_MS: Readonly<Record<string, number>> = {
-  ms: 1,
-  s: 1_000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-  w: 604_800_000,
-}
 
 /** @param nowMs the time from which `ago` is subtracted. Errors: INVALID_REQUEST naming the field. */
 export function checkBound(bound: ReplayBound, field: string, nowMs: number): CheckedBound {
@@ -139,13 +128,10 @@ export function withinLog(
 
 /** A duration such as `7d` or `1d12h`, in ms. Errors: INVALID_REQUEST. */
 export function durationMs(text: string, field: string): number {
-  if (typeof text !== 'string' || !DURATION.test(text.trim())) {
-    const allowed = 'a number and ms, s, m, h, d or w: 7d, 1.5h, 1d12h'
-    throw invalidField(field, `${field} is ${JSON.stringify(text)}; it must be ${allowed}`)
-  }
-  let sumMs = 0
-  for (const [, count, unit = ''] of text.matchAll(DURATION_PART)) sumMs += Number(count) * UNIT_MS[unit]!
-  return Math.round(sumMs)
+  const parsedMs = typeof text === 'string' ? parseDuration(text) : null
+  if (parsedMs !== null) return parsedMs
+  const allowed = 'a number and ms, s, m, h, d or w: 7d, 1.5h, 1d12h'
+  throw invalidField(field, `${field} is ${JSON.stringify(text)}; it must be ${allowed}`)
 }
 
 function checkedOffset(offset: number, field: string): number {

@@ -1,8 +1,10 @@
 /** Reading from a real broker while things happen: restarts, deletions, retention, seeks, pauses, aborts, closes. */
+
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import { startTestBroker, type TestBroker, type TestBrokerOptions } from '@stratalog/broker/testing'
 import { type Client, createClient, isStratalogError } from '@stratalog/client'
+import { until } from '@stratalog/test-support'
 import { createConsumer, type ResetEvent, type Subscription } from '../index.ts'
 import { numbered, produceRaw } from './raw-produce.ts'
 import { nextEvent } from './scripted-broker.ts'
@@ -45,14 +47,6 @@ async function read(subscription: Subscription, count: number): Promise<number[]
     if (values.length === count) break
   }
   return values
-}
-
-async function until(condition: () => boolean | Promise<boolean>): Promise<void> {
-  const deadlineMs = performance.now() + 60_000
-  while (!(await condition())) {
-    assert.ok(performance.now() < deadlineMs, 'the condition did not come to hold')
-    await new Promise((resolve) => setTimeout(resolve, 5))
-  }
 }
 
 describe('a broker that restarts', () => {

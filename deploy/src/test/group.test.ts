@@ -4,10 +4,9 @@ import { once } from 'node:events'
 import { after, before, test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
+import { until } from '@stratalog/test-support'
 import { startCommand } from './command-process.ts'
 import { type CommandResult, runCommand } from './run-command.ts'
-
-const DEADLINE_MS = 60_000
 
 let broker: Awaited<ReturnType<typeof startTestBroker>>
 before(async () => {
@@ -71,14 +70,6 @@ class Member {
     this.child.kill('SIGINT')
     const [status] = await once(this.child, 'close')
     assert.equal(status, 130, this.stderr)
-  }
-}
-
-async function until(condition: () => boolean | Promise<boolean>, failure: () => string): Promise<void> {
-  const deadlineMs = performance.now() + DEADLINE_MS
-  while (!(await condition())) {
-    if (performance.now() > deadlineMs) assert.fail(failure())
-    await new Promise((resolve) => setTimeout(resolve, 20))
   }
 }
 

@@ -2,6 +2,7 @@
  * A broker with TLS, authentication and authorization. Open streams lose their permissions, certificates rotate under
  * load, and no secret appears in the broker's output.
  */
+
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -24,6 +25,7 @@ import {
 import { type Client, type ClientOptions, createClient } from '@stratalog/client'
 import { DescribeConfigs, Metadata, SaslAuthenticate, SaslHandshake } from '@stratalog/kafka'
 import { FetchService, isStratalogError, ProduceService, type StratalogError, type stratalog } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { runCommand } from './run-command.ts'
 
 const ADMIN = { user: 'admin', password: 'the word of the admin' }
@@ -80,15 +82,6 @@ after(async () => {
   folder[Symbol.dispose]()
 })
 
-/** Fails after a minute, naming what did not happen. */
-async function waitFor(condition: () => boolean, what: string): Promise<void> {
-  const deadlineMs = performance.now() + 60_000
-  while (!condition()) {
-    assert.ok(performance.now() < deadlineMs, `${what} did not happen`)
-    await new Promise((resolve) => setTimeout(resolve, 5))
-  }
-}
-
 const rightsTo = (name: string, principal = 'User:alice') =>
   (['read', 'write'] as const).map((operation) => ({ resourceType: 'topic', name, principal, operation }) as const)
 
@@ -114,7 +107,7 @@ function openStreams(client: Client) {
     const batches = [{ correlationId: id, topic, partition: 0, recordBatch: clientBatch(`record ${id}`) }]
     producing.write({ batches }, 100)
     let ack: stratalog.v1.ProduceAck.$Properties | undefined
-    await waitFor(() => {
+    await until(() => {
       ack = acks.find((each) => Number(each.correlationId) === id)
       return ack !== undefined || ends.length > 0
     }, 'an answer')
@@ -133,24 +126,24 @@ test('open streams follow ACL changes, and are closed when their user is removed
   const starts = ['orders', 'payments'].map((topic, i) => ({ handle: i + 1, topic, offset: 0, creditBytes: 1e6 }))
   fetching.write({ starts }, 100)
   assert.deepEqual([await produce('orders'), await produce('payments')], [null, null])
-  await waitFor(() => countOf(1) === 1 && countOf(2) === 1, 'a batch of each')
+  await until(() => countOf(1) === 1 && countOf(2) === 1, 'a batch of each')
 
   await security.deleteAcls([{ name: 'orders', principal: 'User:alice' }])
   assert.equal(await produce('orders'), 'TOPIC_AUTHORIZATION_FAILED')
   await using other = connect(ADMIN)
   const byAdmin = openStreams(other)
   assert.deepEqual([await byAdmin.produce('orders'), await produce('payments')], [null, null])
-  await waitFor(() => errorsOf(1).length === 1 && countOf(2) === 2, 'the end of one partition')
+  await until(() => errorsOf(1).length === 1 && countOf(2) === 2, 'the end of one partition')
   assert.deepEqual([errorsOf(1)[0]!.reason, countOf(1)], ['TOPIC_AUTHORIZATION_FAILED', 1])
   shown.push(JSON.stringify(errorsOf(1)))
 
   await security.createAcls(rightsTo('orders'))
   fetching.write({ starts: [{ handle: 3, topic: 'orders', offset: 0, creditBytes: 1e6 }] }, 100)
   assert.equal(await produce('orders'), null)
-  await waitFor(() => countOf(3) > 0, 'what was written meanwhile')
+  await until(() => countOf(3) > 0, 'what was written meanwhile')
 
   await security.setPassword(ALICE.user, 'another')
-  await waitFor(() => ends.length === 2, 'the end of both streams')
+  await until(() => ends.length === 2, 'the end of both streams')
   assert.deepEqual(
     ends.map((error) => error?.code),
     ['SESSION_ENDED', 'SESSION_ENDED'],
@@ -198,7 +191,7 @@ test('certificates and authorities change under load, and no connection notices'
     folder.write(files)
     const countBefore = sentCount
     await broker.broker.reloadCertificates()
-    await waitFor(() => sentCount > countBefore + 10, 'more work')
+    await until(() => sentCount > countBefore + 10, 'more work')
   }
   const asClientOf = (issuedBy: typeof authority) => {
     const { certificate: cert, key } = newClientCertificate(issuedBy, 'shop')

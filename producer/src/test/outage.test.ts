@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
 import { createClient } from '@stratalog/client'
-import { completes, NEVER_MS } from '@stratalog/test-support'
+import { completes, NEVER_MS, until } from '@stratalog/test-support'
 import { createProducer, type DeliveryFailure, StratalogError } from '../index.ts'
 import { valuesByPartition } from './read-back.ts'
 
@@ -29,7 +29,7 @@ test('restarts of the broker lose nothing, repeat nothing, and keep the order', 
   })()
   for (let restart = 0; restart < 3; restart++) {
     const { recordsAcknowledged } = producer.stats()
-    await waitFor(() => producer.stats().recordsAcknowledged > recordsAcknowledged + 500)
+    await until(() => producer.stats().recordsAcknowledged > recordsAcknowledged + 500)
     await broker.restart()
   }
   sending = false
@@ -188,11 +188,3 @@ test('records for a deleted topic fail; the re-created topic accepts new ones', 
   assert.equal((await producer.send({ topic: 'again', value: 'newer' })).offset, 0)
   assert.deepEqual(await valuesByPartition(client, 'again'), [['newer']])
 })
-
-async function waitFor(condition: () => boolean): Promise<void> {
-  const deadlineMs = Date.now() + 20_000
-  while (!condition()) {
-    assert.ok(Date.now() < deadlineMs, 'condition not met in time')
-    await new Promise((resolve) => setTimeout(resolve, 5))
-  }
-}

@@ -2,6 +2,8 @@
  * Connections, metadata, calls and streams to a Stratalog cluster: the foundation of the producer, the consumer and the
  * tools.
  */
+
+export type { BalanceStep, ClusterProblem, ProblemPlace } from '@stratalog/proto'
 export { isStratalogError, StratalogError } from '@stratalog/proto'
 export { abortError, delay, onAbort, throwIfAborted, withAbort } from './abort.ts'
 export { AdminClient } from './admin/admin-client.ts'
@@ -48,10 +50,8 @@ export {
   type BalanceOptions,
   type BalancePlan,
   type BalanceState,
-  type BalanceStep,
   type BrokerBalance,
 } from './admin/balance-admin.ts'
-export type { ClusterProblem, ProblemPlace } from './admin/cluster-problem.ts'
 export { SecurityAdmin } from './admin/security-admin.ts'
 export type {
   Acl,

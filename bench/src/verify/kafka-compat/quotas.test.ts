@@ -2,10 +2,12 @@
  * Real clients exceed their quotas for half a minute: each is throttled to its quota, stays in its group, and does not
  * affect the others.
  */
+
 import assert from 'node:assert/strict'
 import { after, describe, test } from 'node:test'
 import { createClient } from '@stratalog/client'
 import { createProducer } from '@stratalog/producer'
+import { until } from '@stratalog/test-support'
 import { Kafka, logLevel } from 'kafkajs'
 import { startTestBroker } from 'stratalog/testing'
 
@@ -44,10 +46,6 @@ class Meter {
     const rate = ((this.#bytes - FREE_BYTES) * 1000) / (this.#lastMs - this.#startMs)
     assert.ok(Math.abs(rate - LIMIT) <= LIMIT / 10, `${Math.round(rate)} bytes a second`)
   }
-}
-
-async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 50))
 }
 
 async function fill(topic: string, count: number): Promise<void> {

@@ -15,9 +15,8 @@
  * A broker usually returns and then copies only what it missed, and several lost brokers indicate a problem larger than
  * one host.
  */
-import { isStratalogError } from '@stratalog/proto'
+import { type BalanceStep, isStratalogError } from '@stratalog/proto'
 import { BalancePlanner } from '../../controller/balance/balance-planner.ts'
-import type { BalanceStep } from '../../controller/balance/balance-types.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import { replicaOn } from '../../metadata/metadata-image.ts'
 import type { BrokerContext } from '../broker-context.ts'

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { BalanceStep } from '@stratalog/proto'
 import * as fc from '@stratalog/test-support/fast-check'
 import { BalancePlanner, brokerLoads } from './balance-planner.ts'
-import type { BalancedBroker, BalancedPartition, BalanceStep } from './balance-types.ts'
+import type { BalancedBroker, BalancedPartition } from './balance-types.ts'
 
 const GIB = 1024 ** 3
 const TIB = 1024 * GIB

@@ -11,8 +11,9 @@
  * and a step that only changes a leader lowers that of the leaders. A plan therefore terminates, and its result needs
  * no further plan.
  */
+import type { BalanceStep } from '@stratalog/proto'
 import { copyCost, GoalLoads, type Loads, leaderLoads, replicaLoads } from './balance-goals.ts'
-import type { BalancedBroker, BalancedPartition, BalanceStep, BrokerLoad } from './balance-types.ts'
+import type { BalancedBroker, BalancedPartition, BrokerLoad } from './balance-types.ts'
 
 /** Fraction of the disk that must stay free on the broker that receives a replica. */
 const FREE_SHARE_MIN = 0.15

@@ -30,16 +30,6 @@ export interface BalancedPartition {
   readonly isFixed: boolean
 }
 
-export interface BalanceStep {
-  readonly topic: string
-  readonly partition: number
-  /** Brokers before and after the step, the preferred leader first. */
-  readonly from: readonly number[]
-  readonly to: readonly number[]
-  /** Bytes to copy; 0 if only the preferred leader changes. */
-  readonly bytes: number
-}
-
 /** A broker's load once all moves in progress are complete. */
 export interface BrokerLoad {
   readonly brokerId: number

@@ -2,7 +2,7 @@
  * Encodes and decodes the records of `__consumer_offsets` (coordinator.proto). Equal keys have equal bytes. Unknown
  * records are rejected, because skipping them would lose state.
  */
-import { stratalog } from '@stratalog/proto'
+import { bufferOf, stratalog } from '@stratalog/proto'
 import type { ClassicMemberValue, ClassicValue } from '../classic-groups/classic-value.ts'
 import { type Assignment, assignmentOf, checkAssignment } from './assignment.ts'
 import { controlsMessage, controlsOf } from './controls-codec.ts'
@@ -479,8 +479,4 @@ function corrupt(what: string): GroupRecordError {
 
 function nullIf<Value>(value: Value, none: Value): Value | null {
   return value === none ? null : value
-}
-
-function bufferOf(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }

@@ -14,6 +14,7 @@ import {
   STATUS_DETAILS_KEY,
   StratalogError,
 } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { SYSTEM_CLOCK } from '../../runtime/clock.ts'
 import { createLogger } from '../../runtime/logger.ts'
 import { StartupError } from '../../runtime/startup-error.ts'
@@ -54,14 +55,6 @@ async function start(t: TestContext, limits: Options = {}) {
   return { server, clientPort, host, port, client, broken }
 }
 
-async function waitFor(condition: () => boolean, what: string): Promise<void> {
-  const deadline = Date.now() + WAIT_MS
-  while (!condition()) {
-    assert.ok(Date.now() < deadline, `${what} did not happen`)
-    await new Promise((resolve) => setTimeout(resolve, 5))
-  }
-}
-
 function call<RequestIn, ResponseOut>(
   client: Client,
   method: RpcMethod<RequestIn, unknown, never, ResponseOut>,
@@ -94,7 +87,7 @@ test('a client may send the whole window of a stream, and of a connection, befor
   await once(session, 'remoteSettings')
   assert.equal(session.remoteSettings.initialWindowSize, STREAM_WINDOW_BYTES)
   // The connection's window comes in a frame of its own, after the settings.
-  await waitFor(() => (session.state.remoteWindowSize ?? 0) === CONNECTION_WINDOW_BYTES, 'the open connection window')
+  await until(() => (session.state.remoteWindowSize ?? 0) === CONNECTION_WINDOW_BYTES, 'the open connection window')
   const stream = session.request({
     [constants.HTTP2_HEADER_METHOD]: 'POST',
     [constants.HTTP2_HEADER_PATH]: ProduceService.produceStream.path,
@@ -133,7 +126,7 @@ test('a paused stream reads one message ahead at most', async (t) => {
   const duplex = client().makeBidiStreamRequest(path, requestSerialize, responseDeserialize)
   duplex.on('error', () => {})
   for (let i = 0; i < 100; i++) duplex.write({ timeoutMs: i })
-  await waitFor(() => readCount > 0, 'the first message')
+  await until(() => readCount > 0, 'the first message')
   for (let i = 0; i < 50; i++) await nextTurn()
   assert.ok(readCount <= 2, `${readCount} messages were read`)
   duplex.cancel()
@@ -201,10 +194,10 @@ test('connections over the limit are closed at once; dropped ones are forgotten'
     socket.on('close', () => closedCount++)
     socket.resume()
   }
-  await waitFor(() => closedCount === 2, 'the refusal of two')
+  await until(() => closedCount === 2, 'the refusal of two')
   assert.equal(clientPort.size, 3)
   for (const socket of sockets) socket.destroy()
-  await waitFor(() => clientPort.size === 0, 'forgetting')
+  await until(() => clientPort.size === 0, 'forgetting')
 })
 
 test('bytes that are no HTTP/2 close their connection and nothing else', async (t) => {
@@ -240,7 +233,7 @@ test('a client that connects before the broker is ready is served once it is', a
   const client = new Client(`${host}:${port}`, credentials.createInsecure())
   t.after(() => client.close())
   const answer = call(client, HealthService.check, {})
-  await waitFor(() => clientPort.size === 1, 'the connection')
+  await until(() => clientPort.size === 1, 'the connection')
   isReady = true
   clientPort.admit()
   assert.equal((await answer).status, 1)
@@ -260,6 +253,6 @@ test('an unresponsive client is disconnected, and one that sends anything is not
     talker.destroy()
   })
   await once(mute, 'close')
-  await waitFor(() => clientPort.size === 1, 'one connection left')
+  await until(() => clientPort.size === 1, 'one connection left')
   assert.ok(!talker.destroyed)
 })

@@ -67,6 +67,7 @@ test('a browser behind a local proxy is not treated as local', () => {
   assert.equal(isOnThisHost('::1', { host: '[::1]:9400' }), true)
   assert.equal(isOnThisHost('10.0.0.7', { host }), false)
   assert.equal(isOnThisHost('127.0.0.1', { host: 'console.example' }), false)
+  assert.equal(isOnThisHost('127.0.0.1', { host: '127.0.0.1.console.example' }), false)
   assert.equal(isOnThisHost('127.0.0.1', { host, origin: 'https://console.example' }), false)
   assert.equal(isOnThisHost('127.0.0.1', { host, 'x-forwarded-for': '10.0.0.7' }), false)
 })

@@ -5,9 +5,10 @@
  * DNS rebinding is detected by the `host` header, and other cross-origin requests by `origin` and `sec-fetch-site`. The
  * browser itself hides the response to a cross-origin GET from the page.
  */
+
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { isIP } from 'node:net'
-import { isLoopback } from '../../config/host-port.ts'
+import { isLoopbackHost } from '@stratalog/proto'
 
 export interface BrowserRules {
   /** Advertised hosts and the hosts of additional origins, in lower case. */
@@ -66,7 +67,7 @@ export function isMutationAllowed(
 export function isOnThisHost(clientHost: string, { host, origin, ...headers }: IncomingHttpHeaders): boolean {
   if (headers.forwarded !== undefined || headers['x-forwarded-for'] !== undefined) return false
   const named = [host, origin?.replace(/^https?:\/\//, '')].flatMap((each) => each ?? [])
-  return [clientHost, ...named.map(hostName)].every(isLoopback)
+  return [clientHost, ...named.map(hostName)].every(isLoopbackHost)
 }
 
 /** Strips the port and brackets from `HOST[:PORT]`. */

@@ -2,7 +2,7 @@
  * The protobuf messages of the Backup service, which clients and peers share, and the peer requests that carry them to
  * coordinators.
  */
-import { stratalog } from '@stratalog/proto'
+import { bufferOf, stratalog } from '@stratalog/proto'
 import { controlsMessage, controlsOf } from '../../coordinator/consumer-groups/controls-codec.ts'
 import type { GroupStateEntry, GroupStatePage, ImportedState } from '../../coordinator/consumer-groups/group-backup.ts'
 import { ownerField } from '../../coordinator/consumer-groups/group-records.ts'
@@ -10,7 +10,7 @@ import { EMPTY_BODY, type PeerRequestType } from '../../peer/peer-requests.ts'
 import { hexOf } from '../groups/group-topics.ts'
 import { invalidField } from '../invalid-field.ts'
 import type { DelayedJobImport, DelayedJobPage, ImportProgress, StoredJob } from '../queues/delayed-job-backup.ts'
-import { bufferOf, bytesOf } from '../queues/queue-messages.ts'
+import { bytesOf } from '../queues/queue-messages.ts'
 
 const v1 = stratalog.v1
 

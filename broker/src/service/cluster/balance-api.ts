@@ -1,15 +1,15 @@
 /** Describes the cluster's balance, plans rebalancing, and starts or pauses it. Any broker serves these requests. */
+
 import { setImmediate } from 'node:timers/promises'
+import type { BalanceStep } from '@stratalog/proto'
 import { type BalanceSurvey, surveyOf } from '../../cluster/balance/balance-survey.ts'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import { BalancePlanner, brokerLoads } from '../../controller/balance/balance-planner.ts'
-import type { BalanceStep, BrokerLoad } from '../../controller/balance/balance-types.ts'
+import type { BrokerLoad } from '../../controller/balance/balance-types.ts'
 import type { ControllerClient } from '../../controller/controller-client.ts'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
 import type { AccessControl } from '../../security/access-control.ts'
 import type { RequestContext } from '../request-context.ts'
-
-export type { BalanceStep } from '../../controller/balance/balance-types.ts'
 
 /**
  * - `idle`: nothing moves until a broker joins or leaves, or an operator starts a round.

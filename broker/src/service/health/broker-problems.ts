@@ -2,9 +2,10 @@
  * Finds problems with brokers and their partitions: unreachable brokers, failed replicas, and problems that brokers
  * report themselves.
  */
+import { counted } from '@stratalog/proto'
 import { isCorrupt } from '../../cluster/broker-report.ts'
 import type { BrokerStatus, UnservedReplica } from '../../cluster/cluster-types.ts'
-import { brokersNamed, capitalised, counted, joined } from '../format-text.ts'
+import { brokersNamed, capitalised, joined } from '../format-text.ts'
 import { type Impact, isDown, type Outage, type PartitionCauses } from './partition-causes.ts'
 import type { Problem } from './problem.ts'
 

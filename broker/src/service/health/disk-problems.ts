@@ -1,6 +1,7 @@
 /** Finds disks that are full or filling up. Brokers that share a disk on one host are reported as one problem. */
+import { counted } from '@stratalog/proto'
 import type { BrokerStatus, DiskSpaceForecast } from '../../cluster/cluster-types.ts'
-import { brokersNamed, counted, roughly, sizeText } from '../format-text.ts'
+import { brokersNamed, roughly, sizeText } from '../format-text.ts'
 import { hasFullDisk, type Impact } from './partition-causes.ts'
 import type { Problem } from './problem.ts'
 

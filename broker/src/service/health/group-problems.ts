@@ -1,6 +1,7 @@
 /** Finds problems with consumer groups: stuck records, partitions without progress, and groups without members. */
+import { counted, formatCount } from '@stratalog/proto'
 import { shellWord } from '@stratalog/proto/terminal-text'
-import { counted, grouped, joined, roughly } from '../format-text.ts'
+import { joined, roughly } from '../format-text.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
 import type { Problem } from './problem.ts'
 
@@ -47,7 +48,8 @@ function stuck(progress: GroupProgress, nowMs: number): Problem[] {
   const where = `${topic}-${partition}`
   const more = others === 0 ? '' : ` and ${counted(others, 'other partition')}`
   const duration = roughly(nowMs - sinceAtMs)
-  const waiting = lagRecords === null || lagRecords <= 1 ? '' : ` The group's lag is ${grouped(lagRecords)} records.`
+  const waiting =
+    lagRecords === null || lagRecords <= 1 ? '' : ` The group's lag is ${formatCount(lagRecords)} records.`
   return [
     {
       kind: 'stuck-group',
@@ -70,7 +72,7 @@ function stopped(progress: GroupProgress, nowMs: number): Problem[] {
       kind: 'lagging-group',
       severity: 'warning',
       title: `Consumer group ${group} makes no progress on ${topic}-${partition}`,
-      text: `It has ${counted(memberCount, 'member')}, but its committed offset has stayed at ${offset} for ${roughly(nowMs - sinceAtMs)}. Its total lag is ${grouped(lagRecords ?? 0)}.`,
+      text: `It has ${counted(memberCount, 'member')}, but its committed offset has stayed at ${offset} for ${roughly(nowMs - sinceAtMs)}. Its total lag is ${formatCount(lagRecords ?? 0)}.`,
       sinceAtMs,
       place: { group, topic, partition, offset },
       command: commandFor(group),

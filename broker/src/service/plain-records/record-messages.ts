@@ -1,5 +1,5 @@
 /** Converts plain records to and from the protobuf messages that gRPC clients and peers use. */
-import { fromErrorDetail, stratalog, toErrorDetail } from '@stratalog/proto'
+import { bufferOf, fromErrorDetail, stratalog, toErrorDetail } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import type { Isolation } from '../../partition/partition-types.ts'
 import type { Acks, Durability } from '../../partition/produce-outcome.ts'
@@ -171,8 +171,4 @@ export function logRecord({ offset, timestampMs, key, value, headers }: PlainRec
     value: bufferOf(value),
     headers: (headers ?? []).map((header) => ({ key: header.key ?? '', value: bufferOf(header.value) })),
   }
-}
-
-function bufferOf(bytes: Uint8Array | null | undefined): Buffer | null {
-  return bytes ? Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength) : null
 }

@@ -1,26 +1,21 @@
 /** Converts a failed job to a dead letter by adding headers, and converts it back for a redrive. */
-import { DEAD_SUFFIX, JOB_HEADERS } from '@stratalog/proto'
+import {
+  DEAD_LETTER_HEADER_PREFIX,
+  DEAD_LETTER_HEADERS,
+  DEAD_LETTER_STACK_HEADER,
+  DEAD_SUFFIX,
+  JOB_HEADERS,
+} from '@stratalog/proto'
 import type { RecordHeader } from '@stratalog/proto/records'
 import { PRIORITIES, PRIORITY_COUNT, type Priority } from '../../coordinator/queues/priorities.ts'
 import type { DeadJob, JobContent } from '../../coordinator/queues/queue-types.ts'
 import { type JobRecord, withHeader } from './delayed-job-check.ts'
 
-const PREFIX = 'stratalog.dead-letter.'
-
-/** The headers of a dead letter. They follow the job's own headers, in this order. */
-export const DEAD_HEADERS = {
-  topic: 'stratalog.dead-letter.topic',
-  /** This and the offset are -1 for a job that its queue has rejected. */
-  partition: 'stratalog.dead-letter.partition',
-  offset: 'stratalog.dead-letter.offset',
-  timestamp: 'stratalog.dead-letter.timestamp',
-  group: 'stratalog.dead-letter.group',
-  attempts: 'stratalog.dead-letter.attempts',
-  /** The name of the error. Absent if none was reported, as is the stack. */
-  error: 'stratalog.dead-letter.error',
-  message: 'stratalog.dead-letter.message',
-  stack: 'stratalog.dead-letter.stack',
-} as const
+/** The headers of a job's dead letter. They follow the job's own headers, in this order. */
+export const DEAD_HEADERS: typeof DEAD_LETTER_HEADERS & { readonly stack: string } = {
+  ...DEAD_LETTER_HEADERS,
+  stack: DEAD_LETTER_STACK_HEADER,
+}
 
 export interface FailedJob {
   readonly queue: string
@@ -56,7 +51,9 @@ export function toDeadLetter({ queue, groupId, dead, content }: FailedJob): JobR
     return text === null ? [] : [{ key: DEAD_HEADERS[name], value: Buffer.from(text) }]
   })
   // A dead letter that fails in its own queue needs the earlier headers for its redrive.
-  const own = isDeadLetterQueue(queue) ? content.headers : content.headers.filter(({ key }) => !key.startsWith(PREFIX))
+  const own = isDeadLetterQueue(queue)
+    ? content.headers
+    : content.headers.filter(({ key }) => !key.startsWith(DEAD_LETTER_HEADER_PREFIX))
   return { key: content.key, value: content.value, headers: [...own, ...added] }
 }
 
@@ -65,7 +62,7 @@ export function toDeadLetter({ queue, groupId, dead, content }: FailedJob): JobR
  */
 export function toRedrivenJob(queue: string, { key, value, headers }: JobRecord): RedrivenJob {
   const lastStart = isDeadLetterQueue(queue) ? headers.findLastIndex((header) => header.key === DEAD_HEADERS.topic) : 0
-  const own = headers.filter((header, index) => index < lastStart || !header.key.startsWith(PREFIX))
+  const own = headers.filter((header, index) => index < lastStart || !header.key.startsWith(DEAD_LETTER_HEADER_PREFIX))
   const partition = Number(textOf(headers, DEAD_HEADERS.partition) ?? 0)
   const job = withHeader(
     { key, value, headers: own, priority: priorityOf(own, partition) },

@@ -1,6 +1,6 @@
 /** Delayed jobs as protobuf messages, and the requests about them that brokers forward to a queue's coordinator. */
 import * as v from '@badrap/valita'
-import { StratalogError, stratalog } from '@stratalog/proto'
+import { bufferOf, StratalogError, stratalog } from '@stratalog/proto'
 import { ownerField } from '../../coordinator/consumer-groups/group-records.ts'
 import { isUnknownRequest, jsonBody, type PeerRequests, type PeerRequestType } from '../../peer/peer-requests.ts'
 import type { CoordinatorRequests } from './coordinator-requests.ts'
@@ -8,7 +8,7 @@ import type { AddedJobs, NewDelayedJob } from './delayed-job-intake.ts'
 import type { DelayedJobList, DelayedJobQuery, DelayedJobStatus } from './delayed-job-listing.ts'
 import type { DelayedJobs } from './delayed-jobs.ts'
 import { isSchedule } from './job-times.ts'
-import { bufferOf, bytesOf } from './queue-messages.ts'
+import { bytesOf } from './queue-messages.ts'
 
 const v1 = stratalog.v1
 

@@ -1,6 +1,6 @@
 /** Jobs as protobuf messages, shared by the client and peer protocols, and the queue requests that brokers forward. */
 import * as v from '@badrap/valita'
-import { fromErrorDetail, type StratalogError, stratalog, toErrorDetail } from '@stratalog/proto'
+import { bufferOf, fromErrorDetail, type StratalogError, stratalog, toErrorDetail } from '@stratalog/proto'
 import { controlsMessage, controlsOf } from '../../coordinator/consumer-groups/controls-codec.ts'
 import type {
   Delivery,
@@ -343,8 +343,4 @@ export const QUEUE_STARTS: PeerRequestType<
 export function bytesOf(writer: { finish(): Uint8Array }): Buffer {
   const bytes = writer.finish()
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-}
-
-export function bufferOf(bytes: Uint8Array | null | undefined): Buffer | null {
-  return bytes ? Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength) : null
 }

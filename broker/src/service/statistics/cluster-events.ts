@@ -2,9 +2,9 @@
  * Records events that this broker observes and that no log contains: brokers that were lost or came back, and the
  * number of leader changes.
  */
+import { counted } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
 import type { Clock } from '../../runtime/clock.ts'
-import { counted } from '../format-text.ts'
 import { RecentChanges } from './cluster-change.ts'
 
 export interface ClusterEventsOptions {

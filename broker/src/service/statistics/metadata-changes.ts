@@ -3,9 +3,9 @@
  *
  * If the log is not read from its start, only the current state is known, so a change may lack its old value.
  */
+import { counted } from '@stratalog/proto'
 import type { MetadataRecord, RecordOf } from '../../metadata/metadata-records.ts'
 import { type Acl, isSecurityRecord, type QuotaEntity, type SecurityRecord } from '../../metadata/security-image.ts'
-import { counted } from '../format-text.ts'
 import { type ClusterChange, RecentChanges } from './cluster-change.ts'
 
 /** A topic's state before a record. */

@@ -3,23 +3,10 @@
  * record their origin and the error. Missing topics are created.
  */
 import { type Client, isStratalogError, type NewTopic, type PlainRecord, type TopicMetadata } from '@stratalog/client'
-import { messageOf, StratalogError } from '@stratalog/proto'
+import { DEAD_LETTER_HEADERS, messageOf, StratalogError } from '@stratalog/proto'
 import { BATCH_BYTES_MAX } from '@stratalog/proto/records'
 import type { ConsumerRecord } from '../../consumer-record.ts'
 import { retrying } from '../../retrying.ts'
-
-export const DEAD_LETTER_HEADERS = {
-  topic: 'stratalog.dead-letter.topic',
-  partition: 'stratalog.dead-letter.partition',
-  offset: 'stratalog.dead-letter.offset',
-  /** The record's timestamp, in ms since 1970. */
-  timestamp: 'stratalog.dead-letter.timestamp',
-  group: 'stratalog.dead-letter.group',
-  attempts: 'stratalog.dead-letter.attempts',
-  /** The code or name of the handler's error. */
-  error: 'stratalog.dead-letter.error',
-  message: 'stratalog.dead-letter.message',
-} as const
 
 const MESSAGE_LENGTH_MAX = 4_096
 const RETENTION_MS = 30 * 24 * 3_600_000

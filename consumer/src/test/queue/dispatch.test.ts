@@ -1,10 +1,11 @@
 /** The coordinator's dispatch where features meet: keys with priorities and partitions, expiry, bindings, removal and deleted records. */
+
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { type Client, createClient } from '@stratalog/client'
 import { createProducer } from '@stratalog/producer'
+import { until } from '@stratalog/test-support'
 import { createQueue, type Queue } from '../../index.ts'
 import { range } from '../group/group-world.ts'
 
@@ -23,10 +24,6 @@ after(async () => {
   await client?.close()
   await broker?.[Symbol.asyncDispose]()
 })
-
-async function until(isMet: () => Promise<boolean>): Promise<void> {
-  while (!(await isMet())) await sleep(20)
-}
 
 /** Finishes `count` jobs of a single key, and checks that no other one is available meanwhile. */
 async function takeInTurn<T>(queue: Queue<T>, count: number): Promise<T[]> {

@@ -1,9 +1,11 @@
 /** Replays of a real broker: from the cluster and from its data directory, while it runs and after it has stopped. */
+
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { startTestBroker, type TestBroker } from '@stratalog/broker/testing'
 import { type Client, createClient, isStratalogError } from '@stratalog/client'
 import type { CompressionName } from '@stratalog/proto/records'
+import { until } from '@stratalog/test-support'
 import {
   clusterSource,
   compareManifests,
@@ -21,14 +23,6 @@ const CODECS: readonly CompressionName[] = ['none', 'gzip', 'snappy', 'lz4', 'zs
 const BATCHES = 60
 const PER_BATCH = 50
 const TOTAL = BATCHES * PER_BATCH
-
-async function until(condition: () => Promise<boolean>, what: string): Promise<void> {
-  const deadlineMs = performance.now() + 60_000
-  while (!(await condition())) {
-    assert.ok(performance.now() < deadlineMs, `did not come to pass: ${what}`)
-    await new Promise((resolve) => setTimeout(resolve, 20))
-  }
-}
 
 /** What the broker has noted for readers of its folder; null before it has noted anything. */
 async function noted(source: ReplaySource, topic: string): Promise<SourceBounds | null> {

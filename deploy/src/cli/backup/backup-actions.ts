@@ -1,5 +1,6 @@
 /** The `stratalog backup` command: runs a backup and prints its progress and report. */
 
+import { counted, formatCount } from '@stratalog/proto'
 import type { ClusterOptions } from '../cluster/connect.ts'
 import { withClient } from '../cluster/connect.ts'
 import { CommandError, interruptedError } from '../command-error.ts'
@@ -7,7 +8,7 @@ import { EXIT_STATUS } from '../exit-status.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { printDocument } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
-import { counted, formatBytes, formatCount, formatRate } from '../output/quantity.ts'
+import { formatBytes, formatRate } from '../output/quantity.ts'
 import { printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { BackupDirectory } from './backup-directory.ts'

@@ -1,5 +1,5 @@
 /** Counts and texts that the reports of `backup`, `backup verify` and `restore` share. */
-import { counted } from '../output/quantity.ts'
+import { counted } from '@stratalog/proto'
 import type { BackupSettings, BackupTopic } from './manifest.ts'
 
 export interface StateCounts {

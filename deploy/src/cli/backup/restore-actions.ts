@@ -1,10 +1,11 @@
 /** The `stratalog restore` command: plans and runs a restore, and prints its progress and result. */
+import { counted, formatCount } from '@stratalog/proto'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { CommandError, interruptedError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { printDocument } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
-import { counted, formatBytes, formatCount, formatRate } from '../output/quantity.ts'
+import { formatBytes, formatRate } from '../output/quantity.ts'
 import { type Column, left, renderTable, right } from '../output/table.ts'
 import { printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'

@@ -1,10 +1,11 @@
 /** `stratalog backup verify`: verifies a backup, or a copy of a broker's data directory. */
+import { counted, formatCount } from '@stratalog/proto'
 import { CommandError, interruptedError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { printDocument } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
-import { counted, formatBytes, formatCount } from '../output/quantity.ts'
+import { formatBytes } from '../output/quantity.ts'
 import { type Column, left, renderTable, right } from '../output/table.ts'
 import { printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'

@@ -1,7 +1,9 @@
 /** `stratalog cluster balance`. */
+
 import type { AdminClient, BalanceDescription, BalancePlan, BalanceStep, BrokerBalance } from '@stratalog/client'
+import { counted } from '@stratalog/proto'
 import { printDocument, printDone } from '../output/printer.ts'
-import { counted, formatBytes } from '../output/quantity.ts'
+import { formatBytes } from '../output/quantity.ts'
 import { type Column, left, renderTable, right } from '../output/table.ts'
 import { type PendingChange, waitUntilDone } from '../output/waiting.ts'
 import { type ClusterOptions, withClient } from './connect.ts'

@@ -1,7 +1,7 @@
 /** The subcommands of `stratalog broker`. */
+import { counted } from '@stratalog/proto'
 import { confirm } from '../confirm.ts'
 import { printDone, printListing } from '../output/printer.ts'
-import { counted } from '../output/quantity.ts'
 import { listed, waitUntilDone } from '../output/waiting.ts'
 import { BROKER_COLUMNS } from './broker-table.ts'
 import { departureOf, handoverOf, partitionsOn } from './broker-waits.ts'

@@ -2,8 +2,9 @@
  * Wait conditions of `broker drain --wait` and `broker decommission --wait`. The broker need not be up: others take
  * over its leaderships, and its replicas are rebuilt from the remaining ones.
  */
+
 import type { AdminClient, BrokerDescription, PartitionDescription } from '@stratalog/client'
-import { counted } from '../output/quantity.ts'
+import { counted } from '@stratalog/proto'
 import { listed, type Obstacle, type PendingChange } from '../output/waiting.ts'
 
 /** Waits until a broker that is being decommissioned has left the cluster. */

@@ -7,10 +7,10 @@ import {
   type QuorumDescription,
   StratalogError,
 } from '@stratalog/client'
+import { counted } from '@stratalog/proto'
 import { CommandError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { printDocument, printDone } from '../output/printer.ts'
-import { counted } from '../output/quantity.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { renderPairs, renderTable } from '../output/table.ts'
 import { REPLICA_COLUMNS } from '../partition/replica-table.ts'

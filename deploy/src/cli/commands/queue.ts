@@ -1,6 +1,6 @@
 /** `stratalog queue`: puts, processes, inspects and administers the jobs of work queues. */
+import { parseDuration } from '@stratalog/proto'
 import { Command, InvalidArgumentError, Option } from 'commander'
-import { parseDuration } from '../input/duration.ts'
 import { withInputOptions } from './input-options.ts'
 import { actionsOf, durationArgument, integerArgument, listArgument, withClusterOptions } from './shared-options.ts'
 

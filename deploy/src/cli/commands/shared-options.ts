@@ -1,6 +1,6 @@
 /** Options and parsers that several commands share. */
+import { parseDuration } from '@stratalog/proto'
 import { type Command, InvalidArgumentError, Option } from 'commander'
-import { parseDuration } from '../input/duration.ts'
 
 /** Returns the actions of a module by name. The module is loaded when a command runs, so that `--help` need not wait for it. */
 export function actionsOf<Module>(

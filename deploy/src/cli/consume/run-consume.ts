@@ -6,11 +6,12 @@
 
 import type { Client } from '@stratalog/client'
 import { createConsumer, type StartPosition } from '@stratalog/consumer'
+import { formatCount } from '@stratalog/proto'
 import { withClient } from '../cluster/connect.ts'
 import { interruptedError } from '../command-error.ts'
 import { parseRecordPosition, type RecordPosition, resolvedTimeText } from '../input/record-position.ts'
 import { ChunkWriter } from '../output/chunk-writer.ts'
-import { formatBytes, formatCount, formatDuration, formatRate } from '../output/quantity.ts'
+import { formatBytes, formatDuration, formatRate } from '../output/quantity.ts'
 import { type RecordFormat, recordFormat } from '../output/record-format.ts'
 import { writeDiagnostic } from '../output/standard-streams.ts'
 import { printTimes } from '../output/warning.ts'

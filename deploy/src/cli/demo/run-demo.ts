@@ -4,12 +4,13 @@
  */
 
 import { createClient } from '@stratalog/client'
+import { formatCount } from '@stratalog/proto'
 import { DevCluster } from '../cluster/dev-cluster.ts'
 import { waitForEnd } from '../cluster/run-dev.ts'
 import { CommandError } from '../command-error.ts'
 import { formatPartitions } from '../group/partition-selection.ts'
 import { ignoreOutputErrors } from '../output/closed-output.ts'
-import { formatBytes, formatCount, formatDuration, formatRate } from '../output/quantity.ts'
+import { formatBytes, formatDuration, formatRate } from '../output/quantity.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { type Column, left, renderTable, right } from '../output/table.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'

@@ -1,8 +1,10 @@
 /** Checks based on the cluster's own description: causes of problems, disks, versions and notices. */
+
 import type { BrokerDescription, ClusterDescription } from '@stratalog/client'
+import { counted } from '@stratalog/proto'
 import { isConsumerProblem } from '../cluster/health-text.ts'
 import { problemText } from '../cluster/problem-text.ts'
-import { counted, formatBytes } from '../output/quantity.ts'
+import { formatBytes } from '../output/quantity.ts'
 import { type Finding, finding } from './finding.ts'
 
 export function checkCluster(cluster: ClusterDescription): Finding[] {

@@ -1,7 +1,8 @@
 /** Checks that this host can reach each broker's advertised address, as clients must. */
+
 import { connect } from 'node:net'
 import { type BrokerDescription, formatAddress } from '@stratalog/client'
-import { counted } from '../output/quantity.ts'
+import { counted } from '@stratalog/proto'
 import { type Finding, finding } from './finding.ts'
 
 const TIMEOUT_MS = 3000

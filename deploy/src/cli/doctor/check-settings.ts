@@ -1,6 +1,7 @@
 /** Finds topics with Kafka settings that have no effect in Stratalog. */
+
 import { type AdminClient, type BrokerDescription, isStratalogError, type TopicMetadata } from '@stratalog/client'
-import { counted } from '../output/quantity.ts'
+import { counted } from '@stratalog/proto'
 import { type Finding, finding } from './finding.ts'
 
 type Topic = Pick<TopicMetadata, 'name' | 'configs' | 'replicationFactor'>

@@ -5,12 +5,13 @@
  */
 
 import { type AdminClient, type GroupListing, isStratalogError, StratalogError } from '@stratalog/client'
+import { formatCount } from '@stratalog/proto'
 import { shellWord } from '@stratalog/proto/terminal-text'
 import { withClient } from '../cluster/connect.ts'
 import { CommandError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { printListing } from '../output/printer.ts'
-import { formatCount, formatDuration } from '../output/quantity.ts'
+import { formatDuration } from '../output/quantity.ts'
 import { left, right } from '../output/table.ts'
 import { listed } from '../output/waiting.ts'
 import { excessOf, type GroupLagOptions, type LagTotal, totalLag } from './group-lag.ts'

@@ -8,13 +8,13 @@ import {
   type GroupState,
   StratalogError,
 } from '@stratalog/client'
+import { counted } from '@stratalog/proto'
 import { shellWord } from '@stratalog/proto/terminal-text'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { CommandError, usageError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { printDocument, printDone, printListing } from '../output/printer.ts'
-import { counted } from '../output/quantity.ts'
 import { left, renderTable, right } from '../output/table.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'
 import { showAllLags, throwIncomplete } from './all-lags.ts'

@@ -1,7 +1,9 @@
 /** The lag of a group, summed over partitions. */
+
 import type { GroupPartitionDescription } from '@stratalog/client'
+import { counted, formatCount } from '@stratalog/proto'
 import type { ClusterOptions } from '../cluster/connect.ts'
-import { counted, formatCount, formatDuration } from '../output/quantity.ts'
+import { formatDuration } from '../output/quantity.ts'
 
 export interface LagTotal {
   /** Sum over the partitions whose lag is known. */

@@ -6,8 +6,9 @@ import {
   type GroupMemberDescription,
   type GroupPartitionDescription,
 } from '@stratalog/client'
+import { counted, formatCount } from '@stratalog/proto'
 import { escapeLine } from '@stratalog/proto/terminal-text'
-import { counted, formatCount, formatDuration } from '../output/quantity.ts'
+import { formatDuration } from '../output/quantity.ts'
 import { type Column, left, renderPairs, renderTable, right } from '../output/table.ts'
 import { type LagTotal, totalLag } from './group-lag.ts'
 import { formatTopicPartitions } from './partition-selection.ts'

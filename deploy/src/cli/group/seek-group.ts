@@ -1,12 +1,12 @@
 /** `group seek`: shows the new committed offsets, asks for confirmation, and sets all of them or none. */
 
 import { type AdminClient, type OffsetReset, type OffsetResetResult, StratalogError } from '@stratalog/client'
+import { counted, formatCount } from '@stratalog/proto'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { usageError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
 import { choosePartitions } from '../consume/read-plan.ts'
 import { printDone } from '../output/printer.ts'
-import { counted, formatCount } from '../output/quantity.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { type Column, left, renderTable, right } from '../output/table.ts'
 import { noSuchGroup } from './find-group.ts'

@@ -1,7 +1,8 @@
 /** Parses `--to` of `group seek`. */
+
 import type { ResetTarget } from '@stratalog/client'
+import { parseDuration } from '@stratalog/proto'
 import { type CommandError, usageError } from '../command-error.ts'
-import { parseDuration } from '../input/duration.ts'
 import { parseRecordPosition } from '../input/record-position.ts'
 import { formatTimestamp } from '../input/timestamp.ts'
 

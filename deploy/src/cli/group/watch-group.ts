@@ -1,9 +1,9 @@
 /** `group describe --watch`: refreshes the description periodically, and continues after retriable errors. */
 
 import { type Client, delay, type GroupDescription, isStratalogError, type StratalogError } from '@stratalog/client'
+import { formatCount } from '@stratalog/proto'
 import type { OutputFormat } from '../output/failure.ts'
 import { LiveScreen } from '../output/live-screen.ts'
-import { formatCount } from '../output/quantity.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 import { withGroupSuggestion } from './find-group.ts'
 import { renderGroup } from './group-text.ts'

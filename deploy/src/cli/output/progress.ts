@@ -1,7 +1,8 @@
 /** Progress of a command on standard error. */
+import { formatCount } from '@stratalog/proto'
 import { escapeLine } from '@stratalog/proto/terminal-text'
 import type { OutputFormat } from './failure.ts'
-import { formatBytes, formatCount, formatRate } from './quantity.ts'
+import { formatBytes, formatRate } from './quantity.ts'
 
 const LOG_INTERVAL_MS = 10_000
 const JSON_INTERVAL_MS = 1_000

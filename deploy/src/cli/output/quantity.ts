@@ -1,4 +1,5 @@
 /** Formats sizes, counts, durations and rates for display. `--output json` has plain numbers instead. */
+import { formatCount } from '@stratalog/proto'
 
 const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'] as const
 
@@ -11,13 +12,6 @@ export function formatBytes(bytes: number): string {
     unit += 1
   }
   return `${unit === 0 ? String(Math.round(amount)) : amount.toFixed(1)} ${BYTE_UNITS[unit]}`
-}
-
-/** `1234567` becomes `1,234,567`; fractions are dropped. */
-export function formatCount(count: number): string {
-  return Math.trunc(count)
-    .toString()
-    .replace(/\B(?=(\d{3})+$)/g, ',')
 }
 
 const MINUTE_MS = 60_000
@@ -39,9 +33,4 @@ export function formatDuration(durationMs: number): string {
 export function formatRate(recordCount: number, bytes: number, durationMs: number): string {
   const seconds = Math.max(durationMs, 1) / 1000
   return `${formatCount(recordCount / seconds)} records/s, ${formatBytes(bytes / seconds)}/s`
-}
-
-/** `1 record`, `1,234 records`. */
-export function counted(count: number, noun: string): string {
-  return `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`
 }

@@ -1,8 +1,9 @@
 /** Reports how to continue after a command that stopped in the middle of its input. */
+
 import { isStratalogError, StratalogError } from '@stratalog/client'
+import { formatCount } from '@stratalog/proto'
 import { CommandError } from '../command-error.ts'
 import type { InputPosition } from '../input/input-ledger.ts'
-import { formatCount } from '../output/quantity.ts'
 import { type InputSource, STANDARD_INPUT } from './input-source.ts'
 
 /** Adds to an error the last line before which every record is acknowledged, and the options that continue after it. */

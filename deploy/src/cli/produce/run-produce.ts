@@ -5,12 +5,13 @@
  */
 
 import type { Client } from '@stratalog/client'
+import { formatCount } from '@stratalog/proto'
 import { withClient } from '../cluster/connect.ts'
 import { interruptedError } from '../command-error.ts'
 import { readShape } from '../input/input-options.ts'
 import { checkEncoding } from '../input/text-encoding.ts'
 import { ProgressLine, produceLine } from '../output/progress.ts'
-import { formatBytes, formatCount, formatDuration, formatRate } from '../output/quantity.ts'
+import { formatBytes, formatDuration, formatRate } from '../output/quantity.ts'
 import { writeDiagnostic } from '../output/standard-streams.ts'
 import { noSuchPartition } from '../partition/no-such-partition.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'

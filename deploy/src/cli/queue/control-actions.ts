@@ -1,12 +1,11 @@
 /** The subcommands of `stratalog queue` that pause a group, and change its rate limit and bindings. */
 import type { Queue, RateLimit } from '@stratalog/consumer'
-import { QueueAdminService } from '@stratalog/proto'
+import { counted, QueueAdminService } from '@stratalog/proto'
 import { shellWord } from '@stratalog/proto/terminal-text'
 import { CommandError, usageError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { printDone } from '../output/printer.ts'
-import { counted } from '../output/quantity.ts'
 import { printWarning } from '../output/warning.ts'
 import { type Binding, bindingText, controlsAsData, rateLimitText, readControls } from './group-controls.ts'
 import { probe, type QueueOptions, withExistingQueue, withQueue } from './open-queue.ts'

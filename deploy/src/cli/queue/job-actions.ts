@@ -1,9 +1,9 @@
 /** The subcommands of `stratalog queue` that take, remove or redrive jobs. */
+import { counted } from '@stratalog/proto'
 import { CommandError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { printDone } from '../output/printer.ts'
-import { counted } from '../output/quantity.ts'
 import { writeRecordData } from '../output/standard-streams.ts'
 import { peekedAsData } from './job-output.ts'
 import { probe, type QueueOptions, withExistingQueue, withQueue } from './open-queue.ts'

@@ -1,6 +1,6 @@
 /** Jobs, schedules and dead letters as table rows, as details, and as JSON. Binary values are base64 in JSON. */
 import type { DeadLetter, JobInfo, PeekedJob, ScheduledJob } from '@stratalog/consumer'
-import { bytesAsJson, isText } from '@stratalog/proto'
+import { bytesAsJson, DEAD_LETTER_HEADER_PREFIX, isText } from '@stratalog/proto'
 import { formatBytes, formatDuration } from '../output/quantity.ts'
 import { type Column, left, renderPairs, right } from '../output/table.ts'
 
@@ -98,7 +98,7 @@ export function renderJob(job: Listed): string {
 }
 
 export function renderDeadLetter(letter: DeadLetter): string {
-  const headers = letter.headers.filter(({ key }) => !key.startsWith('stratalog.dead-letter.'))
+  const headers = letter.headers.filter(({ key }) => !key.startsWith(DEAD_LETTER_HEADER_PREFIX))
   const details = renderDetails({ ...letter, headers }, [
     ['id', letter.id],
     ['put id', letter.putId],

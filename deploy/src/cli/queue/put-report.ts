@@ -1,8 +1,8 @@
 /** The output of `queue put`. Ids are written as they arrive, because the input may be endless. */
+import { counted } from '@stratalog/proto'
 import { escapeLine } from '@stratalog/proto/terminal-text'
 import type { OutputFormat } from '../output/failure.ts'
 import { printDone } from '../output/printer.ts'
-import { counted } from '../output/quantity.ts'
 import { writeOutput } from '../output/standard-streams.ts'
 
 export class PutReport {

@@ -1,6 +1,8 @@
 /** The plan and the summary of a replay as tables and sentences. */
+
 import type { ReplayManifest, ReplayProgress, ReplaySummary } from '@stratalog/consumer'
-import { formatBytes, formatCount, formatDuration, formatRate } from '../output/quantity.ts'
+import { formatCount } from '@stratalog/proto'
+import { formatBytes, formatDuration, formatRate } from '../output/quantity.ts'
 import { type Column, left, renderTable, right } from '../output/table.ts'
 import type { Warning } from '../output/warning.ts'
 

@@ -1,4 +1,5 @@
 /** Checks the options of `stratalog replay` before it connects, and turns them into bounds, filters and an output format. */
+
 import {
   type Column,
   type FormOptions,
@@ -7,9 +8,9 @@ import {
   type RecordFilter,
   type ReplayBound,
 } from '@stratalog/consumer'
+import { parseDuration } from '@stratalog/proto'
 import type { ClusterOptions } from '../cluster/connect.ts'
 import { usageError } from '../command-error.ts'
-import { parseDuration } from '../input/duration.ts'
 import { parseRecordPosition } from '../input/record-position.ts'
 import { parseTimestamp } from '../input/timestamp.ts'
 

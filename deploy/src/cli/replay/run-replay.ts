@@ -20,13 +20,13 @@ import {
   readCheckpoint,
   replay,
 } from '@stratalog/consumer'
+import { formatCount } from '@stratalog/proto'
 import { withClient } from '../cluster/connect.ts'
 import { CommandError, interruptedError, usageError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { formatTimestamp } from '../input/timestamp.ts'
 import { printAll, printDocument } from '../output/printer.ts'
 import { ProgressLine } from '../output/progress.ts'
-import { formatCount } from '../output/quantity.ts'
 import { writeDiagnostic, writeOutput, writeRecordData } from '../output/standard-streams.ts'
 import { printTimes, printWarning } from '../output/warning.ts'
 import { ShutdownSignal } from '../shutdown-signal.ts'

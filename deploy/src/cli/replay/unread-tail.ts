@@ -1,7 +1,6 @@
 /** Finds records of a data directory that a replay leaves out because the broker had not yet recorded them as committed. */
 import { folderSource, type ReplayManifest, type ReplaySource } from '@stratalog/consumer'
-import { isStratalogError } from '@stratalog/proto'
-import { counted } from '../output/quantity.ts'
+import { counted, isStratalogError } from '@stratalog/proto'
 import type { Warning } from '../output/warning.ts'
 
 /**

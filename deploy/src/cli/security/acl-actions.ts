@@ -1,11 +1,12 @@
 /** The subcommands of `stratalog acl`. */
+
 import type { Acl } from '@stratalog/client'
+import { counted } from '@stratalog/proto'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { CommandError, usageError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { printDone, printListing } from '../output/printer.ts'
-import { counted } from '../output/quantity.ts'
 import { left, renderTable } from '../output/table.ts'
 import { printWarning } from '../output/warning.ts'
 import { aclFilters, type FilterOptions, type NewAclOptions, newAcls } from './acl-plan.ts'

@@ -5,13 +5,12 @@
 import { isIP } from 'node:net'
 import { connect } from 'node:tls'
 import { type BrokerAddress, type ClusterAccess, createClient, formatAddress } from '@stratalog/client'
-import { asStratalogError, type StratalogError } from '@stratalog/proto'
+import { asStratalogError, counted, type StratalogError } from '@stratalog/proto'
 import { findAccess } from '../cluster/cluster-access.ts'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { CommandError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { printListing } from '../output/printer.ts'
-import { counted } from '../output/quantity.ts'
 import { type Column, left, right } from '../output/table.ts'
 
 interface BrokerCheck {

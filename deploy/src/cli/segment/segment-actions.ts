@@ -7,13 +7,14 @@ import {
   verifySegment,
   withoutSecrets,
 } from '@stratalog/broker'
+import { formatCount } from '@stratalog/proto'
 import { escapeLine } from '@stratalog/proto/terminal-text'
 import { CommandError, fileError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 import { ChunkWriter } from '../output/chunk-writer.ts'
 import type { OutputFormat } from '../output/failure.ts'
 import { printDocument } from '../output/printer.ts'
-import { formatBytes, formatCount } from '../output/quantity.ts'
+import { formatBytes } from '../output/quantity.ts'
 import { contentAsJson } from '../output/record-format.ts'
 import { type Column, left, renderTable, right } from '../output/table.ts'
 

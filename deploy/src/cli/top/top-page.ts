@@ -1,5 +1,6 @@
 /** Renders a snapshot of `stratalog top` as a page of text. */
-import { formatBytes, formatCount, formatDuration } from '../output/quantity.ts'
+import { formatCount } from '@stratalog/proto'
+import { formatBytes, formatDuration } from '../output/quantity.ts'
 import { left, renderTable, right } from '../output/table.ts'
 import type { BrokerActivity, GroupActivity, Snapshot, TopicActivity } from './snapshot.ts'
 

@@ -1,6 +1,7 @@
 /** Waits until new partitions can be written to. */
+
 import type { AdminClient, TopicMetadata } from '@stratalog/client'
-import { counted } from '../output/quantity.ts'
+import { counted } from '@stratalog/proto'
 import { type Obstacle, type PendingChange, waitUntilDone } from '../output/waiting.ts'
 
 /**

@@ -1,12 +1,14 @@
 /** The subcommands of `stratalog topic`. */
+
 import { type AdminClient, isStratalogError, type PartitionDescription, type TopicMetadata } from '@stratalog/client'
+import { counted, formatCount } from '@stratalog/proto'
 import { type ClusterOptions, withClient } from '../cluster/connect.ts'
 import { usageError } from '../command-error.ts'
 import { confirm } from '../confirm.ts'
 import type { DeletionEnd } from '../input/record-position.ts'
 import { formatTimestamp } from '../input/timestamp.ts'
 import { printDone, printListing } from '../output/printer.ts'
-import { counted, formatBytes, formatCount } from '../output/quantity.ts'
+import { formatBytes } from '../output/quantity.ts'
 import { left, right } from '../output/table.ts'
 import { waitForLeaders } from './new-partitions.ts'
 import { printTopicDescriptions, topicAsJson, withStatus } from './topic-description.ts'

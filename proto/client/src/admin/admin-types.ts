@@ -1,7 +1,6 @@
 /** Requests and results of AdminClient, as plain values. Ends are exclusive; topic ids are 32 hexadecimal digits. */
-import type { StratalogError, TopicPartition } from '@stratalog/proto'
+import type { ClusterProblem, StratalogError, TopicPartition } from '@stratalog/proto'
 import type { BrokerAddress } from '../connection/address.ts'
-import type { ClusterProblem } from './cluster-problem.ts'
 
 export interface CallOptions {
   readonly signal?: AbortSignal | undefined

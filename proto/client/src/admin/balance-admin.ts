@@ -1,7 +1,7 @@
 /**
  * Cluster balancing: reports how evenly brokers are loaded and what a round would move, and starts or pauses rounds.
  */
-import { AdminService, checkOptions, type OptionNames, stratalog } from '@stratalog/proto'
+import { AdminService, type BalanceStep, checkOptions, type OptionNames, stratalog } from '@stratalog/proto'
 import type { RpcCaller } from '../calls/rpc-caller.ts'
 import { sendChange } from '../calls/send-change.ts'
 import type { CallOptions } from './admin-types.ts'
@@ -48,16 +48,6 @@ export interface BalancePlan {
   readonly steps: readonly BalanceStep[]
   readonly stepCount: number
   /** Total bytes to copy between brokers. */
-  readonly bytes: number
-}
-
-export interface BalanceStep {
-  readonly topic: string
-  readonly partition: number
-  /** The replicas' brokers before and after the step, the preferred leader first. */
-  readonly from: readonly number[]
-  readonly to: readonly number[]
-  /** Bytes to copy; 0 if only the preferred leader changes. */
   readonly bytes: number
 }
 

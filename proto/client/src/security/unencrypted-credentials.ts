@@ -1,18 +1,15 @@
 /** Warns when passwords or tokens are sent over the network without encryption. */
-import { type BrokerAddress, formatAddress } from '../connection/address.ts'
+import { isLoopbackHost } from '@stratalog/proto'
+import { formatAddress } from '../connection/address.ts'
 import type { Notices } from '../notices.ts'
 import type { ResolvedClientOptions } from '../options.ts'
 
 export function warnOfUnencryptedCredentials({ bootstrap, login, tls }: ResolvedClientOptions, notices: Notices): void {
-  const remote = bootstrap.find((broker) => !isLoopback(broker))
+  const remote = bootstrap.find(({ host }) => !isLoopbackHost(host))
   if (login === null || tls !== null || remote === undefined) return
   notices.report({
     code: 'LOGIN_NOT_ENCRYPTED',
     message: `the login at ${formatAddress(remote)} is not encrypted: anyone on the network path can read the credentials`,
     hint: 'Enable tls on the brokers, and set the client option tls.',
   })
-}
-
-export function isLoopback({ host }: BrokerAddress): boolean {
-  return host === 'localhost' || host === '::1' || /^127\.[\d.]+$/.test(host)
 }

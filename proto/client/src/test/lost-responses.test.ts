@@ -1,9 +1,11 @@
 /** Changes whose response is lost after the broker has applied them. */
+
 import assert from 'node:assert/strict'
 import { connect, createServer, type Socket } from 'node:net'
 import { type TestContext, test } from 'node:test'
 import { startTestBroker } from '@stratalog/broker/testing'
 import { AdminService } from '@stratalog/proto'
+import { until } from '@stratalog/test-support'
 import { type Client, createClient } from '../index.ts'
 
 /** A line to a broker on which answers can be held back and which can be cut. */
@@ -38,14 +40,6 @@ class Line {
     for (const socket of this.#sockets) socket.destroy()
     this.#sockets.clear()
     this.isMute = false
-  }
-}
-
-async function until(holds: () => Promise<boolean>): Promise<void> {
-  const deadlineMs = performance.now() + 60_000
-  while (!(await holds())) {
-    assert.ok(performance.now() < deadlineMs, 'it did not happen')
-    await new Promise((resolve) => setTimeout(resolve, 10))
   }
 }
 

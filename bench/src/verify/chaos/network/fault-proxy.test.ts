@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { after, before, beforeEach, test } from 'node:test'
-import { setTimeout as sleep } from 'node:timers/promises'
+import { until } from '@stratalog/test-support'
 import { FaultProxy } from './fault-proxy.ts'
 import { between, isolated, majoritiesRing, oneWay } from './link-rules.ts'
 import { helloBrokerId } from './peer-hello.ts'
@@ -51,14 +51,6 @@ async function peer(brokerId: number): Promise<{ socket: Socket; heard: () => st
   await once(socket, 'connect')
   socket.write(hello(brokerId))
   return { socket, heard: () => text }
-}
-
-async function until(condition: () => boolean): Promise<void> {
-  const deadlineMs = performance.now() + 5000
-  while (!condition()) {
-    assert.ok(performance.now() < deadlineMs, 'the condition was not met in 5 s')
-    await sleep(2)
-  }
 }
 
 test('the hello identifies the connecting broker, whole or in pieces', () => {

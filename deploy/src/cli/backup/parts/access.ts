@@ -1,8 +1,7 @@
 /** Saves and restores users, ACLs and quotas. A restore keeps what the cluster already has. */
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
-import { AdminService, nameOfCode, SCRAM_MECHANISMS, type stratalog } from '@stratalog/proto'
+import { AdminService, counted, nameOfCode, SCRAM_MECHANISMS, type stratalog } from '@stratalog/proto'
 import { usageError } from '../../command-error.ts'
-import { counted } from '../../output/quantity.ts'
 import type { BackupPass, BackupRun } from '../backup-run.ts'
 import { listed } from '../backup-summary.ts'
 import { type BackupCredential, usersFileName } from '../manifest.ts'

@@ -1,0 +1,37 @@
+/** Descriptions of a cluster that brokers produce and clients receive in the same form. */
+
+/** One replica move or leader change of a balancing round. */
+export interface BalanceStep {
+  readonly topic: string
+  readonly partition: number
+  /** The replicas' brokers before and after the step, the preferred leader first. */
+  readonly from: readonly number[]
+  readonly to: readonly number[]
+  /** Bytes to copy; 0 if only the preferred leader changes. */
+  readonly bytes: number
+}
+
+/** The resource that a problem affects. Only the fields that apply are set. */
+export interface ProblemPlace {
+  readonly brokerId?: number
+  readonly topic?: string
+  readonly partition?: number
+  readonly offset?: number
+  readonly group?: string
+  readonly memberId?: string
+}
+
+export interface ClusterProblem {
+  /** Such as `broker-unreachable`; later releases may have others. */
+  readonly kind: string
+  readonly severity: 'urgent' | 'warning'
+  /** A sentence without a full stop. */
+  readonly title: string
+  /** The impact of the problem, and what still works. */
+  readonly text: string
+  /** ms since 1970; `null` when unknown. */
+  readonly sinceAtMs: number | null
+  readonly place: ProblemPlace
+  /** A CLI command that diagnoses or fixes the problem. */
+  readonly command: string | null
+}
