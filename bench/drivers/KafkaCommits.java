@@ -1,5 +1,5 @@
 /**
- * Groups that commit offsets one after another through Kafka's AdminClient, with the load of ../src/groups/commit-load.ts.
+ * Groups that commit offsets one after another through Kafka's AdminClient, with the load of ../src/perf/groups/commit-load.ts.
  *
  * Arguments and output are those of KafkaLoad.java.
  */

@@ -1,6 +1,6 @@
 /**
  * A member of a consumer group with Kafka's Java client, for the failure suite. It writes its history to standard output: the
- * events of ../src/chaos/groups/group-event.ts, those of a record before its offset is committed.
+ * events of ../src/verify/chaos/groups/group-event.ts, those of a record before its offset is committed.
  *
  * Arguments: the topic, the ms between two commits, and settings of the consumer, NAME=VALUE. The end of the input closes it.
  */

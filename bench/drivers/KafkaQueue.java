@@ -1,5 +1,5 @@
 /**
- * Kafka as a work queue, through its share groups, with the loads of ../src/load/queue-load.ts: jobs are put; taken and acknowledged
+ * Kafka as a work queue, through its share groups, with the loads of ../src/perf/load/queue-load.ts: jobs are put; taken and acknowledged
  * one by one, with one consumer per lane; or polled by a single consumer, as many at a time as there are lanes.
  *
  * Arguments and output are those of KafkaLoad.java.

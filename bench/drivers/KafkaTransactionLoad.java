@@ -1,5 +1,5 @@
 /**
- * Producers that each commit a transaction as soon as the last one is committed, with the load of ../src/load/transaction-load.ts.
+ * Producers that each commit a transaction as soon as the last one is committed, with the load of ../src/perf/load/transaction-load.ts.
  *
  * Arguments and output are those of KafkaLoad.java.
  */

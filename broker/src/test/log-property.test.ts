@@ -2,7 +2,7 @@
  * The partition log against the simplest model of it, under random commands: appends over several terms, flushes, cuts
  * at either end, rolls, reads, clean restarts and crashes.
  *
- * A failure prints the seed and the shrunk commands; PROPERTY_RUNS=n runs more (default 300).
+ * A failure prints the seed and the shrunk commands; TEST_DEPTH multiplies the number of runs.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,4 @@
-/** See sender-simulation-suite.ts. SIM_RUNS=n tries n scenarios for each test (default 40). */
+/** See sender-simulation-suite.ts. TEST_DEPTH multiplies the number of scenarios. */
 import { test } from 'node:test'
 import { runInThread } from '@stratalog/broker/testing'
 import type { underFaults } from './sender-simulation-suite.ts'

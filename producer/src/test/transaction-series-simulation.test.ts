@@ -1,6 +1,6 @@
 /**
  * Consume-transform-produce on virtual time, with models of the brokers and the coordinator. Each input's outputs are
- * written exactly once, across failures and rebalances. SIM_RUNS=n.
+ * written exactly once, across failures and rebalances.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

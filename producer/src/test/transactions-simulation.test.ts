@@ -1,4 +1,4 @@
-/** Transactions against a model cluster on virtual time: each is atomic and matches its reported outcome. SIM_RUNS=n. */
+/** Transactions against a model cluster on virtual time: each is atomic and matches its reported outcome. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isStratalogError } from '@stratalog/proto'
