@@ -4,8 +4,9 @@ import { isUtf8 } from 'node:buffer'
 const SPACE = 0x20
 
 /**
- * Whether bytes are binary even if they happen to be valid UTF-8: they start with a control character and contain NUL, as a schema
- * registry's prefix and small fixed-width integers do. Text that merely contains NUL is not affected.
+ * Whether the bytes start with a control character and contain NUL. Such bytes count as binary even if they are valid
+ * UTF-8. Examples are a schema registry's prefix and small fixed-width integers. Text that merely contains NUL is not
+ * affected.
  */
 export function hasBinaryPrefix(bytes: Uint8Array): boolean {
   return bytes.length > 0 && bytes[0]! < SPACE && bytes.includes(0)

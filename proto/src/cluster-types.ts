@@ -22,14 +22,14 @@ export interface ProblemPlace {
 }
 
 export interface ClusterProblem {
-  /** Such as `broker-unreachable`; later releases may have others. */
+  /** The type of problem, such as `broker-unreachable`. Later releases may add types. */
   readonly kind: string
   readonly severity: 'urgent' | 'warning'
   /** A sentence without a full stop. */
   readonly title: string
   /** The impact of the problem, and what still works. */
   readonly text: string
-  /** ms since 1970; `null` when unknown. */
+  /** When the problem began, in ms since 1970; `null` if unknown. */
   readonly sinceAtMs: number | null
   readonly place: ProblemPlace
   /** A CLI command that diagnoses or fixes the problem. */

@@ -8,9 +8,9 @@
  *  1
  *  orders 6f1d2c3b4a5968778695a4b3c2d1e0f0 3 1000 52000        topic, topic id, partition, log start, committed end
  * ```
- * Committed records never change, so a line stays true. It may lag, though, and the log may now start later or belong
- * to a newer, shorter replica. A reader uses the lesser of the committed end and the end of the valid data in the
- * files.
+ * Committed records never change, so the records below a line's committed end stay committed. A line may be out of
+ * date, though: the log may now start later, or may have been replaced by a newer, shorter replica. A reader therefore
+ * uses the lesser of the committed end and the end of the valid data in the files.
  */
 import { invariant } from './invariant.ts'
 
@@ -18,12 +18,12 @@ export const COMMITTED_OFFSETS_FILE = 'committed-offset-checkpoint'
 
 export interface CommittedOffsets {
   readonly topic: string
-  /** 32 hexadecimal digits, as a topic may be deleted and created again. */
+  /** 32 hexadecimal digits. The id distinguishes the topic from a deleted one with the same name. */
   readonly topicId: string
   readonly partition: number
   /** First readable offset, at most `committedEnd`. */
   readonly logStartOffset: number
-  /** Exclusive. */
+  /** The end of the committed records (exclusive). */
   readonly committedEnd: number
 }
 

@@ -5,7 +5,7 @@ export const DEAD_SUFFIX = '.dead'
 
 export const DEAD_LETTER_HEADER_PREFIX = 'stratalog.dead-letter.'
 
-/** They follow the record's own headers, in this order. */
+/** The headers that are appended to a dead letter's original headers, in this order. */
 export const DEAD_LETTER_HEADERS = {
   topic: 'stratalog.dead-letter.topic',
   /** The partition and the offset are -1 for a job that its queue has rejected. */

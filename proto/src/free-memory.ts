@@ -5,21 +5,24 @@ interface TransferableBuffer extends ArrayBuffer {
   transfer?(newByteLength: number): ArrayBuffer
 }
 
-/** Frees the memory now, after which all views of it are empty. Node 20 cannot, and leaves it to the garbage collector. */
+/**
+ * Frees the memory now, after which all views of it are empty. On Node 20 this does nothing, and the garbage collector
+ * frees the memory later.
+ */
 export function freeMemory(buffer: ArrayBufferLike): void {
   if (buffer instanceof ArrayBuffer) (buffer as TransferableBuffer).transfer?.(0)
 }
 
-/** With its malloc header, just below the largest block that raises glibc's threshold. */
+/** glibc raises its threshold only for blocks of up to 32 MiB. This size leaves room for the malloc header. */
 const FREED_BLOCK_BYTES = 32 * 1024 * 1024 - 64 * 1024
 
 /**
  * Makes the process retain up to 64 MiB of freed memory for its next buffers.
  *
- * glibc returns memory to the kernel as soon as 128 KiB are free at the end of its heap, and the kernel clears every
- * page that is requested again. glibc raises this threshold to twice the largest block ever freed, so this frees a
- * block of the largest size that counts. The block is never written to and uses no memory. Other allocators are not
- * affected.
+ * glibc returns memory to the kernel as soon as 128 KiB are free at the end of its heap. Reusing that memory is slow,
+ * because the kernel must clear every page. glibc raises the 128 KiB threshold to twice the largest block ever freed,
+ * so this function allocates and frees one large block. The block is never written to and uses no memory. Other
+ * allocators are not affected.
  */
 export function keepFreedMemory(): void {
   freeMemory(new ArrayBuffer(FREED_BLOCK_BYTES))

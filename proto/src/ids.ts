@@ -11,7 +11,7 @@ type Branded<Name extends string> = number & { readonly [brand]: Name }
 
 /** Position of a record in one partition: an integer in 0..2^53-1. */
 export type Offset = Branded<'Offset'>
-/** Raft term of a partition's leader, which is stamped on its batches: int32, 0 = there was no leader yet. */
+/** The Raft term of a partition's leader, stamped on its batches. An int32; 0 means that there was no leader yet. */
 export type LeaderEpoch = Branded<'LeaderEpoch'>
 /** A broker of the cluster: int32 >= 0. */
 export type BrokerId = Branded<'BrokerId'>

@@ -9,7 +9,7 @@ export class InvariantError extends Error {
   override readonly name = 'InvariantError'
 }
 
-/** @param detail text, or a function that makes it only on failure, so that hot paths build no strings. */
+/** @param detail the message, or a function that builds it. The function runs only on failure, which suits hot paths. */
 export function invariant(condition: boolean, detail: string | (() => string)): asserts condition {
   if (!condition) throw new InvariantError(typeof detail === 'string' ? detail : detail())
 }

@@ -2,9 +2,9 @@
 export const JOB_HEADERS = {
   /** Milliseconds after its timestamp at which the job expires. */
   ttlMs: 'stratalog.ttl-ms',
-  /** The id with which the job, or its schedule, was put. */
+  /** The id that the producer gave to the job, or to the schedule that created the job. */
   putId: 'stratalog.job-id',
-  /** Replaces `queue.attempts`. */
+  /** The maximum number of attempts. Overrides the setting `queue.attempts`. */
   attempts: 'stratalog.attempts',
   /** Delay before the first retry; it doubles with each further attempt. */
   backoffMs: 'stratalog.backoff-ms',
@@ -14,7 +14,10 @@ export const JOB_HEADERS = {
   priority: 'stratalog.priority',
   /** The only group that receives the job. Set when a dead letter is redriven. */
   onlyGroup: 'stratalog.only-group',
-  /** The queue to which the job was redriven. The job does not expire, and in any other queue `onlyGroup` is ignored. */
+  /**
+   * The queue to which the job was redriven. A redriven job does not expire. Its `onlyGroup` header applies only in
+   * this queue.
+   */
   redriven: 'stratalog.redriven',
 } as const
 
@@ -22,8 +25,8 @@ export const JOB_HEADERS = {
 const PRIORITY_NAMES = ['normal', 'high', 'low'] as const
 
 /**
- * Where to put a job in a queue with priorities. If the queue is also ordered by key, all jobs with a key share partition 0, because only
- * one log records their order exactly.
+ * Chooses the partition for a job in a queue with priorities. Normally each priority has its own partition. If the
+ * queue is also ordered by key, all jobs with a key go to partition 0, because order is exact only within one log.
  *
  * @param level 0 = normal, 1 = high, 2 = low.
  * @param isOrderedByKey whether the queue is ordered by key and the job has a key.

@@ -1,9 +1,9 @@
 /**
- * Splits JSON objects and arrays into the source text of their members, which keeps what `JSON.parse` would lose, such
- * as digits. Pure.
+ * Splits JSON objects and arrays into the source text of their members. The text keeps details that `JSON.parse` would
+ * lose, such as the digits of long numbers. Pure.
  */
 
-/** Names may repeat. */
+/** A member of a JSON object, with the source text of its value. An object may have several with the same name. */
 export interface JsonMember {
   readonly name: string
   readonly text: string

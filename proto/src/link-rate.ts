@@ -2,13 +2,14 @@
  * Limits the bytes in flight on a network link to just enough to keep it busy, so that later messages do not queue for
  * long. Pure: time is a parameter.
  *
- * The bytes acknowledged between sending a message and its own response give the rate, independently of the delay. The
- * smallest delay seen is that of the link itself. Their product (the bandwidth-delay product) fills the link. The bound
- * allows QUEUE_MS more, to probe for more capacity: on a fast network it doubles many times in the first milliseconds,
- * and soon exceeds anything that is sent.
+ * The rate is the bytes acknowledged while a message is in flight, divided by the elapsed time. The smallest round trip
+ * seen is taken as the link's own delay. Rate times delay (the bandwidth-delay product) is enough to fill the link.
  *
- * Invariant: only a message that had to queue, or reached the bound, can show that the link is slow; an idle sender
- * cannot.
+ * The "bound" is the limit on bytes in flight: that product plus QUEUE_MS worth of bytes, to probe for more capacity.
+ * On a fast network the bound doubles many times in the first milliseconds, and soon exceeds anything that is sent.
+ *
+ * Invariant: the link counts as slow only after a message has queued or has reached the bound. A low rate alone may
+ * just mean that the sender had little to send.
  * Source: the delivery rate of BBR (draft-cardwell-iccrg-bbr-congestion-control), for messages instead of packets.
  */
 
@@ -16,10 +17,10 @@
 export interface UnderWay {
   readonly bytes: number
   readonly sentMs: number
-  /** The total bytes delivered when the message was sent, and the time of the last delivery before that. */
+  /** The total bytes acknowledged before this message was sent. `deliveredMs` is the time of that measurement. */
   readonly deliveredBytes: number
   readonly deliveredMs: number
-  /** Whether the bound was reached with this message. */
+  /** Whether this message brought the bytes in flight up to the bound. */
   readonly isFull: boolean
 }
 
@@ -29,10 +30,11 @@ const QUEUE_MS = 1_000
 export const UNKNOWN_LINE_BYTES: number = 256 * 1024
 /** Lowest bound on the bytes in flight. */
 const BOUND_BYTES_MIN = 32 * 1024
-/** A message's fraction of the bound, so that responses arrive evenly and the next message is ready when one does. */
+/** Message size as a fraction of the bound. With several messages in flight, the link stays busy between responses. */
 const MESSAGE_SHARE = 0.25
 /**
- * The best rate of the last one to two periods is used, so that a pause of the peer does not make the link look slow.
+ * The length of a measurement period. The estimate is the best rate of the current and the previous period, so that a
+ * pause of the peer does not make the link look slow.
  */
 const PERIOD_MS = 5_000
 /** The longest delay that is attributed to the link itself; any excess is queueing. */
@@ -40,6 +42,7 @@ const DELAY_MS_MAX = 2_000
 /** The rate assumed before the first response, in bytes per ms: a quarter of a Mbit/s. */
 const UNKNOWN_RATE = 32
 
+/** Estimates the rate of one link from its acknowledgements, and derives the limit on bytes in flight. */
 export class LineRate {
   #inFlightBytes = 0
   #deliveredBytes = 0
@@ -57,7 +60,7 @@ export class LineRate {
     return rate === 0 ? null : rate
   }
 
-  /** Whether a message has had to queue for the link. Until then, the rate only reflects how much there was to send. */
+  /** Whether a message has queued or reached the bound. Until then, the rate only shows how much there was to send. */
   get isMeasured(): boolean {
     return this.#isMeasured
   }

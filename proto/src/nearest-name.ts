@@ -1,6 +1,6 @@
 /** Suggests the closest known name for a misspelled one. */
 
-/** The candidate with the fewest edits to `name`, or null when all differ by more than a third of their letters. */
+/** Returns the candidate with the fewest edits to `name`; null if the edits exceed a third of its length. */
 export function nearestName(name: string, candidates: readonly string[]): string | null {
   let best: string | null = null
   let bestDistance = Number.POSITIVE_INFINITY

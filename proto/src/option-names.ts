@@ -9,8 +9,8 @@ import { shortText } from './short-text.ts'
 import { StratalogError } from './stratalog-error.ts'
 
 /**
- * All option names of T, or of all members of a union. `list` marks options where a string would be split into
- * characters.
+ * All option names of T, or of all members of a union. Options that take a list are marked `list`. A string is rejected
+ * for those, because iterating over it would yield single characters.
  */
 export type OptionNames<T> = { readonly [Name in NameIn<T>]: IsList<ValueIn<T, Name>> extends true ? 'list' : true }
 
@@ -22,7 +22,7 @@ type IsList<Value> = [NonNullable<Value>] extends [never]
     ? true
     : false
 
-/** Commonly tried option names, each with a hint. */
+/** Maps nonexistent option names that users often try to a hint about what to use instead. */
 export type Advice = Readonly<Record<string, string>>
 
 /**
@@ -46,7 +46,7 @@ export function checkOptions(
   }
 }
 
-/** Any iterable counts, such as a Set; whether null is allowed is checked with the option itself. */
+/** Accepts any iterable object, such as a Set. Also accepts null, which the option's own validation may reject. */
 function isList(value: unknown): boolean {
   return value === null || (typeof value === 'object' && Symbol.iterator in value)
 }

@@ -54,7 +54,8 @@ export class StratalogError extends Error {
   }
 
   /**
-   * Creates an error without a stack trace, which is its main cost. For errors that a broker returns by the thousand.
+   * Creates an error without a stack trace, because capturing the trace is the main cost of an error. Use it for errors
+   * that a broker may return by the thousand.
    */
   static answer(code: ErrorName, message?: string, options?: StratalogErrorOptions): StratalogError {
     const { stackTraceLimit } = Error

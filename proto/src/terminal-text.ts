@@ -1,6 +1,6 @@
 /**
- * Makes text from clients safe to show on a terminal, by writing control characters as `\uXXXX`. That is also JSON's escape, so a
- * serialized JSON document keeps its value.
+ * Makes text from clients safe to show on a terminal, by writing control characters as `\uXXXX`. JSON uses the same
+ * escape, so an escaped JSON document still parses to the same value.
  */
 
 /** C0 and C1 controls, DEL, line separators, and the bidirectional controls that reorder what follows them. */
@@ -8,7 +8,7 @@
 const CONTROLS = /[\u0000-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g
 const CONTROLS_EXCEPT_LAYOUT = new RegExp(`(?!\\t|\\r?\\n)${CONTROLS.source}`, CONTROLS.flags)
 
-/** Keeps tabs and line breaks. */
+/** Escapes control characters, except tabs and line breaks. */
 export function escapeControls(text: string): string {
   return text.replace(CONTROLS_EXCEPT_LAYOUT, escapeCharacter)
 }

@@ -1,7 +1,7 @@
 /**
  * Sets V8's tuning flags. They are not a stable interface, and V8 prints an error for a flag that it does not know.
  *
- * This module imports no other one of ours, because a broker sets flags before it loads its code.
+ * This module imports no other Stratalog module, because a broker sets flags before it loads its code.
  */
 import { setFlagsFromString } from 'node:v8'
 

@@ -10,7 +10,7 @@ export interface FuzzTarget {
   readonly parse: (input: Buffer) => unknown
   /** Whether the error is the parser's own typed rejection of bad input. */
   readonly isRefusal: (error: unknown) => boolean
-  /** Fixes lengths and checksums, in place or in a new buffer, so that mutations reach the layers behind them. */
+  /** Fixes the lengths and checksums of a mutated input, so that it passes those checks. May work in place. */
   readonly repair?: (input: Buffer) => Buffer
   /** The target's relative cost: with 10, it gets a tenth of the inputs. Default 1. */
   readonly weight?: number

@@ -1,6 +1,6 @@
 /**
- * `@stratalog/proto/fuzzing`: this package's fuzz targets for `npm run fuzz`, and the type that all packages use for
- * theirs.
+ * `@stratalog/proto/fuzzing`: this package's fuzz targets for `npm run fuzz`, and the FuzzTarget type that all packages
+ * use.
  */
 import { decodeCommittedOffsets, encodeCommittedOffsets, encodeCommittedOffsetsLine } from '../committed-offsets.ts'
 import { decodeStatusDetails, encodeStatusDetails } from '../rpc/error-detail.ts'

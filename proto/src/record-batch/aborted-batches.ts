@@ -13,7 +13,10 @@ export class AbortedBatches {
     }
   }
 
-  /** False for markers, and for all batches outside of the offsets that the transactions were looked up for. */
+  /**
+   * Whether the batch at `position` belongs to one of the aborted transactions given to the constructor. Returns false
+   * for transaction markers.
+   */
   has(buffer: Buffer, position: number): boolean {
     if (!isTransactional(buffer, position) || isControl(buffer, position)) return false
     const transactions = this.#byProducer.get(producerIdOf(buffer, position)!)

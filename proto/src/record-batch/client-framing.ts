@@ -1,9 +1,9 @@
 /**
- * Rejects compressed sections that we can decompress, but that other Kafka clients would read differently or not at all.
+ * Rejects compressed records that Stratalog can decompress, but other Kafka clients would misread or fail to read.
  *
  * Only new batches from producers are checked. Readers stay lenient, because earlier releases stored such batches.
  *
- * | Codec | Rejected | Otherwise |
+ * | Codec | Rejected | Reason |
  * |---|---|---|
  * | gzip | records after the first member; padding | librdkafka skips those records; Go's gzip fails on padding |
  * | zstd | anything after the first frame but skippable and empty frames | node:zlib ignores it; libzstd reads it or fails |
@@ -29,7 +29,7 @@ const GZIP_FLAG = { headerCrc: 2, extra: 4, name: 8, comment: 16 } as const
 const ZSTD_MAGIC = 0xfd2f_b528
 const ZSTD_SKIPPABLE_MAGIC = 0x184d_2a50
 const ZSTD_RLE_BLOCK = 1
-/** Each frame after the first costs a decompression context. */
+/** Limits the frames of a batch, because checking each additional frame needs a new decompression context. */
 const ZSTD_FRAMES_MAX = 16
 
 /** The result of node:zlib with the option `info`. `bytesWritten` is the input that it consumed. */

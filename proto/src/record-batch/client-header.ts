@@ -10,10 +10,12 @@ import { validateBatch, verifyBatchCrc } from './validate.ts'
 const BROKER_FLAGS = layout.APPEND_TIME_BIT | layout.TOMBSTONES_REMOVED_BIT
 
 /**
- * As {@link validateBatch} for a client's batch, which may be changed in place.
+ * Validates a client's batch like {@link validateBatch}. May change the batch in place.
  *
- * Errors: CORRUPT_MESSAGE if the bytes may have changed in transit, so that Kafka clients retry; INVALID_RECORD or INVALID_TIMESTAMP if the
- * CRC shows that the encoder wrote them; MESSAGE_TOO_LARGE, UNSUPPORTED_COMPRESSION_TYPE.
+ * Errors:
+ * - CORRUPT_MESSAGE if the bytes may have changed in transit. Kafka clients retry this error.
+ * - INVALID_RECORD or INVALID_TIMESTAMP if the header is invalid although the CRC matches, so a retry would not help.
+ * - MESSAGE_TOO_LARGE, UNSUPPORTED_COMPRESSION_TYPE.
  */
 export function validateClientHeader(batch: Buffer, maxBatchBytes: number): BatchHeader {
   try {
@@ -43,7 +45,10 @@ function isIntact(batch: Buffer): boolean {
   )
 }
 
-/** Also replaces other negative values by -1 where Kafka reads all of them as "none". */
+/**
+ * Clears the broker-only flags and the leader epoch. Also normalizes a negative max timestamp or producer id to -1,
+ * because Kafka reads every negative value there as "none".
+ */
 function resetBrokerFields(batch: Buffer): void {
   const flags = layout.ATTRIBUTES_POSITION + 1
   batch[flags] = batch[flags]! & ~BROKER_FLAGS

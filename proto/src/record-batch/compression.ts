@@ -1,8 +1,8 @@
 /**
  * Compresses and decompresses the records of a batch, in Kafka's framing for each codec.
  *
- * Invariant: decompression never yields more than `maxBytes`, and malformed input is CORRUPT_MESSAGE with every
- * library.
+ * Invariant: decompression never yields more than `maxBytes`. Malformed input throws CORRUPT_MESSAGE, whichever
+ * compression library is in use.
  * The asynchronous functions work in the thread pool.
  */
 
@@ -39,7 +39,11 @@ export function checkCodec(codec: CompressionName): void {
   if (codec !== 'none') CODECS[codec]()
 }
 
-/** @param level gzip 0..9, zstd up to 22, undefined = the codec's default; ignored by the others. `none` gives `input`. */
+/**
+ * Compresses on the calling thread. The codec `none` returns `input`.
+ *
+ * @param level 0..9 for gzip, up to 22 for zstd; undefined selects the codec's default. Other codecs ignore it.
+ */
 export function compressSync(codec: CompressionName, input: Buffer, level?: number): Buffer {
   return codec === 'none' ? input : CODECS[codec]().compressSync(input, level)
 }

@@ -41,7 +41,7 @@ export interface Voters {
 export interface RecordsDeleted {
   /** First remaining offset. */
   readonly beforeOffset: number
-  /** Base offset of the batch with `beforeOffset`: earlier batches are not needed any more. At most `beforeOffset`. */
+  /** The base offset of the batch that contains `beforeOffset`. Earlier batches are no longer needed. */
   readonly batchOffset: number
 }
 

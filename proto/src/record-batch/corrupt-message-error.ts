@@ -11,7 +11,7 @@ export class CorruptMessageError extends StratalogError {
   override readonly name = 'CorruptMessageError'
   /** The problem, including the offending value. */
   readonly reason: string
-  /** In the buffer that was read; for compressed records in the decompressed section. */
+  /** Byte position of the error in the input buffer or, for compressed records, in the decompressed data. */
   readonly position: number
 
   constructor(reason: string, position: number, cause?: unknown) {

@@ -1,7 +1,7 @@
 /**
- * CRC-32C by the native build where there is one. For short ranges a native call costs more than the work.
+ * Computes CRC-32C with the native package, if it is installed. Short ranges use JavaScript, which is faster for them.
  *
- * @node-rs/crc32 is not at its last version: 1.10.8 takes twice the time, as its build calls a function for every eight bytes.
+ * Do not upgrade @node-rs/crc32 to 1.10.8. That build calls a function for every eight bytes and takes twice as long.
  */
 import { crc32cJs } from './crc32c-js.ts'
 import { loadNative } from './native-module.ts'

@@ -31,7 +31,10 @@ export async function decodeBatch(buffer: Buffer, position = 0, options: DecodeO
   return new RecordReader(header, section, 0, section.length)
 }
 
-/** Like {@link decodeBatch} for a new compressed batch from a producer: also rejects framing that not every client reads alike. */
+/**
+ * Like {@link decodeBatch}, for a new compressed batch from a producer. Also rejects compression framing that some
+ * Kafka clients would misread.
+ */
 export async function decodeClientBatch(batch: Buffer): Promise<RecordReader> {
   const header = readBatchHeader(batch, 0)
   const { start, end } = recordsRange(batch, 0, header)
@@ -41,7 +44,7 @@ export async function decodeClientBatch(batch: Buffer): Promise<RecordReader> {
   return new RecordReader(header, section, 0, section.length)
 }
 
-/** Compaction leaves a batch without records as its header alone, whatever its codec. */
+/** Whether there is nothing to decompress. A batch that compaction has emptied is only a header, whatever its codec. */
 function isPlain(header: BatchHeader, start: number, end: number): boolean {
   return header.codec === 'none' || (header.recordCount === 0 && start === end)
 }

@@ -12,7 +12,7 @@ export const BATCH_OFFSETS_MAX: number = 2 ** 31
 
 /**
  * @param offsetCount 1 to {@link BATCH_OFFSETS_MAX}. The log assigns base offset and leader epoch.
- * @param lacksTombstones see header-fields.ts.
+ * @param lacksTombstones whether to flag that compaction has removed tombstones that no later record replaces.
  */
 export function encodeEmptyBatch(offsetCount: number, lacksTombstones = false): Buffer {
   invariant(offsetCount >= 1 && offsetCount <= BATCH_OFFSETS_MAX, () => `an empty batch of ${offsetCount} offsets`)

@@ -1,11 +1,11 @@
 /**
- * Removes records from a batch for compaction, while it remains the same log entry.
+ * Removes records from a batch for compaction. The result is still the same Raft log entry.
  *
  * Invariant: base offset, last offset, leader epoch, producer, sequence, codec, base timestamp and every byte of the
  * remaining records are unchanged, so their deltas still hold. Only sizes, the count, the largest timestamp and the CRC
  * change.
- * A batch that loses all its records becomes a bare header. The CRC of the input is not verified, so a corrupt batch
- * would look valid afterwards. Source: Kafka MemoryRecords.filterTo, RecordBatch retention.
+ * A batch that loses all its records becomes a bare header. The CRC of the input is not verified here. The caller must
+ * verify it, or a corrupt batch would get a valid CRC. Source: Kafka MemoryRecords.filterTo, RecordBatch retention.
  */
 import { invariant } from '../invariant.ts'
 import { compressSync } from './compression.ts'
@@ -21,9 +21,9 @@ export interface FilterOptions extends DecodeOptions {
   readonly hasRemovedTombstones?: () => boolean
 }
 
-/** The parts of a section that remain. */
+/** The records that remain, as byte ranges of the uncompressed records. */
 interface Kept {
-  /** Start and end of each part, in turn. */
+  /** The ranges as a flat list: start, end, start, end, and so on. */
   readonly bounds: readonly number[]
   readonly count: number
   readonly sizeBytes: number

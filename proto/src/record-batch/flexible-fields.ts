@@ -1,4 +1,7 @@
-/** Kafka's "flexible version" encoding, as far as control records need it. Lengths are stored + 1. Source: KIP-482. */
+/**
+ * The subset of Kafka's "flexible version" encoding that control records need. A string or array of length N stores
+ * N + 1 as its length. Source: KIP-482.
+ */
 import { CorruptMessageError } from './corrupt-message-error.ts'
 import { readInt64, writeInt64 } from './int64.ts'
 import { VarintReader, writeUnsignedVarint } from './varint.ts'
@@ -88,7 +91,7 @@ export class FlexibleReader {
     return this.bytes(length).toString('utf8')
   }
 
-  /** Every element takes at least one byte. */
+  /** Reads an array. Rejects a count above the remaining bytes, because every element takes at least one byte. */
   array<Element>(readElement: () => Element): Element[] {
     const count = this.#varints.readUnsignedVarint() - 1
     this.#checkCount(count)

@@ -6,7 +6,7 @@ export function baseOffsetOf(buffer: Buffer, position: number): number {
   return readInt64(buffer, position + layout.BASE_OFFSET_POSITION, 'baseOffset')
 }
 
-/** Inclusive. */
+/** The offset of the batch's last record (inclusive). */
 export function lastOffsetOf(buffer: Buffer, position: number): number {
   return baseOffsetOf(buffer, position) + buffer.readInt32BE(position + layout.LAST_OFFSET_DELTA_POSITION)
 }
@@ -48,7 +48,7 @@ export function recordCountOf(buffer: Buffer, position: number): number {
   return buffer.readInt32BE(position + layout.RECORD_COUNT_POSITION)
 }
 
-/** Null for a producer that is not idempotent, as are epoch and sequence. */
+/** Returns null if the producer is not idempotent. So do {@link producerEpochOf} and {@link baseSequenceOf}. */
 export function producerIdOf(buffer: Buffer, position: number): number | null {
   const producerId = readInt64(buffer, position + layout.PRODUCER_ID_POSITION, 'producerId')
   return producerId < 0 ? null : producerId

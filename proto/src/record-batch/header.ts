@@ -1,8 +1,8 @@
 /**
  * The 61-byte header of a batch as an object.
  *
- * Sizes, magic, codec and signs are checked, the CRC and the records are not (`validateBatch`, `decodeBatch`). Hot
- * paths that need one field use header-fields.ts.
+ * Reading a header checks its sizes, magic, codec and signs. `validateBatch` checks the CRC, and `decodeBatch` the
+ * records. Hot paths that need one field use header-fields.ts.
  */
 import { type CompressionName, codecName } from './codec.ts'
 import { CorruptMessageError } from './corrupt-message-error.ts'
@@ -21,7 +21,7 @@ export interface BatchHeader {
   readonly crc: number
   readonly attributes: number
   readonly codec: CompressionName
-  /** `create`: the producer's clock; `append`: the leader's, and maxTimestamp holds for every record. */
+  /** `create`: the producer set the timestamps. `append`: the leader did, and every record has maxTimestamp. */
   readonly timestampType: 'create' | 'append'
   readonly transactional: boolean
   readonly control: boolean
@@ -31,7 +31,7 @@ export interface BatchHeader {
   readonly baseTimestamp: number
   /** Milliseconds since the epoch, or -1. */
   readonly maxTimestamp: number
-  /** null when the producer is not idempotent, as are epoch and sequence. */
+  /** Null if the producer is not idempotent. `producerEpoch` and `baseSequence` are then null too. */
   readonly producerId: number | null
   readonly producerEpoch: number | null
   readonly baseSequence: number | null

@@ -14,12 +14,12 @@
  */
 
 export const RECORD_BATCH_OVERHEAD_BYTES = 61
-/** baseOffset and batchLength, which batchLength does not count. */
+/** The size of the fields baseOffset and batchLength. The value of batchLength excludes these bytes. */
 export const LOG_OVERHEAD_BYTES = 12
 export const RECORD_BATCH_MAGIC = 2
 /** Upper bound of every configured limit; a larger size on the wire or on disk is corruption. */
 export const BATCH_BYTES_MAX: number = 256 * 1024 * 1024
-/** No timestamp. It is not turned into null, as batches of other clients carry it. */
+/** Marks a missing timestamp, as in batches from other clients. Decoders keep it as -1 instead of null. */
 export const NO_TIMESTAMP = -1
 /** The leader epoch of a batch that no leader has stamped yet. */
 export const NO_LEADER_EPOCH = -1

@@ -2,7 +2,7 @@
 // Not a named import, which would collide with the `createRequire` that a bundler's banner declares.
 import nodeModule from 'node:module'
 
-/** In a CommonJS bundle this code has a file name and no URL. */
+/** A CommonJS bundle has no `import.meta.url`, so the file name is used there. */
 const load = nodeModule.createRequire(import.meta.url ?? __filename)
 
 /** Null when the package is not installed or has no binary for this platform. */
@@ -14,7 +14,7 @@ export function loadNative<Module>(packageName: string): Module | null {
   }
 }
 
-/** Calls `make` once, on first use, because loading a compression package takes 2 MB. */
+/** Calls `make` once, on first use. This defers loading a compression package, which takes 2 MB of memory. */
 export function onFirstCall<Value>(make: () => Value): () => Value {
   let made: { readonly value: Value } | null = null
   return () => {

@@ -1,4 +1,4 @@
-/** Changes the codec of a batch. The records keep their bytes; of the header only length, codec and CRC change. */
+/** Changes the codec of a batch. The records keep their bytes. In the header, only length, codec and CRC change. */
 import { Compression, type CompressionName } from './codec.ts'
 import { compress } from './compression.ts'
 import * as layout from './layout.ts'
@@ -14,7 +14,7 @@ export interface RecompressOptions {
 }
 
 /**
- * A new batch in memory of its own. Errors: MESSAGE_TOO_LARGE, UNSUPPORTED_COMPRESSION_TYPE.
+ * Returns the recompressed batch in a new buffer. Errors: MESSAGE_TOO_LARGE, UNSUPPORTED_COMPRESSION_TYPE.
  *
  * @param batch its CRC must have been verified, because the result gets a new one.
  * @param records the uncompressed records section of `batch`.

@@ -1,5 +1,5 @@
 /**
- * Builds batches: records are encoded in one pass into a growing slab, with room for the header in front.
+ * Builds batches. Records are encoded in one pass into a growing buffer, the "slab", with room for the header in front.
  *
  * Invariant: slab[61, size) holds the records appended so far. A finished batch belongs to the caller: the builder
  * never touches its bytes again. After `build` the counters still describe that batch, and `append` is refused until

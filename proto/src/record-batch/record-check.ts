@@ -55,7 +55,7 @@ export class RecordCheck {
     return this.#faults[0] ?? null
   }
 
-  /** In the order of the records, at most one for each. Final once {@link run} has returned true. */
+  /** The faults in record order, at most one per record. The list is final once {@link run} has returned true. */
   get faults(): readonly RecordFault[] {
     return this.#faults
   }

@@ -1,8 +1,9 @@
 /**
  * Reads the records of one batch, in order, without copying them. A reader supports one pass by one caller.
  *
- * Invariant: every record lies inside the section; offsets increase strictly within the batch's range; the records end
- * exactly where the section does and are as many as the header says. Anything else is CORRUPT_MESSAGE.
+ * The "section" is the uncompressed records part of the batch.
+ * Invariant: the records fill the section exactly, and their number matches the header. Their offsets increase strictly
+ * within the batch's range. Anything else throws CORRUPT_MESSAGE.
  */
 import { CorruptMessageError } from './corrupt-message-error.ts'
 import type { BatchHeader } from './header.ts'
@@ -37,7 +38,7 @@ export class RecordReader implements Iterable<RecordView> {
     return this.#section
   }
 
-  /** Start of the next record, its length included, and end of the last one. */
+  /** The byte position of the next record's length prefix, which is also the end of the previous record. */
   get position(): number {
     return this.#varints.position
   }
@@ -83,7 +84,7 @@ export class RecordReader implements Iterable<RecordView> {
     for (let record = this.next(); record !== null; record = this.next()) yield record
   }
 
-  /** The fastest way through a batch. */
+  /** Calls `visit` for each remaining record. This is faster than the iterator. */
   forEach(visit: (record: RecordView) => void): void {
     for (let record = this.next(); record !== null; record = this.next()) visit(record)
   }

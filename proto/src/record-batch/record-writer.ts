@@ -1,8 +1,8 @@
 /**
- * Encodes the body of a record, whose length the builder writes in front.
+ * Encodes the body of a record. The builder writes the length prefix.
  *
- * For the producer's hot path: no object or Buffer is made, key and value were measured before (`fieldLength`), and
- * short fields are copied in JavaScript, where a native call costs more than the copy.
+ * This is the producer's hot path, so it allocates nothing and reuses the key and value lengths from `fieldLength`.
+ * Short fields are copied in JavaScript, because a native call would cost more than the copy.
  */
 import { invariant } from '../invariant.ts'
 import type { RecordBytes, RecordHeaderInput, RecordInput } from './record.ts'
@@ -61,7 +61,7 @@ function writeField(target: Buffer, position: number, bytes: RecordBytes, length
   const start = writeVarint(target, position, length)
   if (bytes === null) return start
   if (typeof bytes === 'string') return writeString(target, start, bytes, length)
-  // A view's memory may be detached between measuring and writing, and stale slab contents must not be sent.
+  // If the array's memory was detached since it was measured, old contents of `target` would be sent in its place.
   invariant(bytes.length === length, 'a key or value changed its length after it was measured')
   if (length > LOOP_BYTES_MAX) {
     target.set(bytes, start)

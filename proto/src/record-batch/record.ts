@@ -2,7 +2,7 @@
  * Records to be written, and records read from a batch.
  *
  * A decoded record is a view: key and value are slices of the batch's bytes (or of its decompressed section), and
- * headers are parsed on demand. It keeps the whole section alive; `copyRecord` makes a copy.
+ * headers are parsed on demand. A view keeps that whole buffer alive; `copyRecord` makes an independent copy.
  */
 import { CorruptMessageError } from './corrupt-message-error.ts'
 import { VarintReader } from './varint.ts'
@@ -84,7 +84,7 @@ export class RecordView implements LogRecord {
     this.#end = end
   }
 
-  /** Does not make a slice, unlike {@link key}. */
+  /** Whether the key is not null. Cheaper than {@link key}, which allocates a slice. */
   get hasKey(): boolean {
     return this.#keyBytes >= 0
   }

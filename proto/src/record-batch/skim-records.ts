@@ -1,6 +1,6 @@
 /**
  * A fast path for validating uncompressed records. It accepts simple, clearly valid records several times faster than
- * RecordCheck, which must decide all others.
+ * RecordCheck. All other records fall back to RecordCheck.
  */
 import { NO_TIMESTAMP, RECORD_BATCH_OVERHEAD_BYTES } from './layout.ts'
 
@@ -23,8 +23,8 @@ export function skimRecords(batch: Buffer, header: SkimmedBatch, needsKeys: bool
   let greatestDelta = Number.NEGATIVE_INFINITY
   let at = RECORD_BATCH_OVERHEAD_BYTES
   for (let index = 0; index < recordCount; index++) {
-    // Each loop reads a zigzag varint. Reading past the end of the batch yields no bytes, so the sums then do not
-    // match.
+    // Each inner loop reads a zigzag varint. Reads need no bounds check: a read past the end of the batch yields
+    // undefined, and the position checks at the end of the record or batch then fail.
     let byte = batch[at++]!
     let length = byte & 0x7f
     for (let shift = 7; byte > 0x7f; shift += 7) {
@@ -34,7 +34,7 @@ export function skimRecords(batch: Buffer, header: SkimmedBatch, needsKeys: bool
     }
     const end = at + (length >>> 1)
     if ((length & 1) === 1 || end > sizeBytes) return null
-    // The attributes have no meaning.
+    // Skip the unused attributes byte.
     at++
     byte = batch[at++]!
     let timestamp = byte & 0x7f

@@ -1,8 +1,8 @@
 /**
  * Changes to a finished batch, in place.
  *
- * baseOffset and leaderEpoch lie outside the CRC. The other functions compute the CRC again, so they are only for
- * batches whose CRC was verified or that this process built.
+ * `stampBatch` sets baseOffset and leaderEpoch, which the CRC does not cover. The other changes recompute the CRC and
+ * would hide corruption. Apply them only to a batch whose CRC was verified, or that this process built.
  */
 import { invariant } from '../invariant.ts'
 import { crc32c } from './crc32c.ts'
@@ -19,7 +19,7 @@ export interface ProducerStamp {
   readonly transactional?: boolean
 }
 
-/** The sequence `recordCount` records after `sequence`: sequences are int32 >= 0 and continue at 0 after 2^31-1. */
+/** Advances a sequence number by `recordCount`. Sequence numbers wrap from 2^31-1 to 0. */
 export function addSequence(sequence: number, recordCount: number): number {
   return (sequence + recordCount) % 2 ** 31
 }
@@ -32,7 +32,10 @@ export function stampBatch(buffer: Buffer, position: number, baseOffset: number,
   buffer.writeInt32BE(leaderEpoch, position + layout.LEADER_EPOCH_POSITION)
 }
 
-/** For topics with `message.timestamp.type=LogAppendTime`. Source: Kafka DefaultRecordBatch.setMaxTimestamp. */
+/**
+ * Sets the append time, for topics with `message.timestamp.type=LogAppendTime`.
+ * Source: Kafka DefaultRecordBatch.setMaxTimestamp.
+ */
 export function stampAppendTime(buffer: Buffer, position: number, timestampMs: number): void {
   invariant(Number.isSafeInteger(timestampMs) && timestampMs >= 0, () => `timestamp out of range: ${timestampMs}`)
   const flags = position + layout.ATTRIBUTES_POSITION + 1
@@ -74,7 +77,7 @@ export function removeProducer(buffer: Buffer, position: number): void {
   stampCrc(buffer, position)
 }
 
-/** Leaves the CRC as it was. */
+/** Writes the producer fields without updating the CRC. */
 export function writeProducer(buffer: Buffer, position: number, stamp: ProducerStamp): void {
   const { producerId, producerEpoch, baseSequence, transactional = false } = stamp
   invariant(Number.isSafeInteger(producerId) && producerId >= 0, () => `producer id out of range: ${producerId}`)

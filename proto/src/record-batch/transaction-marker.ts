@@ -5,9 +5,9 @@
  *  key    version int16 = 0 | type int16: 0 abort, 1 commit
  *  value  version int16 = 0 | coordinatorEpoch int32 | firstOffset int64
  * ```
- * Producer id and epoch are in the batch's header. Kafka's markers end before `firstOffset`, and its clients and tools
- * read no further. That field makes a segment self-contained: the ranges that its markers abort are known without the
- * earlier segments.
+ * Producer id and epoch are in the batch's header. `firstOffset` is a Stratalog extension, which Kafka's clients and
+ * tools ignore. It makes a segment self-contained: the offset range of each aborted transaction is known without
+ * reading earlier segments.
  */
 import { ControlRecordType } from './control-record-type.ts'
 import { CorruptMessageError } from './corrupt-message-error.ts'
@@ -39,7 +39,7 @@ export interface AbortedTransaction {
   readonly lastOffset: number
 }
 
-/** Highest producer epoch that a transaction may have: its marker carries the next one, in an int16. */
+/** The highest producer epoch of a transaction. Its marker carries the epoch plus one, which must fit an int16. */
 export const TRANSACTION_EPOCH_MAX = 32_766
 
 const KEY_BYTES = 4
@@ -90,15 +90,15 @@ export function transactionMarkerIn(buffer: Buffer, position: number): Transacti
 }
 
 /**
- * Returns the transaction that the marker at `position` aborts; null for other batches, and for markers that end
- * nothing. Errors: CORRUPT_MESSAGE.
+ * Returns the transaction that the marker at `position` aborts. Returns null if the batch is not an abort marker, or if
+ * the marker has no first offset. Errors: CORRUPT_MESSAGE.
  */
 export function abortedTransactionIn(buffer: Buffer, position: number): AbortedTransaction | null {
   const marker = transactionMarkerIn(buffer, position)
   return marker === null ? null : abortedBy(marker, lastOffsetOf(buffer, position))
 }
 
-/** Returns the transaction that a marker at that offset aborts; null for a commit, or if it ends nothing. */
+/** Returns the transaction that a marker aborts; null for a commit, or if the marker has no first offset. */
 export function abortedBy(marker: TransactionMarker, markerOffset: number): AbortedTransaction | null {
   const { producerId, isCommit, firstOffset } = marker
   return isCommit || firstOffset === null ? null : { producerId, firstOffset, lastOffset: markerOffset }

@@ -7,11 +7,11 @@ import * as layout from './layout.ts'
 import { MessageTooLargeError } from './message-too-large-error.ts'
 
 export interface ValidateOptions extends DecodeOptions {
-  /** Header included (inclusive). A larger batch is MESSAGE_TOO_LARGE. */
+  /** The largest valid batch size, including the header. A larger batch throws MESSAGE_TOO_LARGE. */
   readonly maxBatchBytes: number
   /**
-   * `client` (default): as many records as offsets, no control batch, no append-time timestamps. `log`: any stored
-   * batch.
+   * The origin of the batch. `client` (default) requires one record per offset, and rejects control batches and
+   * append-time timestamps. `log` accepts any batch that a log may store.
    */
   readonly source?: 'client' | 'log'
   /** Also read every record, decompressing if need be. Default false. */

@@ -1,8 +1,9 @@
 /**
  * Zigzag varints (int32) and varlongs (int64) of the record format, and unsigned varints of control records.
  *
- * Writers return the position after the value. {@link VarintReader} refuses values beyond its end, over-long ones (more
- * than 5 or 10 bytes) and those that do not fit (int32; varlongs: safe integer): CORRUPT_MESSAGE.
+ * Writers return the position after the value. {@link VarintReader} throws CORRUPT_MESSAGE for a value that is
+ * truncated, too long or out of range. A varint has at most 5 bytes and fits an int32. A varlong has at most 10 bytes
+ * and is a safe integer.
  * Source: Kafka ByteUtils, Protocol Buffers encoding.
  */
 import { CorruptMessageError } from './corrupt-message-error.ts'

@@ -1,14 +1,16 @@
 /**
- * The framing of a data connection. It carries either the responses of one fetch stream, with record batches outside
- * the messages, and its credit; or the requests of one produce stream.
+ * The framing of a data connection, which carries the bulk data of one fetch or produce stream outside gRPC.
+ *
+ * For a fetch stream, the client sends credit and the broker sends responses, each followed by its record batches. For
+ * a produce stream, the client sends requests. The ticket identifies the stream that the connection belongs to.
  *
  * ```
  *  `data/1\n` ticket | length (4 bytes) | FetchRequest | length | FetchRequest | ... ─►
  *                   ◄─ length (4 bytes) | FetchResponse | batches of its first data | of its second | ...
  *  `data/1\n` ticket | length (4 bytes) | ProduceRequest | length | ProduceRequest | ... ─►
  * ```
- * Batches are never copied or concatenated: they are written from their own buffers, and read directly into their final
- * ones.
+ * Batches are never copied or concatenated. The sender writes them from their own buffers, and the receiver reads them
+ * directly into their final buffers.
  */
 import type { Writable } from 'node:stream'
 import { stratalog } from '../../generated/messages.js'
@@ -56,7 +58,11 @@ export function produceFrame(request: stratalog.v1.ProduceRequest.$Properties): 
   return [head, ...pieces]
 }
 
-/** Writes the pieces of a frame together. @param onWritten called when the socket has taken the last one, or has failed. */
+/**
+ * Writes the pieces of a frame together.
+ *
+ * @param onWritten called when the socket has accepted the last piece, or has failed.
+ */
 export function writeFrame(
   socket: Writable,
   pieces: readonly Uint8Array[],

@@ -9,7 +9,7 @@ const { FetchRecordsResponse, PartitionRecords } = stratalog.v1
 export interface EncodedRecords {
   /** All fields but `records`. */
   readonly head: stratalog.v1.PartitionRecords.$Properties
-  /** The field `records`, in pieces of whole records: each an encoded PartitionRecords without other fields. */
+  /** The encoded field `records`, in pieces. Each piece is a PartitionRecords message with only that field set. */
   readonly records: readonly Uint8Array[]
 }
 

@@ -1,4 +1,7 @@
-/** Errors on the wire: `stratalog.v1.ErrorDetail`, for a whole call in the trailer `grpc-status-details-bin`. */
+/**
+ * Converts errors to and from `stratalog.v1.ErrorDetail`. When a whole call fails, the detail is sent in the trailer
+ * `grpc-status-details-bin`.
+ */
 import { google, stratalog } from '../../generated/messages.js'
 import { ERRORS, type ErrorName, type GrpcStatusName } from '../error-codes.ts'
 import { shortText } from '../short-text.ts'
@@ -30,7 +33,7 @@ export type ErrorDetailProperties = stratalog.v1.ErrorDetail.$Properties
 
 /** Longest text of an error on the wire, in characters. */
 export const ERROR_TEXT_LENGTH_MAX = 2_000
-/** Longest value of an error's metadata; names that the cluster knows are shorter. */
+/** The maximum length of a metadata value. Valid resource names are shorter, so they are not truncated. */
 const METADATA_LENGTH_MAX = 500
 
 /**
@@ -58,7 +61,7 @@ export function toErrorDetail(
   }
 }
 
-/** A name that this version does not know becomes UNKNOWN_SERVER_ERROR and keeps its text. */
+/** Decodes an error. An error name that this release does not know becomes UNKNOWN_SERVER_ERROR, with its text kept. */
 export function fromErrorDetail(detail: ErrorDetailProperties, options: StratalogErrorOptions = {}): StratalogError {
   const reason = detail.reason ?? ''
   const known = Object.hasOwn(ERRORS, reason)
@@ -88,7 +91,7 @@ export function encodeStatusDetails(error: StratalogError, textLengthMax: number
   return Buffer.from(status.buffer, status.byteOffset, status.byteLength)
 }
 
-/** Decodes that trailer; returns `null` if it has no Stratalog error. */
+/** Decodes the trailer `grpc-status-details-bin`; returns `null` if it has no Stratalog error. */
 export function decodeStatusDetails(bytes: Uint8Array): StratalogError | null {
   try {
     const status = google.rpc.Status.decode(bytes)

@@ -1,10 +1,10 @@
 /**
  * A serialised message that stays in several pieces until grpc-js frames it.
  *
- * grpc-js allocates the frame (5 bytes of prefix and the message) and copies the message into it. Of what a
- * serialiser returns it uses only `length`, `byteLength` and `copy(target, start)`. So a batch of a megabyte is copied
- * once instead of three times. The exact version of grpc-js is pinned, and a test sends such a message over a real
- * connection.
+ * grpc-js allocates the frame (a 5-byte prefix plus the message) and copies the message into it. It uses only `length`,
+ * `byteLength` and `copy(target, start)` of the serialiser's result, so this class can stand in for a Buffer. A large
+ * batch is then copied once instead of three times. Because this relies on grpc-js internals, its exact version is
+ * pinned, and a test sends such a message over a real connection.
  */
 export class GatheredMessage {
   readonly pieces: readonly Uint8Array[]

@@ -1,6 +1,6 @@
 /**
- * Reads a data connection in parts of known size, each into its own buffer. Large parts are read directly into it,
- * without a copy.
+ * Reads a data connection in parts of known size, each into its own buffer. Large parts are read directly into their
+ * buffer. Small parts are read into a shared buffer and then copied.
  */
 
 /** The minimum remaining size of a part for it to be read directly. */
@@ -16,7 +16,10 @@ export class PartReader {
   #filledBytes = 0
   #isDirect = false
 
-  /** @param onPart may keep the part. Returns the size of the next one, at least 1; null drops all that follows. */
+  /**
+   * @param onPart receives each complete part and may keep it. It returns the size of the next part (at least 1), or
+   * null to discard all further bytes.
+   */
   constructor(firstBytes: number, onPart: (part: Buffer) => number | null) {
     this.#onPart = onPart
     this.#part = memoryOf(firstBytes)
@@ -29,7 +32,7 @@ export class PartReader {
     return this.#isDirect ? part!.subarray(this.#filledBytes) : this.#shared
   }
 
-  /** @param count the number of bytes that were read into the last {@link place}. */
+  /** @param count the number of bytes that were read into the buffer that {@link place} last returned. */
   placed(count: number): void {
     if (this.#isDirect) this.#filled(this.#part!, count)
     else this.push(this.#shared.subarray(0, count))

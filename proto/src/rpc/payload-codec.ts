@@ -1,9 +1,9 @@
 /**
  * Serialisers of the two messages that carry record batches, ProduceRequest and FetchResponse.
  *
- * The generated encoder would copy each payload twice into a growing buffer. Here it encodes only the small fields;
- * the payload is referenced, as the last field of its message, in a GatheredMessage. The bytes are plain protobuf
- * (fields may have any order), which the generated decoder reads; decoded payloads are views of the received message.
+ * The generated encoder would copy each payload twice into a growing buffer. Here it encodes only the small fields.
+ * The payload becomes the last field of its message, and a GatheredMessage refers to it without a copy. Protobuf allows
+ * any field order, so the generated decoder reads the result. Decoded payloads are views of the received message.
  */
 import { stratalog } from '../../generated/messages.js'
 import { GatheredMessage } from './gathered-message.ts'

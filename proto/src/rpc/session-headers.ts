@@ -4,5 +4,5 @@
  * A random id that the client sends with every call. A re-authentication extends only the calls that carried its id.
  */
 export const SESSION_HEADER = 'stratalog-session-id'
-/** Makes a health check a re-authentication. */
+/** Marks a health check call as a re-authentication. */
 export const REAUTHENTICATE_HEADER = 'stratalog-reauthenticate'

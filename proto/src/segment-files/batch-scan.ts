@@ -29,8 +29,8 @@ export function nextBatch(buffer: Buffer, at: number, restBytes: number): BatchH
 /**
  * Returns the reason why the complete batch at `at` is not a valid batch for `expectedBaseOffset`; null if it is valid.
  *
- * The CRC does not cover base offset, size and epoch. The first two must match the previous batch, and epochs never
- * decrease.
+ * The CRC does not cover base offset, size or leader epoch. The base offset must therefore continue the previous batch,
+ * and the epoch must not decrease. A wrong size makes the CRC check fail.
  */
 export function batchFault(
   buffer: Buffer,

@@ -1,8 +1,8 @@
 /**
  * Distinguishes corruption from a torn write at the position where the valid batches of a segment file end.
  *
- * A batch's length is outside its CRC, so a corrupt length looks like a batch that was not written completely. The difference is in
- * the bytes that follow: a torn write is the last thing in the file, and its CRC cannot match.
+ * The CRC does not cover a batch's length, so a corrupt length looks like an incomplete write. The bytes that follow
+ * tell the two apart: a torn write is the last thing in the file, and its CRC cannot match.
  */
 import { crc32c } from '../record-batch/crc32c.ts'
 import { type BatchHeader, readBatchHeader } from '../record-batch/header.ts'
@@ -45,8 +45,8 @@ export async function findCorruption(file: SegmentBytes, position: number, offse
   const restBytes = file.sizeBytes - position
   const parsed = headerOrNull(header, 0)
   const looksTorn = parsed?.baseOffset === offset && parsed.sizeBytes > restBytes
-  // A record value may contain a batch too, but such a batch neither has the next offset nor is followed by its
-  // successor.
+  // A record value may itself contain an encoded batch. To rule that out, a candidate must have the expected next
+  // offset, or be followed by its own successor, or end a file that does not look torn.
   const next = await findValidBatch(file, position + 1, async (found) => {
     const { baseOffset } = found.header
     if (baseOffset <= offset) return false
@@ -65,7 +65,7 @@ export async function findCorruption(file: SegmentBytes, position: number, offse
   return { evidence: `the file has all ${claimedBytes} bytes of the batch`, next: null, endOffset: offset }
 }
 
-/** Searches byte by byte, from position `from`, for the first complete batch that `accepts` and whose CRC matches. */
+/** Searches byte by byte from position `from` for the first complete batch that passes `accepts` and its CRC check. */
 export async function findValidBatch(
   file: SegmentBytes,
   from: number,
@@ -105,7 +105,7 @@ export function headerOrNull(buffer: Buffer, at: number): BatchHeader | null {
   }
 }
 
-/** The next possible start of a batch: its magic is right and the first byte of its base offset is 0. -1 if there is none. */
+/** Finds the next position with a batch's magic byte and a base offset whose first byte is 0; -1 if there is none. */
 function nextCandidate(window: Buffer, from: number): number {
   for (let at = from; ; at++) {
     const magicAt = window.indexOf(layout.RECORD_BATCH_MAGIC, at + layout.MAGIC_POSITION)

@@ -9,7 +9,7 @@
  */
 import { crc32c } from '../record-batch/crc32c.ts'
 
-/** Other versions are not read. */
+/** The format version. A checkpoint of any other version is ignored. */
 export const LOG_CHECKPOINT_VERSION = 1
 
 /** A segment that is no longer written. */
@@ -28,11 +28,11 @@ export interface SealedSegment {
   readonly oldestMs?: number
   /** Missing until compaction has processed the whole segment. */
   readonly cleaned?: CleanedSegment
-  /** The file is being replaced by a compacted one: after a crash it may be either. */
+  /** Set while the file is being replaced by a compacted one. After a crash, either version may be on disk. */
   readonly replacement?: SegmentReplacement
   /**
-   * The lowest first offset of the transactions that its markers abort. Missing if there are none; it then has no
-   * `.txnindex`.
+   * The lowest first offset of the transactions that this segment's markers abort. Missing if there are none, in which
+   * case the segment has no `.txnindex`.
    */
   readonly abortedFrom?: number
 }
@@ -46,7 +46,7 @@ export interface SegmentReplacement {
 
 /** The state of a compacted segment. */
 export interface CleanedSegment {
-  /** End of the first compaction that processed it, ms: the retention of tombstones begins then. */
+  /** When the segment's first compaction ended, ms. The retention time of its tombstones starts then. */
   readonly atMs: number
   readonly tombstoneCount: number
 }
@@ -68,7 +68,10 @@ export interface ScanStart {
   readonly position: number
   readonly offsetIndexCount: number
   readonly timeIndexCount: number
-  /** Largest timestamp before the scan start in that segment, and its batch's lastOffset; -1 and base if none. */
+  /**
+   * The largest timestamp in that segment before the scan start; -1 if there is none. `maxTimestampOffset` is the last
+   * offset of the batch with that timestamp, or the segment's base offset if there is none.
+   */
   readonly maxTimestamp: number
   readonly maxTimestampOffset: number
   /** Timestamp of the last trusted time index entry; -1 if none. */
@@ -89,8 +92,8 @@ export interface ScanStart {
 }
 
 /**
- * `[producerId, producerEpoch, firstOffset, markerOffset]` of a transaction that began below the scan offset; the last one is -1 while no
- * marker below the scan offset ends it.
+ * `[producerId, producerEpoch, firstOffset, markerOffset]` of a transaction that began below the scan offset.
+ * `markerOffset` is -1 if the transaction has no marker below the scan offset.
  */
 export type StoredTransaction = readonly [number, number, number, number]
 
@@ -106,16 +109,16 @@ export interface LogCheckpoint {
   /** Increases with every checkpoint. A recovery point is valid only for the generation that it names. */
   readonly generation: number
   readonly logStartOffset: number
-  /** At least the scan offset. */
+  /** The end of the fsynced data. It is never below the scan offset. */
   readonly flushedEndOffset: number
-  /** Oldest first, contiguous, ending at the scan segment. */
+  /** The sealed segments, oldest first. They are contiguous and end at the segment where the scan starts. */
   readonly sealed: readonly SealedSegment[]
   readonly scan: ScanStart
   /** `[epoch, startOffset]` of epochs that begin before the scan offset. */
   readonly epochs: readonly (readonly [number, number])[]
   /** `[start, end)` of the newest ranges of control batches below the scan offset. */
   readonly controlRuns: readonly (readonly [number, number])[]
-  /** End of the compacted part, which has each key at most once (exclusive); missing: nothing is compacted. */
+  /** The end (exclusive) of the compacted part, which has each key at most once. Missing if nothing is compacted. */
   readonly cleanedEnd?: number
   /** Deletion requests up to the scan offset; missing in checkpoints of earlier releases. */
   readonly deletions?: StoredDeletionRequests

@@ -2,12 +2,14 @@
  * `recovery-point`: how far the log was flushed since its last checkpoint. Two slots in separate sectors are written
  * alternately, so that a torn write leaves the other slot intact.
  *
- * Slot, 40 bytes big endian at byte 0 and 512: magic "SLRP", version int32, generation int64, sequence int64,
- * flushedEndOffset int64, epoch digest uint32, CRC-32C of all before it. The digest covers the epochs that began
- * between the scan start and the flushed end: the epoch of a batch lies outside the batch's CRC.
+ * The slots start at bytes 0 and 512. Each begins with 40 bytes, big endian: magic "SLRP", version int32, generation
+ * int64, sequence int64, flushedEndOffset int64, epoch digest uint32, and a CRC-32C of the preceding bytes. The digest
+ * covers the epochs that began between the scan start and the flushed end. It is needed because a batch's CRC does not
+ * cover its leader epoch.
  *
- * Then 20 bytes that the first releases neither read nor write: when the active segment got its first and its newest batch,
- * int64 each, and a CRC-32C of the whole slot up to there, which shows that they belong to it.
+ * Another 20 bytes follow, which the first releases neither read nor write. They hold the arrival times of the active
+ * segment's first and newest batch (int64 each), and a second CRC-32C. That CRC covers the slot from its first byte, so
+ * it detects times that are left over from an earlier write.
  */
 import { crc32c } from '../record-batch/crc32c.ts'
 import { writeInt64 } from '../record-batch/int64.ts'

@@ -8,7 +8,7 @@ import { KafkaReader } from '../wire/reader.ts'
 import { KafkaWriter } from '../wire/writer.ts'
 import { readGoldenMessages } from './golden-messages.ts'
 
-/** A FuzzTarget of `@stratalog/proto/fuzzing`, which this package does not depend on. */
+/** Mirrors FuzzTarget of `@stratalog/proto/fuzzing`, because this package does not depend on that one. */
 interface Target {
   readonly name: string
   readonly samples: () => readonly Buffer[]

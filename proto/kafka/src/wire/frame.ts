@@ -18,7 +18,11 @@ export interface RequestHeader {
   readonly clientId: string | null
 }
 
-/** Reads the part of the header that every version has; {@link readRequest} reads the rest. @param reader at the beginning of a frame, after its size. */
+/**
+ * Reads the header fields that every version has. {@link readRequest} reads the rest.
+ *
+ * @param reader positioned at the start of a frame, after its size.
+ */
 export function readRequestHeader(reader: KafkaReader): RequestHeader {
   const apiKey = reader.int16()
   const apiVersion = reader.int16()

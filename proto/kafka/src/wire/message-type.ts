@@ -3,9 +3,10 @@ import type { KafkaReader } from './reader.ts'
 import type { KafkaWriter } from './writer.ts'
 
 /**
- * A message as it is given to an encoder: a field that is left out has its default, bytes may come in pieces.
+ * A message as it is given to an encoder. An omitted field takes its default, and bytes may be given in pieces.
  *
- * Numbers of 64 bits are safe integers; the greatest and the least of them, which Kafka uses for "no limit", are ±Infinity.
+ * 64-bit integers must be safe integers. Kafka uses the largest and smallest int64 for "no limit"; these are written
+ * as Infinity and -Infinity.
  * UUIDs are 32 hexadecimal digits, {@link NO_UUID} if there is none.
  */
 export type Draft<Value> = Value extends Uint8Array

@@ -1,5 +1,5 @@
 /**
- * Reads the types of the Kafka protocol from a buffer. Bytes are views of it, never copies.
+ * Reads the types of the Kafka protocol from a buffer. Bytes fields are returned as views of the buffer, not copies.
  *
  * Every length is checked against the remaining bytes before anything is allocated for it.
  */
@@ -8,7 +8,7 @@ import { KafkaMessageError } from './message-error.ts'
 
 type ReadItem<Item> = (reader: KafkaReader, version: number) => Item
 
-/** Objects take many times the bytes of their encoding, so their number is limited for a whole message. */
+/** Limits the array items of a whole message, because a decoded item takes many times the memory of its encoding. */
 const ITEMS_MAX = 1_000_000
 /** Kafka rejects longer strings, even where the encoding allows them. */
 const STRING_BYTES_MAX = 0x7fff
@@ -38,7 +38,7 @@ export class KafkaReader {
     return this.#bytes.length - this.#position
   }
 
-  /** To be called after the last field. */
+  /** Throws if any bytes remain. Call it after the last field. */
   assertEnd(): void {
     if (this.bytesLeft > 0) throw this.#error(`${this.bytesLeft} bytes are left after the last field`)
   }

@@ -1,11 +1,14 @@
-/** Writes the types of the Kafka protocol: small fields into one growing buffer, large bytes by reference. */
+/**
+ * Writes the types of the Kafka protocol as a list of byte arrays, called pieces. Small fields are copied into a
+ * growing buffer. A large bytes field becomes a piece of its own, without a copy.
+ */
 import { KafkaMessageError } from './message-error.ts'
 
 type WriteItem<Item> = (writer: KafkaWriter, version: number, item: Item) => void
 export type Pieces = Uint8Array | readonly Uint8Array[]
 
 const SIZE_START = 512
-/** Shorter byte fields are copied, because a separate piece costs more. */
+/** Bytes fields up to this size are copied, because that is cheaper than a separate piece. */
 const COPIED_BYTES_MAX = 1024
 /** Kafka rejects longer strings, even where the encoding allows them. */
 const STRING_BYTES_MAX = 0x7fff

@@ -1,6 +1,8 @@
 /**
- * The interface and helpers shared by the compression codecs. Snappy and lz4 both divide a section into independently
- * compressed blocks.
+ * The interface and helpers shared by the compression codecs.
+ *
+ * A "section" is the records part of a batch, after the header. Snappy and lz4 both divide a section into independently
+ * compressed blocks. "Expand" means decompress.
  */
 import { messageOf } from '../../stratalog-error.ts'
 import { CorruptMessageError } from '../corrupt-message-error.ts'
@@ -24,13 +26,13 @@ export interface RawBlocks {
   expand(block: Buffer, sizeMax: number): Promise<Buffer>
 }
 
-/** Uncompressed size of the blocks that are written, because match offsets in both formats have 16 bits. */
+/** The uncompressed size of a written block. Match offsets in both formats have 16 bits, so they span 64 KiB. */
 export const CHUNK_BYTES_MAX: number = 64 * 1024
 /** Up to this size, a round trip to the thread pool (about 0.1 ms) takes longer than the work. */
 export const SYNC_BYTES_MAX: number = 128 * 1024
 /**
- * Up to this output size (3 ms of work), blocks are decompressed on the calling thread, because waking another costs as
- * much.
+ * Up to this output size (3 ms of work), blocks are decompressed on the calling thread, because waking a pool thread
+ * costs as much.
  */
 export const SYNC_EXPAND_BYTES_MAX: number = 4 * 1024 * 1024
 
@@ -43,7 +45,7 @@ export function chunksOf(input: Buffer): Buffer[] {
   return chunks
 }
 
-/** A single part is not copied. */
+/** Concatenates the parts. A single part is returned without a copy. */
 export function joinParts(parts: readonly Buffer[]): Buffer {
   return parts.length === 1 ? parts[0]! : Buffer.concat(parts)
 }

@@ -78,8 +78,8 @@ export function expandLz4Block(
 }
 
 /**
- * Returns the size of a block's output without decompressing it. Also enforces the end-of-block conditions as liblz4
- * does; our decoders do not.
+ * Returns the size of a block's output without decompressing it. Also enforces the format's end-of-block conditions,
+ * which liblz4 checks but Stratalog's decoders do not.
  *
  * @param capacityBytes the block size of the frame. Errors: CORRUPT_MESSAGE.
  */

@@ -1,9 +1,9 @@
 /**
  * lz4 as Kafka uses it: one LZ4 frame, version 1, independent blocks, no checksums but the header's.
  *
- * Kafka's Java client writes blocks of 64 KiB and reads any size. Native code here writes a section of up to 4 MiB, and
- * so nearly every batch, as one block, which is decompressed in one step. Larger sections go through the thread pool,
- * where the native package keeps the memory of a block for each thread, so their blocks are small.
+ * Kafka's Java client writes blocks of 64 KiB and reads any size. With native code, records of up to 4 MiB are written
+ * as one block, which decompresses in one step. That covers nearly every batch. Larger inputs are split into 64 KiB
+ * blocks, because they go through the thread pool, and the native package retains one block's memory per thread.
  *
  * The frame is always parsed here first (lz4-frame.ts). Native code only decompresses single blocks, because its own
  * frame functions are five times slower. Decompression on the calling thread tries WebAssembly first, which is faster
@@ -33,7 +33,7 @@ import {
 } from './lz4-frame.ts'
 import { wasmLz4 } from './lz4-wasm.ts'
 
-/** Expects and returns blocks with their uncompressed size (uint32, little endian) in front. */
+/** The native package. Its compressed blocks are prefixed with their uncompressed size (uint32, little endian). */
 interface NativeLz4 {
   compressSync(input: Uint8Array): Buffer
   compress(input: Uint8Array): Promise<Buffer>
@@ -129,8 +129,8 @@ function lz4CodecOf(wholeBytesMax: number, raw: RawBlocks): Lz4Codec {
 }
 
 /**
- * Whether blocks must be decompressed in order: linked blocks refer to earlier ones, and near the limit the exact size
- * is needed, while `outputBytesMax` is only a bound.
+ * Whether the blocks must be decompressed one after another. That is so if they are linked, and thus refer to earlier
+ * blocks. It is also so if the output might exceed `maxBytes`, because only decompressing reveals its exact size.
  */
 function needsExactWalk(frame: Lz4Frame, maxBytes: number): boolean {
   return frame.linked || frame.outputBytesMax > maxBytes

@@ -42,8 +42,9 @@ export interface Lz4Frame {
 }
 
 /**
- * Blocks that did not shrink are stored uncompressed. @param chunks the uncompressed blocks, none longer than the
- * first.
+ * Builds a frame from the compressed `blocks`. Blocks that did not shrink are stored uncompressed.
+ *
+ * @param chunks the uncompressed blocks, none longer than the first.
  */
 export function frameLz4Blocks(chunks: readonly Buffer[], blocks: readonly Buffer[]): Buffer {
   const parts: Buffer[] = [headerOf(chunks)]
@@ -146,7 +147,10 @@ function parseBlocks(
   }
 }
 
-/** Declares the smallest block size that fits, and for large blocks the whole size, so that readers can allocate it. */
+/**
+ * Builds a frame header that declares the smallest block size that fits. With blocks above 64 KiB it also declares the
+ * content size, so that readers can allocate the exact amount.
+ */
 function headerOf(chunks: readonly Buffer[]): Buffer {
   const chunkBytes = chunks[0]?.length ?? 0
   let sizeCode = SIZE_CODE_MIN

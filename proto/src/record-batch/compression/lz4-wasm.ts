@@ -1,9 +1,10 @@
 /**
- * Decompresses LZ4 frames in WebAssembly (lz4-expand.wat). The frame is copied into its memory, and the output out of
- * it.
+ * Decompresses LZ4 frames in WebAssembly (lz4-expand.wat). The frame is copied into the WebAssembly memory, and the
+ * output is copied back.
  *
- * The native package also copies its output, and checks the bounds of each copy, which the sandbox makes unnecessary.
- * Memory: 8 MiB per decompressing thread, of which only as much is resident as its largest frame needed.
+ * This is faster than the native package, which also copies its output and must check the bounds of every copy. The
+ * WebAssembly sandbox makes those checks unnecessary.
+ * Memory: 8 MiB per decompressing thread. Only the part that the thread's largest frame needed is resident.
  */
 import { LZ4_EXPAND_WASM } from '../../generated/lz4-expand.ts'
 import { onFirstCall } from '../native-module.ts'

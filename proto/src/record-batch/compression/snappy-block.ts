@@ -1,6 +1,6 @@
 /**
- * The raw snappy block format in JavaScript, and the stated size of any block. Source: google/snappy
- * format_description.txt.
+ * Implements the raw snappy block format in JavaScript. Also reads a block's declared output size for the native codec.
+ * Source: google/snappy format_description.txt.
  */
 import { CorruptMessageError } from '../corrupt-message-error.ts'
 import { VarintReader, writeUnsignedVarint } from '../varint.ts'
@@ -103,7 +103,7 @@ function emitCopy(target: Buffer, to: number, distance: number, length: number):
   let at = to
   let rest = length
   while (rest > 64) {
-    // A remainder below 4 could not be a short copy: leave at least that many.
+    // Leave at least 4 bytes for the last copy, which is the minimum length of the two-byte copy encoding.
     const part = rest >= 68 ? 64 : 60
     at = emitLongCopy(target, at, distance, part)
     rest -= part

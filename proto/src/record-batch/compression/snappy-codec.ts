@@ -80,7 +80,7 @@ function snappyCodecOf(raw: RawBlocks): BlockCodec {
   }
 }
 
-/** Without `copyOutputData` every result is an external buffer, which costs six times the compression. */
+/** Sets `copyOutputData`. Without it, each result is an external buffer, which costs six times as much as compressing. */
 function nativeBlocks(snappy: NativeSnappy): RawBlocks {
   const compressOptions = { copyOutputData: true } as const
   const expandOptions = { asBuffer: true, copyOutputData: true } as const

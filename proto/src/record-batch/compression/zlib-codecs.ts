@@ -88,8 +88,8 @@ function zlibCodec<Options>(format: ZlibFormat<Options>): BlockCodec {
 }
 
 /**
- * Decompresses on the calling thread if input and output are small. A small input with a large output restarts in the
- * thread pool.
+ * Decompresses on the calling thread if input and output are small. If a small input turns out to have a large output,
+ * decompression starts over in the thread pool.
  */
 async function expand<Options>(format: ZlibFormat<Options>, input: Buffer, maxBytes: number): Promise<Buffer> {
   const syncBytesMax = Math.min(maxBytes, SYNC_BYTES_MAX)

@@ -9,7 +9,11 @@ export type NodeZstd = Pick<
   'createZstdCompress' | 'zstdCompress' | 'zstdCompressSync' | 'zstdDecompress' | 'zstdDecompressSync'
 >
 
-/** Errors: UNSUPPORTED_COMPRESSION_TYPE on a Node without zstd. @param from for tests. */
+/**
+ * Returns the zstd functions of node:zlib. Errors: UNSUPPORTED_COMPRESSION_TYPE on a Node without zstd.
+ *
+ * @param from replaces node:zlib in tests.
+ */
 export function nodeZstd(from: Partial<NodeZstd> = zlib): NodeZstd {
   if (typeof from.zstdCompressSync === 'function') return from as NodeZstd
   throw new StratalogError('UNSUPPORTED_COMPRESSION_TYPE', 'this Node has no zstd', {
