@@ -2,10 +2,10 @@
  * A broker without its client API: replicas, peer connections and cluster membership, started in this order.
  *
  * ```
- *  peers ── its replica of the metadata log ── registered with the controllers ── metadata followed ── partitions open
+ *  connect to peers ─> open the metadata log ─> register with the controllers ─> apply metadata ─> open partitions
  * ```
  * Clock, randomness, disk, store and network are injected, so a whole cluster can run the production code in a seeded
- * simulation. Owner: broker.ts, or a simulation.
+ * simulation. The core is created by broker.ts or by a simulation.
  */
 import { dirname } from 'node:path'
 import { StratalogError } from '@stratalog/proto'
@@ -57,7 +57,7 @@ import { coreStore, isCausedByStore, type RecoveringStore, storeProblems } from 
 
 /** Interval at which failed replicas are checked and, if recoverable, reopened. */
 const REPAIR_MS = 2000
-/** Timeout for a broker's report on all partitions that it leads, which can be megabytes over a slow link. */
+/** Timeout for a broker's report on all partitions that it leads. The report can be megabytes, and the link slow. */
 const SURVEY_TIMEOUT_MS = 15_000
 
 type CoreOptions = BrokerCoreOptions & { readonly store: RecoveringStore }
@@ -175,7 +175,7 @@ export class BrokerCore {
   static async start(options: BrokerCoreOptions, onCreated?: (core: BrokerCore) => void): Promise<BrokerCore> {
     const teardown = new Teardown(options.logger)
     const onFatal = (error: unknown): void => {
-      // A stopping core does not wait for a failing store.
+      // Store errors are not fatal once the core is stopping, because failed store operations are no longer retried.
       if (!store.hasStoppedRetrying || !isCausedByStore(error)) options.onFatal(error)
     }
     const store = coreStore(options.store, options.clock, options.logger, onFatal)
@@ -268,8 +268,8 @@ export class BrokerCore {
     signal?.removeEventListener('abort', abort)
     await catchUpAtStart(this.metadata, registration.metadataOffset, { clock, logger }, signal)
     this.#teardown.add('metadata polling', this.freshness.start())
-    // Stops well before the logs close, so other brokers can meanwhile elect leaders for partitions that were not
-    // transferred.
+    // Replication stops well before the logs close. Other brokers use that time to elect new leaders for the
+    // partitions whose leadership was not transferred.
     this.#teardown.add('replication', () => this.registry.stop())
     await this.metadata.subscribe(this.#assigner)
     if (registration.storageLost) this.#rebuild.begin()

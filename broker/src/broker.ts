@@ -63,7 +63,7 @@ const UNREACHABLE_ADDRESS: HostPort = { host: 'in-process', port: 1 }
 /** How long a stop waits for other brokers to take over the partitions that this one leads. */
 const LEADERSHIP_TRANSFER_MS = 3000
 
-/** How long requests in flight may take after a removal. They can no longer reach other brokers. */
+/** Grace period after the cluster removes this broker. It is short because requests can no longer reach peers. */
 const REMOVAL_GRACE_MS = 1000
 
 /** A started broker. */
@@ -157,7 +157,7 @@ export class Broker {
     await createInitialTopics(this.#core.clients.topics, this.#server.localConnection(), topics)
   }
 
-  /** Memory reserved for records that are being read or sent, and the reads that wait for it. */
+  /** The memory reserved for records that are being read or sent, and the number of reads waiting for memory. */
   get fetchMemory(): { readonly usedBytes: number; readonly waitingCount: number } {
     const { usedBytes, waitingCount } = this.#core.clients.fetch.memory
     return { usedBytes, waitingCount }

@@ -54,7 +54,7 @@ export async function listenForClients(
   return { address, listeners }
 }
 
-/** Creates the port. Its connections wait until {@link createBrokerServer} serves them. */
+/** Creates the client port. Accepted connections wait until the server from {@link createBrokerServer} starts. */
 export function createClientPort(
   { settings }: BrokerConfig,
   { produceBudget, fetchMemory }: Pick<ClientSettings, 'produceBudget' | 'fetchMemory'>,
@@ -93,7 +93,7 @@ export interface ClientServerOptions {
   readonly onInvariantBroken: (error: InvariantError) => void
 }
 
-/** The server handles connections once its `admit()` is called. */
+/** Creates the server for all client protocols. It handles connections once its `admit()` is called. */
 export function createBrokerServer(options: ClientServerOptions): BrokerServer {
   const { config, port, core, clusterId, clock, logger, onInvariantBroken } = options
   const { settings } = config
@@ -163,7 +163,7 @@ function requiresAuthentication({ settings }: BrokerConfig): boolean {
   return settings.tls === 'required' && settings['tls.client.certificates'] === 'required'
 }
 
-/** Size limit for requests other than Produce. They contain mostly names, and 100,000 names fit. */
+/** Size limit for Kafka requests other than Produce. These contain mostly names; the limit allows 100,000 names. */
 const OTHER_REQUEST_BYTES_MAX = 8 * 1024 * 1024
 
 function kafkaLimits({ settings }: BrokerConfig): KafkaProtocolOptions['limits'] {

@@ -326,7 +326,7 @@ export class ClientServices {
     this.#internalTopics.begin()
   }
 
-  /** Sends all delayed errors immediately. */
+  /** Stops the services' background work, and sends all delayed errors immediately. */
   close(): void {
     this.#errorDelay.close()
     this.login.close()

@@ -3,7 +3,7 @@
  * address instead and need not poll. A planned leadership transfer takes a few milliseconds, which is less than a
  * client's retry backoff.
  *
- * Bound: delayed requests still count against the limits of their stream.
+ * The number of delayed requests is bounded, because they still count against the limits of their stream.
  */
 import type { StratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../cluster/cluster-view.ts'
@@ -26,8 +26,7 @@ interface DelayedError {
   readonly done: ErrorCallback
   readonly sinceMs: number
   /**
-   * Whether this broker was serving the partition when it rejected the request, which means that it is transferring
-   * leadership.
+   * Whether this broker was serving the partition when it rejected the request. If so, it is transferring leadership.
    */
   readonly wasServing: boolean
 }
@@ -77,7 +76,8 @@ export class LeaderErrorDelay {
   }
 
   /**
-   * Coalesces the changes of one event loop turn: a broker failure may cause thousands, with as many delayed errors.
+   * Checks the delayed errors once per event loop turn. A broker failure can cause thousands of leader changes, and
+   * checking thousands of errors after each would be too slow.
    */
   #onChange(): void {
     if (this.#delayed.length === 0) return

@@ -1,8 +1,8 @@
 /**
  * Adds the leader and its address to errors of a partition that another broker leads.
  *
- * If this broker's replica has failed and the partition has others, clients are sent to the leader, or get a retriable
- * error while there is none.
+ * If this broker's replica has failed and the partition has other replicas, clients are redirected to the leader. While
+ * there is no leader, they get a retriable error.
  */
 import { type ErrorName, type LeaderHint, StratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../cluster/cluster-view.ts'
@@ -56,8 +56,8 @@ export class LeaderErrors {
   }
 
   /**
-   * The broker on which a redirected client should continue: the leader, else any other replica. Null on a broker
-   * without a rack.
+   * The broker to which a client reading from this follower should switch: the leader, or else any other replica. Null
+   * if this broker has no rack or there is no other replica.
    */
   fallbackReplicaOf(topic: string, partition: number): number | null {
     const { image, brokerId } = this.#options

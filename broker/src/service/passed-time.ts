@@ -1,22 +1,22 @@
 /**
- * Makes `passTime` of a test broker apply to clients, whose clocks it cannot move.
+ * Shifts clients' record timestamps after `passTime` has advanced a test broker's clock.
  *
- * A client stamps its records with the real time, so on arrival they would appear as old as the skipped time, and a job
- * with a TTL would expire immediately. Their timestamps are therefore advanced like the broker's clock. Production
- * clocks are never ahead.
+ * `passTime` cannot move the clients' clocks, so they still stamp records with the real time. Those records would
+ * appear as old as the skipped time, and a job with a TTL would expire immediately. Their timestamps are therefore
+ * advanced by the same amount as the broker's clock. This never happens in production.
  */
 import { isStratalogError } from '@stratalog/proto'
 import { type BatchHeader, readBatchHeader, shiftTimestamps, verifyBatchCrc } from '@stratalog/proto/records'
 
 /**
- * A timestamp further from the real time was chosen by the application, and is kept. Covers the default delivery
- * timeout.
+ * Only timestamps within these limits of the real time are shifted; others are assumed to be chosen by the application.
+ * The limit into the past covers the producer's default delivery timeout.
  */
 const BEHIND_MS_MAX = 5 * 60_000
 const AHEAD_MS_MAX = 1000
 
 /**
- * Changes the batch in place. An invalid one is left as it is, for the partition to reject.
+ * Shifts the batch's timestamps in place. An invalid batch is left unchanged, for the partition to reject.
  * @param nowMs includes `aheadMs`.
  */
 export function applyPassedTime(batch: Buffer, nowMs: number, aheadMs: number): void {

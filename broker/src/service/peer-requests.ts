@@ -22,7 +22,7 @@ const settings: v.Type<DescribedSetting[]> = v.array(
   }),
 )
 
-/** The certificate that a broker presents to its peers; null without TLS between brokers. From feature level 3. */
+/** Returns the certificate that a broker presents to its peers; null without peer TLS. Requires feature level 3. */
 export const PEER_CERTIFICATE: PeerRequestType<null, { readonly certificate: CertificateIdentity | null }> = {
   kind: 'peer-certificate',
   timeoutMs: 2000,

@@ -33,7 +33,7 @@ export interface RequestContext {
    */
   readonly authorization?: CallAuthorization | null
   /**
-   * Calls `listener` if the call ends without its complete, successful response having been handed to the connection.
+   * Calls `listener` if the call ends before a complete, successful response was handed to the connection.
    */
   onResponseLost?(listener: () => void): void
   /**
@@ -93,13 +93,13 @@ export interface ClientConnection {
   /** The certificate's identity, against which revocations are matched. */
   readonly certificate?: CertificateIdentity | null
   /**
-   * Null once the client has authenticated, or if authentication is not required. The client is then given memory as
-   * needed.
+   * Set while the connection still has to authenticate, during which its memory is restricted. Null once it has
+   * authenticated, or if authentication is not required.
    */
   readonly newcomer: UnauthenticatedConnection | null
   /** Limits the connection's unacknowledged batches, which also count against the broker's budget. */
   readonly produceBudget: ByteBudget
-  /** Flow control: record bytes that its fetch streams and plain-record reads have not sent yet. */
+  /** Limits the record bytes that the connection's fetch streams and plain-record reads have not sent yet. */
   readonly fetchBudget: ByteBudget
   /** Every read for this connection reserves its memory here first. */
   readonly fetchAccount: FetchAccount

@@ -32,7 +32,7 @@ export interface BrokerCoreLimits {
   readonly scrubIntervalMs: Live<number>
   /** ms between checks for partitions that are due for compaction. */
   readonly compactionBackoffMs: Live<number>
-  /** Counts bytes read and written; 0 = no limit. */
+  /** The compaction rate limit, counting bytes both read and written; 0 = no limit. */
   readonly compactionBytesPerSecond: Live<number>
   /** Size of the compaction key map. */
   readonly compactionMapBytes: Live<number>
@@ -53,7 +53,7 @@ export interface GroupSettings {
 }
 
 export interface BrokerCoreOptions {
-  /** The cluster id and the founding id are set once they are known. */
+  /** Returns this broker's identity. Its cluster id and founding id are filled in once they are known. */
   readonly identity: () => PeerIdentity
   readonly rack: string
   /** The cluster's initial controllers and their peer addresses. */
@@ -66,7 +66,7 @@ export interface BrokerCoreOptions {
   readonly listeners?: ListenerAddresses
   /** Advertised to brokers. */
   readonly peerAddress: PeerAddress
-  /** Bound, not yet started. */
+  /** The peer network, already bound to its port but not yet started. */
   readonly network: PeerNetwork
   /** Directory for the committed offsets file; null disables the file. */
   readonly dataDirectory: string | null
@@ -86,17 +86,17 @@ export interface BrokerCoreOptions {
   /** The feature level that the settings need if this broker creates the cluster; default 1. */
   readonly neededLevel?: number
   /**
-   * Stores the cluster id and the metadata offset of the registration; both are presented to other brokers from then
-   * on. The cluster id is durable when it resolves. Errors: as DataDirectory.storeClusterId.
+   * Stores the cluster id and the metadata offset of the registration. The broker presents both to its peers from then
+   * on. The cluster id is durable when the promise resolves. Errors: as DataDirectory.storeClusterId.
    */
   readonly onRegistered: (clusterId: string, metadataOffset: number) => Promise<void>
   /** See FoundingOptions.storeFoundingId. */
   readonly storeFoundingId: (foundingId: string) => Promise<void>
   /** Called on an error that requires the broker to stop. */
   readonly onFatal: (error: unknown) => void
-  /** This broker was decommissioned and must stop serving. Called at most once, possibly during the start. */
+  /** Called if this broker was decommissioned and must stop serving. Called at most once, possibly during startup. */
   readonly onRemoved?: (error: StratalogError) => void
-  /** Must exit the process, because its data can no longer be trusted. Default: {@link onFatal}. */
+  /** Called on a broken invariant. Must exit the process, whose data cannot be trusted. Default: {@link onFatal}. */
   readonly onInvariantBroken?: (error: InvariantError) => void
   /** For tests. */
   readonly onReplicaLost?: (lost: LostReplica) => void

@@ -11,7 +11,7 @@ import type { SyncFileSystem } from '../storage/shared-sync.ts'
 
 /** Injectable dependencies of a broker. The defaults suit production. */
 export interface BrokerDependencies {
-  /** Holds the partitions' files; the metadata store is always on disk. */
+  /** The file system for the partitions' files. The metadata store does not use it, and is always on disk. */
   readonly fileSystem?: FileSystem
   /**
    * Calls `syncfs` of the C library. Without it each file is synced separately, which is expensive with hundreds of

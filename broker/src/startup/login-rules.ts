@@ -55,7 +55,7 @@ export interface SecuredCluster {
 }
 
 /**
- * Sets the first super user's password unless it has one, and refuses to start if no user could manage the cluster.
+ * Sets the first super user's password if that user has none. Refuses to start if no user could manage the cluster.
  *
  * Errors: StartupError CONFIG_INVALID.
  */

@@ -50,8 +50,8 @@ export function initialContacts(
 }
 
 /**
- * Returns a getter for the maximum metadata age; null without access control. A broker whose own peer certificate is
- * revoked uses the minimum, because its peers will not respond.
+ * Returns a getter for the maximum metadata age; null without access control. If this broker's peer certificate is
+ * revoked, the shortest age applies, because its peers will refuse it and its metadata cannot be refreshed.
  */
 export function metadataAgeLimit(
   settings: Settings,

@@ -1,4 +1,4 @@
-/** Sets up TLS between brokers from the settings: the certificate files, and the identity that they must prove. */
+/** Sets up TLS between brokers from the settings: the certificate files, and the identity that each broker proves. */
 import type { X509Certificate } from 'node:crypto'
 import type { BrokerConfig } from '../config/load-config.ts'
 import { peerName } from '../config/peer-name.ts'

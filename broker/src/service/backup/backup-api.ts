@@ -2,8 +2,8 @@
  * Exports and imports the state of groups, delayed jobs and dynamic settings, for `stratalog backup` and `stratalog
  * restore`.
  *
- * An export needs the permissions that reading the same state needs elsewhere. An import needs Alter on the cluster,
- * like the restore of records, because it writes state that no other request can.
+ * An export requires the same permissions as reading that state through other requests. An import writes state that no
+ * other request can write, so it requires Alter on the cluster, as restoring records does.
  */
 import { checkGroupSetting } from '../../config/group-settings.ts'
 import type { StoredSettings } from '../../config/stored-settings.ts'
@@ -60,7 +60,7 @@ export interface ExportedGroups {
 
 const TRANSACTION_WAIT_MS_MAX = 5000
 const IMPORT_ID_CHARS_MAX = 64
-/** The ids of dead letters contain a group id and a job id. */
+/** The limit is high because the id of a dead letter contains both a group id and a job id. */
 const JOB_ID_CHARS_MAX = 1024
 
 export class BackupApi {
@@ -118,7 +118,7 @@ export class BackupApi {
     if ((await this.#offsetsPartitionCount()) === 0) return { jobs: [], afterId: null }
     const read = (): Promise<DelayedJobPage> => coordinators.send(request.queue, EXPORT_DELAYED_JOBS, request)
     const page = await quotas.meterRead(context, read, ({ jobs }) => sizeOf(jobs))
-    // Owners are user names and client addresses, which Read on the topic does not authorize the caller to see.
+    // A schedule's owner is a user name and a client address. Read on the topic is not enough to see those.
     return access.allows(context, 'describe', 'cluster', CLUSTER) ? page : { ...page, jobs: withoutOwners(page.jobs) }
   }
 
@@ -155,14 +155,17 @@ export class BackupApi {
     return image().brokerSettings
   }
 
-  /** 0 before the first group exists. An export does not create the topic. */
+  /** The partition count of the offsets topic; 0 if it does not exist yet. An export does not create the topic. */
   async #offsetsPartitionCount(): Promise<number> {
     const { image, lookup } = this.#options
     if (!image().topicsByName.has(OFFSETS_TOPIC)) await lookup.catchUp()
     return image().topicsByName.get(OFFSETS_TOPIC)?.partitions.length ?? 0
   }
 
-  /** @param denied receives the groups that the caller may list, but not export completely. */
+  /**
+   * Returns the entries that the caller may export.
+   * @param denied receives the groups that the caller may list, but not export completely.
+   */
   #authorized(context: RequestContext, all: readonly GroupStateEntry[], denied: Set<string>): GroupStateEntry[] {
     const { access, image } = this.#options
     const listsAllGroups = access.allows(context, 'describe', 'cluster', CLUSTER)
@@ -223,7 +226,7 @@ function checkJob({ jobId, dueMs, sequence = 0, value }: StoredJob): void {
   firstRunMs(value, 0)
 }
 
-/** @param label the field, which may be preceded by words such as `length of`. */
+/** @param label the field name, optionally preceded by words such as `length of`. */
 function checkRange(label: string, value: number, max = Number.MAX_SAFE_INTEGER, min = 0): void {
   if (Number.isSafeInteger(value) && value >= min && value <= max) return
   throw invalidField(label.split(' ').at(-1)!, `${label} is ${value}; it must be ${min} to ${max}`)

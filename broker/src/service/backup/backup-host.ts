@@ -48,7 +48,8 @@ async function exportGroups({ coordinator, clock }: BackupHostOptions, request: 
 }
 
 /**
- * A commit is acknowledged before its markers reach the groups, so staged offsets and jobs may already be committed.
+ * Waits up to `waitMs` for the currently staged transactions to end. A commit is acknowledged before its markers reach
+ * the groups, so offsets and jobs that are still staged may already be committed.
  */
 async function awaitStagedTransactions(active: ActiveCoordinator, clock: Clock, waitMs: number): Promise<void> {
   const keyOf = ({ groupId, producerId, producerEpoch }: StagedListing): string =>

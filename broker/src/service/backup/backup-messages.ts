@@ -1,6 +1,6 @@
 /**
- * The protobuf messages of the Backup service, which clients and peers share, and the peer requests that carry them to
- * coordinators.
+ * Converts the protobuf messages of the Backup service, and defines the peer requests that forward them to
+ * coordinators. Clients and peers use the same messages.
  */
 import { bufferOf, stratalog } from '@stratalog/proto'
 import { controlsMessage, controlsOf } from '../../coordinator/consumer-groups/controls-codec.ts'
@@ -17,7 +17,7 @@ const v1 = stratalog.v1
 export interface GroupCursor {
   /** A partition of the offsets topic. */
   readonly partition: number
-  /** See GroupBackup.export. */
+  /** The key of the last exported entry; empty to start at the beginning. See GroupBackup.export. */
   readonly after: string
 }
 

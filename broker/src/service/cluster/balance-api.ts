@@ -14,7 +14,7 @@ import type { RequestContext } from '../request-context.ts'
 /**
  * - `idle`: nothing moves until a broker joins or leaves, or an operator starts a round.
  * - `balancing`: partitions are being moved, a few at a time.
- * - `waiting`: balancing will continue once the obstacle is gone.
+ * - `waiting`: balancing will continue once the cause in `obstacle` is resolved.
  * - `paused`: nothing moves until balancing is resumed.
  */
 export type BalanceState = 'idle' | 'balancing' | 'waiting' | 'paused'
@@ -23,7 +23,7 @@ export interface BalanceDescription {
   readonly state: BalanceState
   /** A human-readable reason why balancing is blocked; null if it is not. */
   readonly obstacle: string | null
-  /** The state after the moves in progress have completed. */
+  /** Each broker's load as it will be when the moves in progress have completed. */
   readonly brokers: readonly BrokerBalance[]
   /** Partitions that are being moved, manually or automatically. */
   readonly movingCount: number

@@ -8,7 +8,7 @@ export interface BrokerEndpoint {
   readonly brokerId: number
   readonly host: string
   readonly port: number
-  /** Empty when it has none. */
+  /** Empty if the broker has no rack. */
   readonly rack: string
 }
 
@@ -22,8 +22,8 @@ export interface LeaderEndpoint {
 
 /**
  * Resolves broker addresses for the listener that the client connected to. This broker's own address is the one that
- * the client used, unless an advertised address is configured. A broker that lacks that listener, or has not been up
- * since this one started, gets its registered address.
+ * the client used, unless an advertised address is configured. For another broker, the registered address is used if
+ * that broker lacks the listener or has not been up since this broker started.
  */
 export class BrokerAddresses {
   readonly #brokerId: number

@@ -58,7 +58,7 @@ export interface PartitionCounts {
   readonly leaderless: number
   readonly underReplicated: number
   readonly moving: number
-  /** Partitions that would lose their majority if one more broker failed, for the worst-case broker. */
+  /** The largest number of partitions that would lose their majority if any one more broker failed. */
   readonly fragile: number
 }
 
@@ -83,7 +83,7 @@ export interface PartitionDetails extends PartitionStatus {
 export interface PartitionsFilter {
   /** Names; empty = all topics. */
   readonly topics: readonly string[]
-  /** Whether "all" includes internal topics. */
+  /** Whether internal topics are included when `topics` is empty. */
   readonly includeInternal: boolean
   readonly onlyProblems: boolean
 }
@@ -117,7 +117,7 @@ export interface DeleteRecords extends PartitionName {
 
 export interface DrainBroker {
   readonly brokerId: number
-  /** Ends the maintenance. */
+  /** Ends the drain instead of starting it. */
   readonly undo: boolean
   readonly validateOnly: boolean
   /** Drains the broker even if partitions will lose their quorum when it stops. */
@@ -215,7 +215,10 @@ export class ClusterApi {
     return this.#health.find(brokers, partitions)
   }
 
-  /** By topic name, then partition. Errors: TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION. */
+  /**
+   * Describes partitions, sorted by topic name, then partition.
+   * Errors: TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION.
+   */
   async partitions(context: RequestContext, filter: PartitionsFilter): Promise<readonly PartitionDetails[]> {
     const { cluster, lookup, addresses, access } = this.#options
     const { topics, includeInternal, onlyProblems } = filter
@@ -260,7 +263,10 @@ export class ClusterApi {
     return replicaAssignment(await lookup.partition(topic, partition))
   }
 
-  /** @param brokerId null = the preferred leader; if it is already the leader or is ineligible, any eligible broker. */
+  /**
+   * @param brokerId the new leader. Null selects the preferred leader, or any eligible broker if the preferred leader
+   * already leads the partition or is ineligible.
+   */
   async transferLeader(
     context: RequestContext,
     { topic, partition }: PartitionName,
@@ -356,7 +362,7 @@ const HIDDEN_PROBLEMS: Pick<ClusterDescription, 'problems' | 'untoldProblemCount
   notices: [],
 }
 
-/** Removes the details but keeps the broker's state, which clients need. */
+/** Removes process details, disk usage and problems. Keeps the broker's state, which all clients need. */
 function withoutDetails({ report, ...status }: BrokerStatus): BrokerStatus {
   const hidden: Partial<BrokerReport> = {
     pid: 0,

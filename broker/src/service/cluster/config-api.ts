@@ -27,9 +27,9 @@ import type { BrokerAddresses } from './broker-addresses.ts'
 
 export interface ConfigChange {
   readonly key: string
-  /** `append` and `subtract` change a list by the values given, separated by commas. */
+  /** `append` and `subtract` apply to list settings. They add or remove the comma-separated items in `value`. */
   readonly operation: 'set' | 'unset' | 'append' | 'subtract'
-  /** Null with `unset`. */
+  /** Null if the operation is `unset`. */
   readonly value: string | null
 }
 
@@ -61,7 +61,7 @@ export class ConfigApi {
     })
   }
 
-  /** By name. Errors: INVALID_TOPIC, UNKNOWN_TOPIC_OR_PARTITION. */
+  /** A topic's settings, sorted by name. Errors: INVALID_TOPIC, UNKNOWN_TOPIC_OR_PARTITION. */
   async topicSettings(context: RequestContext, name: string): Promise<readonly DescribedSetting[]> {
     this.#options.access.assert(context, 'describe-configs', 'topic', name)
     return await this.#topicSettings(name)
@@ -129,7 +129,7 @@ export class ConfigApi {
     return [...others, factor].sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
-  /** Sorted by name. Errors: those of the group's coordinator. */
+  /** A group's settings, sorted by name. Errors: those of the group's coordinator. */
   async groupSettings(context: RequestContext, groupId: string): Promise<readonly DescribedSetting[]> {
     const { access, brokerSettings, groupSettings } = this.#options
     access.assert(context, 'describe-configs', 'group', groupId)
@@ -239,7 +239,7 @@ export class ConfigApi {
     ]
     const others = present.filter((key) => !given.has(key) && key !== REVOKED_CERTIFICATES)
     const changes = others.map((key) => ({ key, operation: 'unset', value: null }) as const)
-    // A client that writes back the settings it has read specifies some of them twice; the Kafka name takes precedence.
+    // A client that writes back all settings sends some under both their Kafka and Stratalog names. Use the Kafka one.
     const aliased = new Set(values.filter(({ key }) => isKafkaSettingName(key)).map(({ key }) => ownSettingName(key)))
     const distinct = values.filter(({ key }) => isKafkaSettingName(key) || !aliased.has(key))
     await this.changeBrokerByOperations(context, brokerId, [...distinct, ...changes], validateOnly)
@@ -251,7 +251,7 @@ export class ConfigApi {
     return await this.#options.groupSettings.list()
   }
 
-  /** Topics and brokers. Errors: CLUSTER_AUTHORIZATION_FAILED. */
+  /** Lists the topics and brokers whose settings can be described. Errors: CLUSTER_AUTHORIZATION_FAILED. */
   resources(context: RequestContext): { readonly topics: readonly string[]; readonly brokerIds: readonly number[] } {
     const { access, image } = this.#options
     access.assertOnCluster(context, 'describe-configs')
@@ -259,7 +259,10 @@ export class ConfigApi {
     return { topics: [...topicsByName.keys()].sort(), brokerIds: [...brokers.keys()].sort((a, b) => a - b) }
   }
 
-  /** Errors: TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION, INVALID_CONFIG, INVALID_REQUEST. */
+  /**
+   * Changes a topic's settings.
+   * Errors: TOPIC_AUTHORIZATION_FAILED, UNKNOWN_TOPIC_OR_PARTITION, INVALID_CONFIG, INVALID_REQUEST.
+   */
   async change(
     context: RequestContext,
     name: string,
@@ -276,7 +279,7 @@ export class ConfigApi {
     await this.#options.topics.alterConfig(context, { name, set, unset, validateOnly, commandId: '' })
   }
 
-  /** Sets these values and resets all others to their defaults. Errors: as for {@link change}. */
+  /** Sets these topic settings and resets all others to their defaults. Errors: as for {@link change}. */
   async replace(
     context: RequestContext,
     name: string,

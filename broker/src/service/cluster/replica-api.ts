@@ -36,7 +36,7 @@ export interface StoredPartition extends PartitionName {
 
 export interface LogDirectory {
   readonly path: string
-  /** Null until it was measured. */
+  /** Null until the disk has been measured. */
   readonly disk: { readonly freeBytes: number; readonly totalBytes: number } | null
   readonly partitions: readonly StoredPartition[]
 }
@@ -121,7 +121,7 @@ export class ReplicaApi {
   }
 
   /**
-   * Serves an unclean leader election, which is never performed. Succeeds if the partition has a leader.
+   * Handles a request for an unclean leader election without performing one. Succeeds if the partition has a leader.
    * Errors: UNKNOWN_TOPIC_OR_PARTITION, ELIGIBLE_LEADERS_NOT_AVAILABLE.
    */
   async assertHasLeader(context: RequestContext, { topic, partition }: PartitionName): Promise<void> {
@@ -146,8 +146,8 @@ export class ReplicaApi {
   }
 
   /**
-   * For requests that move replicas between directories. A broker has only one, so a move either changes nothing or is
-   * impossible.
+   * Describes the log directory for a request that moves replicas between directories. A broker has only one directory,
+   * so such a move is either a no-op or impossible.
    * Errors: CLUSTER_AUTHORIZATION_FAILED.
    */
   directoryForMoves(context: RequestContext): LogDirectory {

@@ -4,9 +4,10 @@
  * ```
  *  due ──(taken by a request)──> being read ──(caught up, unchanged meanwhile)──> idle
  *   ^─────────(records, an error, more to read)──────┘                              │
- *   ^─────────(the partition advances, or the client moves)─────────────────────────┘
+ *   ^─────────(the partition advances, or the client seeks)─────────────────────────┘
  * ```
- * A request reads only the partitions that are due, so its cost does not depend on the number of idle ones.
+ * A partition is due if it must be read again. A request reads only the due partitions, so its cost does not depend on
+ * the number of idle ones.
  * Invariant: an idle partition is watched, and reading it would yield nothing that the client has not been sent.
  */
 
@@ -24,7 +25,7 @@ export interface SessionRange {
 
 /** The result of reading one partition. */
 export interface SessionOutcome {
-  /** Null with an error. */
+  /** Null if the read failed. */
   readonly range: SessionRange | null
   readonly hasRecords: boolean
   /** Whether the client must act on the result: a redirect, or a diverging epoch. */
@@ -39,7 +40,7 @@ export interface SessionOutcome {
  */
 export type Watch<Wanted> = (wanted: Wanted, listener: () => void) => () => void
 
-/** The work of one request. It is superseded by the session's next one. */
+/** The processing of one request. A round is superseded when the session's next request arrives. */
 export interface SessionRound<Wanted> {
   /**
    * Takes the due partitions that this round has not taken yet, starting with those that have waited longest for
@@ -64,9 +65,9 @@ interface Entry<Wanted> {
   turn: number
   /** The range last sent to the client; null if the next response must include the partition. */
   sent: SessionRange | null
-  /** Null unless the partition is unchanged since it was last taken. */
+  /** Removes the partition's watch. Null if there is none: the partition has changed or must be read again anyway. */
   stopWatching: (() => void) | null
-  /** The round that last took it. */
+  /** The number of the round that last took this entry. */
   round: number
 }
 
@@ -143,7 +144,7 @@ export class FetchSession<Wanted extends SessionKey> {
     }
   }
 
-  /** Stops all watches. A request that is still waiting reads all partitions itself from now on. */
+  /** Stops all watches and marks every partition as due, so that a request that is still waiting reads them all. */
   close(): void {
     this.#isClosed = true
     for (const entry of this.#entries.values()) stopWatching(entry)
@@ -179,7 +180,7 @@ export class FetchSession<Wanted extends SessionKey> {
     const needsAttention = range === null || hasRecords || isUrgent
     const isIncluded = needsAttention || !isSameRange(entry.sent, range)
     entry.sent = range
-    // Under a byte limit, the partitions that returned no records are read first next time.
+    // Move this partition to the back of the read order, so that a byte limit does not starve the others.
     if (hasRecords && !isFull) entry.turn = this.#nextTurn++
     if (!needsAttention && isCaughtUp && entry.stopWatching !== null) this.#due.delete(entry)
     else stopWatching(entry)
@@ -197,8 +198,8 @@ function stopWatching(entry: Entry<unknown>): void {
 }
 
 /**
- * Kafka does not compare the stable end. Here it can move alone, because the high watermark does not count commit
- * markers.
+ * Unlike Kafka, this also compares the last stable offset. The high watermark reported here excludes commit markers, so
+ * a commit can advance the last stable offset without changing the high watermark.
  */
 function isSameRange(sent: SessionRange | null, range: SessionRange): boolean {
   return sent !== null && sent.start === range.start && sent.end === range.end && sent.stableEnd === range.stableEnd

@@ -1,9 +1,9 @@
 /**
  * Caches a broker's fetch sessions, within limits on the number of sessions and on their total partitions.
  *
- * A session evicts others only if they are unused, or if they are smaller and no longer new. Otherwise it is not
- * admitted, and its client continues with full requests: evicting the least recently used of many active sessions would
- * leave no client with one.
+ * A session can evict sessions that are unused, and smaller sessions that are no longer new (see EVICTION_MS). If that
+ * does not free enough capacity, the session is not admitted and its client continues with full requests. Plain LRU
+ * eviction is avoided because, with too many active clients, every session would be evicted before its next use.
  */
 
 export interface CachedSession {
@@ -27,7 +27,7 @@ interface Slot<Session> {
   size: number
 }
 
-/** A session is unused after this time without a request, and is new for as long after its creation. */
+/** A session counts as unused after this time without a request. It also counts as new for this time after creation. */
 export const EVICTION_MS = 120_000
 
 export class SessionCache<Session extends CachedSession> {
@@ -118,8 +118,8 @@ export class SessionCache<Session extends CachedSession> {
   }
 
   /**
-   * Yields candidates in eviction order. The active ones total fewer than `size` partitions, so evicting them is a net
-   * gain.
+   * Yields eviction candidates: unused sessions first, then smaller active ones. The active sessions that are yielded
+   * have fewer than `size` partitions in total, so replacing them increases the number of cached partitions.
    */
   *#evictable(size: number, nowMs: number): Generator<Slot<Session>> {
     const smaller: Slot<Session>[] = []

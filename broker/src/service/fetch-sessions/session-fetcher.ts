@@ -5,7 +5,7 @@
  * |---|---|
  * | -1 | full; closes the session that it names |
  * | 0 | full; closes the session that it names, and opens one if the cache admits it |
- * | other | incremental: lists only the partitions that change, and the response only those with updates |
+ * | other | incremental: lists only changed partitions; the response has only partitions with updates |
  */
 import { randomInt } from 'node:crypto'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
@@ -29,7 +29,7 @@ export interface RequestedPartition
 }
 
 export interface RequestedTopic {
-  /** Null until the id is resolved. The name is kept from then on, also if the topic is deleted. */
+  /** Null until the id is resolved. The name is then kept, even if the topic is deleted. */
   name: string | null
   /** Empty in a request that uses names. */
   readonly id: Uint8Array
@@ -40,7 +40,7 @@ export interface SessionRequest extends Omit<BatchRequest, 'queries' | 'idle'> {
   readonly sessionEpoch: number
   readonly usesTopicIds: boolean
   readonly isolation: Isolation
-  /** Each partition once. */
+  /** The partitions to read, without duplicates. */
   readonly wanted: readonly RequestedPartition[]
   readonly forgotten: readonly SessionKey[]
 }
@@ -72,13 +72,13 @@ const NO_SESSION = 0
 const OPENING_EPOCH = 0
 const CLOSING_EPOCH = -1
 const SESSION_ID_END = 2 ** 31
-/** No topic has a longer name, and caching one would defeat the limit on memory. */
+/** No topic has a longer name. A request with a longer one gets no session, so that session memory stays bounded. */
 const TOPIC_KEY_LENGTH_MAX = 255
 /**
  * Interval for re-reading idle partitions, to detect changes that no watch reports, such as a new list of super users.
  */
 const RECHECK_MS = 30_000
-/** The interval for a client with a rack, because a follower may have become eligible or lost its leader. */
+/** A shorter interval for clients with a rack, because a follower may have become eligible or lost its leader. */
 const RACK_RECHECK_MS = 2000
 
 class ClientSession extends FetchSession<RequestedPartition> {
@@ -104,7 +104,7 @@ class ClientSession extends FetchSession<RequestedPartition> {
 export class SessionFetcher {
   readonly #options: SessionFetcherOptions
   readonly #cache: SessionCache<ClientSession>
-  /** A token per connection, because a session may outlive its connection and must not keep it in memory. */
+  /** Sessions identify a connection by a token, so that they do not keep a closed connection in memory. */
   readonly #connectionTokens = new WeakMap<object, object>()
 
   constructor(options: SessionFetcherOptions) {

@@ -28,7 +28,7 @@ export interface BatchRequest {
   readonly maxWaitMs: number
   /** The response waits until this many bytes are available. */
   readonly minBytes: number
-  /** Exceeded only by a larger first batch. */
+  /** The response size limit. It is exceeded only if the first batch alone is larger. */
   readonly maxBytes: number
   /** Whether the client claims to be a replicating broker. */
   readonly isFollower?: boolean | undefined
@@ -81,7 +81,7 @@ export class BatchFetcher {
 
   /**
    * Errors are reported per partition.
-   * @param interruption ends the wait.
+   * @param interruption ends the wait early, for example when the client loses its permission.
    */
   async fetch(
     { connection, signal }: RequestContext,
@@ -186,7 +186,7 @@ export class BatchFetcher {
       }
       if (!isLimitReached) continue
       if (bytes > 0 || !isFirst || !isRefused || reservation.isRefused) break
-      // The read that was guaranteed memory found nothing, so retry with one of the refused reads in its role.
+      // Only a group's first read is guaranteed memory, and it found nothing. Retry with the next read as the first.
       position = reads.indexOf(group[0]!) + 1
     }
     return { bytes, isRefused }
@@ -215,7 +215,7 @@ class Wait {
     signal.addEventListener('abort', stop, { once: true })
     this.#clock = clock
     this.#endMs = clock.monotonicMs() + maxWaitMs
-    // A wait for memory has its own timeout, which keeps the client's position in the queue.
+    // This timer does not abort a wait for memory. That wait has its own timeout, which keeps its place in the queue.
     this.#cancelTimer = clock.schedule(maxWaitMs, () => this.#expire())
     this.#stops = [
       () => signal.removeEventListener('abort', stop),
@@ -239,7 +239,7 @@ class Wait {
 
   /**
    * Resolves when a partition has changed since the last call, or the wait times out.
-   * @param memory if given, also resolves when another reader starts to wait for it.
+   * @param memory if given, the call also resolves when another reader starts to wait for this memory.
    */
   async forChange(memory: FetchMemory | null): Promise<void> {
     if (!this.#hasChange) {
@@ -252,7 +252,7 @@ class Wait {
     this.#hasChange = false
   }
 
-  /** @returns whether the refused read was admitted in time. */
+  /** Waits for the memory that a read was denied. @returns whether the memory was granted in time. */
   async forMemory(reservation: Reservation): Promise<boolean> {
     if (this.#isOver) return false
     this.#memoryWait ??= new AbortController()

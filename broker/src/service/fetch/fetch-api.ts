@@ -155,8 +155,8 @@ export class FetchApi {
   }
 
   /**
-   * Calls `done` with a reader's error in its client form, including the leader's address, immediately or after a short
-   * delay.
+   * Converts a reader's error to its client form, including the leader's address, and passes it to `done`. The call may
+   * be delayed briefly while a leader is elected.
    */
   reportError(error: unknown, done: ErrorCallback): void {
     this.#options.errorDelay.report(this.#options.toClientError(error), done)
@@ -344,7 +344,7 @@ export class FetchApi {
       queries,
       async (allowed, isPart, interruption) => {
         const part = { ...request, queries: allowed, maxWaitMs: isPart ? 0 : request.maxWaitMs, idle }
-        // Any change of the ACLs may concern an idle partition. The session's next request checks them all.
+        // Any ACL change may affect an idle partition, so it ends the wait. The next request re-authorizes them all.
         const interrupt = idle === undefined ? interruption : interruptionOf(context, () => access.version !== version)
         const response = await this.#batches.fetch(context, part, interrupt)
         release = response.release
@@ -373,7 +373,7 @@ export class FetchApi {
     return { image, fetch: this.fetchRecords.bind(this), nowMs: () => clock.nowMs() }
   }
 
-  /** The partition as this client reads it: from a follower in its rack, or from a leader that may redirect it. */
+  /** Finds a partition for this client. A follower in the client's rack serves it; a leader may redirect it. */
   #findFor({ topic, partition, topicId }: NamedPartition, client: RackClient): FetchablePartition | StratalogError {
     const found = this.#options.registry.get(topic, partition, topicId)
     if (isStratalogError(found) || client.rack === '') return found
@@ -426,7 +426,7 @@ function withoutRecords(batches: PartitionBatches): PartitionBatches {
   return batches.chunks.length === 0 ? batches : { ...batches, chunks: [], aborted: [], isCaughtUp: false }
 }
 
-/** Appends the partitions that are taken from `idle` to `taken`. */
+/** Wraps `idle` so that each partition that it returns is also appended to `taken`. */
 function recording(idle: IdlePartitions, taken: BatchQuery[]): IdlePartitions {
   const takeDue = (): readonly BatchQuery[] => {
     const due = idle.takeDue()

@@ -11,7 +11,7 @@ export type SearchablePartition = Pick<
   'awaitAcknowledged' | 'bounds' | 'state' | 'offsetForTimestamp' | 'maxTimestamp' | 'splits' | 'topicId'
 >
 
-/** A partition and either `anchor` or `timestampMs`, which selects the first record at or after that time. */
+/** A query has either `anchor` or `timestampMs`. A timestamp selects the first record at or after that time. */
 export interface OffsetQuery {
   readonly topic: string
   readonly partition: number

@@ -15,14 +15,14 @@ export interface BatchQuery extends NamedPartition {
   readonly leaderEpoch: number
   /** The leader epoch of the client's last fetched record; -1 = no divergence check. */
   readonly lastEpoch: number
-  /** Exceeded only if the first batch of the whole response is larger. */
+  /** The byte limit for this partition. It is exceeded only if the first batch of the whole response is larger. */
   readonly maxBytes: number
   readonly isolation: Isolation
 }
 
 export interface PartitionBatches {
   readonly error: StratalogError | null
-  /** Null with an error. */
+  /** Null if there is an error. */
   readonly range: RecordRange | null
   /** Whole batches. */
   readonly chunks: readonly Buffer[]
@@ -118,7 +118,8 @@ export class PartitionFetch {
       if (fault !== null) throw fault
       if (lastEpoch < 0) return
       const end = await records.endOfEpoch(lastEpoch)
-      // Data from a future epoch lies beyond this log, unless another broker has become the leader.
+      // An epoch newer than this log's is treated as a position beyond the log end. `positionFault` reports that as
+      // out of range, unless another broker has become the leader.
       if (end === null) throw await records.positionFault(Number.MAX_SAFE_INTEGER)
       if (end.epoch < lastEpoch || end.endOffset < offset) this.#divergence = end
     } catch (error) {
@@ -212,7 +213,7 @@ export class PartitionFetch {
     for (const memory of this.#memories) memory.release()
   }
 
-  /** A transaction that an earlier read for this response found may have more records in this one. */
+  /** Adds aborted transactions without duplicates. One transaction can span several reads of the same response. */
   #addAborted(found: readonly AbortedTransaction[]): void {
     const known = new Set(this.#aborted.map(({ lastOffset }) => lastOffset))
     const added = found.filter(({ lastOffset }) => !known.has(lastOffset))

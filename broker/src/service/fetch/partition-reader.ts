@@ -127,7 +127,7 @@ export class PartitionReader {
   }
 
   /**
-   * The follower to redirect the client to, if any. From now on, that follower is notified of each commit immediately.
+   * The follower to redirect the client to, if any. The selected follower is then notified of each commit immediately.
    */
   selectReplica(): number | null {
     return this.#isReading ? null : (this.#selectReplica?.(this.position) ?? null)
@@ -168,7 +168,7 @@ export class PartitionReader {
     }
   }
 
-  /** Moves to an end of the log or to a time, in ms since 1970. Errors: those of the partition. */
+  /** Moves to the start or end of the log, or to a time in ms since 1970. Errors: those of the partition. */
   async seek(to: 'earliest' | 'latest' | number): Promise<void> {
     const { logStartOffset, visibleEnd } = this.bounds()
     if (typeof to !== 'number') {

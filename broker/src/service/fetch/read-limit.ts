@@ -4,7 +4,7 @@ import type { QuotaMeters, QuotaUser } from '../../security/quota-meters.ts'
 
 /** Maximum wait, so that a raised quota takes effect within this time. */
 const WAIT_MS_MAX = 1_000
-/** The fraction of the client's burst allowance per read, so that data arrives steadily instead of in bursts. */
+/** The fraction of the client's burst allowance that one read may use, so that data arrives steadily. */
 const READ_SHARE = 0.1
 
 export class ReadLimit {

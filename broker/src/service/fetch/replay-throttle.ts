@@ -7,8 +7,8 @@
  *  client ─ tryBegin ─> true: reads, then `ended`
  *                   └─> false: waits; is woken when a read ends, the limit allows one, or no live read is in flight
  * ```
- * Live reads have priority while they read from files, which happens when they lag. After {@link LIVE_FIRST_MS}, one
- * replay read starts anyway, so that a replay does not starve.
+ * Replay reads wait while any live read is in flight, as happens when live readers lag and read from files. After
+ * {@link LIVE_FIRST_MS} of waiting, one replay read starts anyway, so that a replay does not starve.
  */
 import type { Clock } from '../../runtime/clock.ts'
 import type { TokenBucket } from '../../runtime/token-bucket.ts'
@@ -26,7 +26,7 @@ export interface ReplayThrottleOptions {
   readonly rate: TokenBucket
   /** The limit while there is live work. */
   readonly rateBesideLive: TokenBucket
-  /** A counter that increases with every write, for clients or as a replica. */
+  /** A counter that increases with every write, whether it comes from a client or from replication. */
   readonly writeCount: () => number
   readonly clock: Pick<Clock, 'nowMs' | 'schedule'>
 }

@@ -23,7 +23,7 @@ export type SelectablePartition = Pick<Partition, 'readableFollowers' | 'announc
 export interface RackClient {
   /** Empty for none. */
   readonly rack: string
-  /** The identity under which its redirects are counted. */
+  /** The client's connection. Redirects are counted per connection. */
   readonly connection: object
 }
 
@@ -36,7 +36,7 @@ interface Redirects {
 /** Maximum consecutive redirects of one connection at the same offset. */
 export const REDIRECT_COUNT_MAX = 5
 /**
- * Redirect counts expire after this time, which is also how long the leader serves a client that has reached the limit.
+ * Redirect counts expire after this time. Until then, the leader serves a client that has reached the limit.
  */
 export const REDIRECT_MEMORY_MS = 30_000
 
@@ -50,13 +50,13 @@ export class ReplicaSelector {
     this.#options = options
   }
 
-  /** Whether this broker's followers serve a client in `rack`. */
+  /** Whether the follower replicas on this broker may serve a client in `rack`. */
   isLocal(rack: string): boolean {
     return this.#options.selectsReplicas && rack !== '' && rack === this.#options.rack
   }
 
   /**
-   * The broker to which the leader redirects a client that reads from `offset`; null if it serves the client itself.
+   * Returns the follower to redirect a client to when it reads from `offset`; null if the leader serves the client.
    */
   select(partition: SelectablePartition, { rack, connection }: RackClient, offset: number): number | null {
     if (!this.#options.selectsReplicas || rack === '' || rack === this.#options.rack) return null

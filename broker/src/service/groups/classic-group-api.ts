@@ -70,7 +70,7 @@ export interface ClassicGroupApiOptions {
   readonly authorizer: GroupAuthorizer
 }
 
-/** Maximum length of the client id within a member id, where it is only informational. */
+/** Maximum length of the client id prefix in a member id. The prefix is only informational. */
 const NAME_CHARS_MAX = 200
 
 export class ClassicGroupApi {
@@ -146,8 +146,8 @@ export class ClassicGroupApi {
   }
 
   /**
-   * Returns committed offsets. An offset that only control batches separate from the end is reported as the end offset,
-   * so that the client computes a lag of 0.
+   * Returns committed offsets. An offset can lie beyond the visible end if the client has skipped control batches. Such
+   * an offset is reported as the visible end, so that the client computes a lag of 0.
    *
    * @param partitions null = all that the group has committed.
    * @param isStable whether offsets that a transaction may still change get the error UNSTABLE_OFFSET_COMMIT.

@@ -3,8 +3,8 @@
  *
  * Invariant: each partition of the offsets topic is either covered by exactly one response or named by an error. The
  * leader table alone does not ensure that, because a broker that has just lost a partition, or is still loading it,
- * responds without its groups. A response covers the partitions that its broker coordinated in the same term before and
- * after it.
+ * responds without its groups. So each broker is asked for its terms before and after the query. Its response covers
+ * only the partitions whose term is the same both times.
  */
 import * as v from '@badrap/valita'
 import { isStratalogError, StratalogError } from '@stratalog/proto'
@@ -36,7 +36,7 @@ export interface Survey<Group> {
   readonly groups: readonly Group[]
   /** Errors that may have left groups out. */
   readonly errors: readonly StratalogError[]
-  /** The broker whose response covers the group, which need not exist; null if none does. */
+  /** The broker whose response covers this group id, whether or not the group exists; null if no response does. */
   coordinatorOf(groupId: string): number | null
 }
 
@@ -110,7 +110,7 @@ export class CoordinatorSurvey {
     }
   }
 
-  /** Null for a broker before release 0.3.0. */
+  /** A broker's coordinator terms; null if it runs a release before 0.3.0, which cannot report them. */
   async #termsOf(brokerId: number): Promise<readonly Term[] | null> {
     try {
       return await this.#options.requests.send(brokerId, COORDINATOR_TERMS, null)
@@ -125,7 +125,7 @@ function surveyOf<Group extends { readonly groupId: string }>(
   leaders: readonly (number | null)[],
   responses: readonly Response<Group>[],
 ): Survey<Group> {
-  // A deposed coordinator may not know of its successor yet.
+  // Two brokers may claim a partition if a deposed coordinator has not noticed yet. The higher epoch wins.
   const owners = new Map<number, { readonly brokerId: number; readonly epoch: number }>()
   for (const { brokerId, terms } of responses) {
     for (const [partition, epoch] of terms) {

@@ -292,8 +292,8 @@ export class GroupApi {
   }
 
   /**
-   * The committed offsets in a partition of the groups that the caller may see, with errors for groups that may be
-   * missing.
+   * The offsets that groups have committed for one partition, limited to the groups that the caller may see. `problems`
+   * lists the errors that may have left groups out.
    */
   async readersOf(context: RequestContext, topic: string, partition: number): Promise<PartitionReaders> {
     const { groups, errors } = await this.listProgress(context)
@@ -335,8 +335,8 @@ export class GroupApi {
   }
 
   /**
-   * Hides topics that match the member's pattern but that it may not describe. They are not reassigned, so they stay
-   * unread.
+   * Removes the topics that the member may not describe, which a pattern subscription can match. Their partitions are
+   * not reassigned to other members, so they stay unread.
    */
   #visible(context: RequestContext, { partitions }: NamedAssignment): NamedAssignment {
     return { partitions: partitions.filter((topic) => this.#authorizer.isVisible(context, topic)) }
@@ -359,7 +359,10 @@ export class GroupApi {
     return await this.withCoordinator(context, groupId, this.#options.coordinator.run(groupId, command))
   }
 
-  /** Adds the coordinator's address to the error NOT_COORDINATOR, which never names this broker. */
+  /**
+   * Awaits `pending`, and adds the coordinator's address to a NOT_COORDINATOR error. If the coordinator is this broker,
+   * the error becomes COORDINATOR_LOAD_IN_PROGRESS instead.
+   */
   async withCoordinator<Result>(context: RequestContext, groupId: string, pending: Promise<Result>): Promise<Result> {
     try {
       return await pending
@@ -386,7 +389,10 @@ export class GroupApi {
   }
 }
 
-/** Members get the topic ids from their assignment. Topics and partitions that no longer exist are harmless. */
+/**
+ * Requires a topic id, which members know from their assignment. Does not check that the topic or its partitions still
+ * exist, because stale ones are harmless.
+ */
 function ownedPartitions({ topicId, partitions }: TopicPartitions): readonly [string, readonly number[]] {
   if (topicId.length === 16) return [hexOf(topicId), partitions]
   const text = `topic_id of an owned topic has ${topicId.length} bytes; it must have 16`

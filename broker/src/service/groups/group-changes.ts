@@ -111,7 +111,7 @@ export class GroupChanges {
     this.#options.authorizer.assert(context, operation, groupId)
   }
 
-  /** Partitions by topic id. */
+  /** Authorizes the selected topics and resolves them to topic ids and partitions. */
   async #find(context: RequestContext, topics: readonly SelectedTopic[]): Promise<PartitionsByTopic> {
     const { coordinator, lookup, authorizer } = this.#options
     const named = topics.map(({ topic, partitions }) => ({ topic, topicId: new Uint8Array(), partitions }))

@@ -126,8 +126,8 @@ function partitionsOf({ members, offsets }: GroupDescription, nameOf: (topicId: 
 }
 
 /**
- * A member that has read everything may commit an offset below the visible end, if only control batches lie in between.
- * In that case the member's offset is reported as the end.
+ * A member that has read everything may commit an offset beyond the visible end, if only control batches lie in
+ * between. The committed offset is then reported as the visible end, so that it does not appear out of range.
  */
 function withReadEnd(position: LogPosition | null, committed: CommittedOffset | null): LogPosition | null {
   if (position === null || committed === null) return position

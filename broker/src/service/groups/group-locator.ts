@@ -220,7 +220,7 @@ export class GroupLocator {
 
 const UNKNOWN_PROGRESS = { lagRecords: null, lagMs: null, topics: [], stalls: [], stop: null, emptySinceMs: null }
 
-/** A decoded message has its default values on its prototype, so it cannot be spread. */
+/** Copies the fields explicitly. Spreading a decoded message would lose the default values on its prototype. */
 function summaryOf({
   groupId,
   state,

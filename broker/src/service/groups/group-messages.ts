@@ -12,7 +12,7 @@ const GROUP_STATES: Readonly<Record<GroupStateName, stratalog.v1.GroupState>> = 
   stable: GroupState.GROUP_STATE_STABLE,
 }
 
-/** Null for a state that no group is in. */
+/** Null for a protobuf state that has no Stratalog equivalent. */
 export function groupStateName(state: stratalog.v1.GroupState): GroupStateName | null {
   const names = Object.keys(GROUP_STATES) as GroupStateName[]
   return names.find((name) => GROUP_STATES[name] === state) ?? null

@@ -1,7 +1,7 @@
 /**
- * Computes the lag of all groups that this broker coordinates in one pass. Each partition leader is queried once for
- * its end offsets, and for the timestamps of the next records of lagging groups. A timestamp is cached until the offset
- * moves.
+ * Computes, in one pass, the lag of all groups that this broker coordinates. Each partition leader is queried once for
+ * its end offsets, and once for the timestamp of the next record of each lagging group. A timestamp is cached until
+ * the group's committed offset moves.
  *
  * Owner: GroupLocator. The metrics exporter also uses it.
  */
@@ -41,7 +41,7 @@ export interface GroupProgress extends Pick<TopicLag, 'lagRecords' | 'lagMs'> {
   readonly topics: readonly TopicLag[]
   /** Records that members have been processing for more than a few seconds, longest first. */
   readonly stalls: readonly GroupStall[]
-  /** The partition with lag whose committed offset has not moved for the longest time; null if there is no lag. */
+  /** The position in the lagging partition that has gone longest without progress; null if there is no lag. */
   readonly stop: RecordLocation | null
   /** The time since which the group has been empty; null if it has members or never had any. */
   readonly emptySinceMs: number | null

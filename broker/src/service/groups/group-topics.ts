@@ -1,6 +1,6 @@
 /**
- * Converts between the clients' partition references (topic name or 16-byte topic id) and the group coordinator's
- * (topic id).
+ * Converts partition references between the client form and the group coordinator's form. Clients use a topic name or
+ * a 16-byte topic id. The coordinator uses the topic id in hexadecimal.
  */
 import { StratalogError } from '@stratalog/proto'
 import { type Assignment, assignmentOf } from '../../coordinator/consumer-groups/assignment.ts'

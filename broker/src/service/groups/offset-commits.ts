@@ -15,7 +15,7 @@ export interface NamedOffset extends Omit<OffsetResult, 'committedAtMs' | 'inter
 /** Offsets of one group. */
 export interface GroupCommit {
   readonly groupId: string
-  /** Null for a commit from outside the group, which must have no members. */
+  /** Null for a commit from outside the group. Such a commit is allowed only while the group has no members. */
   readonly member: MemberIdentity | null
   readonly offsets: readonly NamedOffset[]
   /** The transaction that commits the offsets; null = commit immediately. */

@@ -1,6 +1,6 @@
 /**
  * Reads a group's offsets for clients that resume from them. If an open transaction may still change an offset, the
- * response waits for its outcome; otherwise the records that it processed would be processed again.
+ * response waits for the outcome. Otherwise the client could process the transaction's input records a second time.
  */
 import { StratalogError, withResolvers } from '@stratalog/proto'
 import type { CommittedOffset } from '../../coordinator/consumer-groups/group-types.ts'
@@ -28,8 +28,8 @@ export class StableOffsets {
   /**
    * Offsets that do not become stable in time get the error UNSTABLE_OFFSET_COMMIT. Errors: those of `run`.
    *
-   * @param fetch the command, which marks unstable offsets with that error.
-   * @param run executes it on the coordinator.
+   * @param fetch the command that reads the offsets and marks unstable ones with that error.
+   * @param run executes a command on the coordinator.
    */
   async fetch(
     context: Pick<RequestContext, 'deadlineMs' | 'signal'>,

@@ -103,7 +103,7 @@ function replicaProblems({ brokerId, report }: BrokerStatus, impact: Impact | un
 }
 
 /**
- * A suffix for the title, because several views show only the title.
+ * A title suffix that mentions corruption. It belongs in the title because several views show nothing else.
  * @param count the number of failed replicas; `listed` may contain only the first ones.
  */
 function corruptionText(listed: readonly UnservedReplica[], count: number): string {

@@ -7,7 +7,10 @@ import type { Problem } from './problem.ts'
 
 /** A disk that will be full within this time causes a warning. */
 const FILLING_MS = 24 * 3_600_000
-/** Tolerance as a fraction of the disk size, because brokers measure free space at different moments. */
+/**
+ * Brokers are assumed to share a disk only if their free space differs by at most this fraction of the disk size. Some
+ * difference is expected because they measure at different moments.
+ */
 const FREE_TOLERANCE = 0.01
 const TOPIC_LIST = 'stratalog topic list'
 
@@ -80,7 +83,7 @@ function problemsOfDisk(
   return [{ kind: 'disk-filling', severity: 'warning', title, text, ...common }]
 }
 
-/** The earliest of the selected times; null if no outlook has one. */
+/** The earliest of the selected times; null if no forecast has one. */
 function least(
   outlooks: readonly DiskSpaceForecast[],
   timeOf: (room: DiskSpaceForecast) => number | null,

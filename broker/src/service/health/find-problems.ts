@@ -1,8 +1,8 @@
 /**
  * Derives problems from the status of brokers, partitions and groups: one per cause, most urgent first.
  *
- * Invariant: every unhealthy partition is counted in some problem, and it has no problem of its own if its broker's
- * problem explains it.
+ * Invariant: every unhealthy partition is counted in some problem. A partition is not reported separately if a problem
+ * of its broker explains it.
  */
 import type { BrokerStatus, PartitionStatus } from '../../cluster/cluster-types.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
@@ -41,7 +41,7 @@ export function findProblems(facts: ClusterFacts): Problem[] {
   )
 }
 
-/** Counts the partitions that would lose their majority if one more broker failed, for the worst-case broker. */
+/** The largest number of partitions that would lose their majority if any one more broker failed. */
 export function countFragile(partitions: readonly PartitionStatus[]): number {
   const byBroker = new Map<number, number>()
   for (const { replicas, problems } of partitions) {

@@ -5,16 +5,16 @@ import { joined, roughly } from '../format-text.ts'
 import type { GroupProgress } from '../groups/group-progress.ts'
 import type { Problem } from './problem.ts'
 
-/** Consumers report a record as slow after 5 s, but many handlers legitimately take longer. */
+/** The processing time after which a record counts as stuck. Consumers report slow records much earlier, after 5 s. */
 const STUCK_MS = 60_000
 /**
  * Kafka clients do not report slow records. A partition counts as stalled if it has lag and its committed offset has
  * not moved for this time.
  */
 const STOPPED_MS = 10 * 60_000
-/** Grace period, because a group has no members while its service is being deployed. */
+/** How long a group may be empty before it is reported. Groups are briefly empty during a deployment. */
 const EMPTY_MS = 60_000
-/** More problems of one kind than this are summarized as one. */
+/** If there are more problems of one kind, they are replaced by a single summary. */
 const LISTED_MAX = 10
 
 export function groupProblems(groups: readonly GroupProgress[], nowMs: number): Problem[] {

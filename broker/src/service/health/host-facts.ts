@@ -49,7 +49,7 @@ export async function readHostFacts(
   }
 }
 
-/** Redacts credentials, which URLs may also contain. */
+/** Returns the non-default settings. Secrets are redacted, including credentials inside URLs. */
 export function shownSettings(settings: readonly DescribedSetting[]): Record<string, string> {
   const given = settings.filter(({ source }) => source !== 'default')
   return Object.fromEntries(

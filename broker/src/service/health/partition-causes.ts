@@ -19,7 +19,7 @@ export interface Impact {
   blocked: number
 }
 
-/** Brokers that are down. Several form one outage if together they leave partitions without a leader. */
+/** One or more brokers that are down. Brokers are grouped into one outage if they share a leaderless partition. */
 export interface Outage extends Impact {
   readonly brokerIds: readonly number[]
   /** Whether the metadata log has no leader because of them. */
@@ -76,7 +76,7 @@ export function findPartitionCauses(
     if (partition.problems.includes('leaderless')) {
       const [lost] = brokersOf(partition, down)
       const [broken] = brokersOf(partition, impaired)
-      // A failed replica is a cause in addition to a broker that is down.
+      // Count a failed replica as a cause even if another of the partition's brokers is down.
       const failed = failedOn.get(topicPartitionKey(partition.topic, partition.partition)) ?? []
       for (const id of failed) impactOf(id).leaderless++
       if (lost !== undefined) outages.get(lost)!.leaderless++
@@ -106,7 +106,7 @@ export function findPartitionCauses(
   }
 }
 
-/** The brokers that report a failed replica of a partition, by its key. */
+/** Maps each partition key to the brokers that report a failed replica of that partition. */
 function brokersByFailedPartition(brokers: readonly BrokerStatus[]): ReadonlyMap<string, readonly number[]> {
   const found = new Map<string, number[]>()
   for (const { brokerId, report } of brokers) {
@@ -137,8 +137,8 @@ function isBehind({ role, isLive, isCaughtUp }: ReplicaStatus): boolean {
 }
 
 /**
- * Merges the brokers that a partition needs into one outage.
- * @param groups the brokers of each partition.
+ * Merges brokers that are down into one outage if they appear in the same group. Returns each broker's outage.
+ * @param groups the unreachable brokers of each leaderless partition, including the metadata log.
  */
 function joinOutages(down: ReadonlySet<number>, groups: readonly (readonly number[])[]): ReadonlyMap<number, Outage> {
   const memberships = new Map(Array.from(down, (id) => [id, new Set([id])]))

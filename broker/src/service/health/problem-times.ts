@@ -1,4 +1,4 @@
-/** Tracks when problems were first observed, for those that have no recorded start time. */
+/** Supplies a start time for problems that have none: the time at which they were first observed. */
 import type { Problem } from './problem.ts'
 
 /** After a longer gap between checks, the start time of a new problem is unknown. */

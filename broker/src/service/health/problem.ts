@@ -1,7 +1,7 @@
 /** A cluster problem as it is reported to operators. There is one problem per cause. */
 import type { ClusterProblem } from '@stratalog/proto'
 
-/** Among problems of the same severity, the most urgent first. */
+/** The kinds of problem, in the order in which problems of the same severity are listed. */
 export const PROBLEM_KINDS = [
   'leaderless-partitions',
   'no-controller',

@@ -32,7 +32,7 @@ interface Sample {
   readonly value: number
 }
 
-/** Omitted because they iterate over every handle or open file of the process, and there may be 100,000. */
+/** Process metrics that are omitted. Collecting them iterates over all handles or open files, possibly 100,000. */
 const OMITTED_METRICS = /^(nodejs_active_|process_open_fds$)/
 
 /** The prom-client module and its process metrics, which cover the whole process, even if it hosts several brokers. */

@@ -24,7 +24,7 @@ export function* groupReadings(groups: readonly GroupProgress[], pairsMax: numbe
   // Queue groups have their own metrics and alerts.
   const consumers = groups.filter(({ isForQueues }) => !isForQueues)
   const known = consumers.flatMap(topicsOf).sort((a, b) => b.lagMs - a.lagMs)
-  // A group id can be any string, including the label of the aggregate.
+  // A group whose id equals the aggregate's label is always aggregated, so that the two series cannot collide.
   const shown = known.filter(({ group }) => group.groupId !== REST).slice(0, pairsMax)
   const shownGroups = new Set(shown.map(({ group }) => group))
   for (const { group, topic, lagRecords, lagMs } of shown) yield* lagReadings(group.groupId, topic, lagRecords, lagMs)

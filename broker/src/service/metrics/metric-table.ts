@@ -17,7 +17,7 @@ const counter: Draft = (help, ...labels) => ({ type: 'counter', help, labels })
 const gauge: Draft = (help, ...labels) => ({ type: 'gauge', help, labels })
 const histogram: Draft = (help, ...labels) => ({ type: 'histogram', help, labels })
 
-/** By area, in the order in which they are shown. */
+/** The metrics grouped by area, in display order. */
 export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDescription>>>> = {
   Broker: {
     stratalog_broker_info: gauge(
@@ -155,7 +155,7 @@ export const METRICS: Readonly<Record<string, Readonly<Record<string, MetricDesc
   },
 }
 
-/** By name. */
+/** All metrics, by name. */
 export const ALL_METRICS: ReadonlyMap<string, MetricDescription> = new Map(
   Object.values(METRICS).flatMap(Object.entries),
 )

@@ -3,8 +3,8 @@
  * partitions.
  *
  * A broker may have 10,000 partitions and be scraped every few seconds. The result is therefore cached long enough that
- * collection takes at most 0.5% of the time: one second for a few hundred partitions, 30 seconds for 10,000. Collection
- * yields to the event loop between chunks.
+ * collection takes at most 0.5% of the time. That is about one second for a few hundred partitions, and 30 seconds for
+ * 10,000. Collection yields to the event loop between chunks.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { ClusterView } from '../../cluster/cluster-view.ts'

@@ -20,8 +20,8 @@ type Measured = Backlog & Pick<DetailedBacklog, 'outcomes'>
 const STATES = ['ready', 'taken', 'delayed'] as const
 
 /**
- * @param pairsMax the maximum number of queue-group pairs with their own series, and also of queues with a dead-letter
- * series.
+ * @param pairsMax the maximum number of queue-group pairs with their own series. The same limit applies to the queues
+ * with their own dead-letter series.
  */
 export function* queueReadings(backlogs: readonly Measured[], pairsMax: number, nowMs: number): Generator<Reading> {
   const isDeadLetters = ({ queue, groupId }: Backlog): boolean => isDeadLetterQueue(queue) && groupId === queue
@@ -48,7 +48,7 @@ function* groupReadings(queue: string, group: string, backlogs: readonly Backlog
   if (ageMs !== null) yield reading('stratalog_queue_oldest_job_seconds', ageMs / 1000, labels)
 }
 
-/** Not aggregated for the other groups, because a sum over a changing set is not monotonic. */
+/** Outcome counters have no aggregate series, because a sum over a changing set of groups is not monotonic. */
 function* outcomeReadings({ queue, groupId: group, outcomes }: Measured): Generator<Reading> {
   const counts = { completed: outcomes.completed, retried: outcomes.retried, dead_lettered: outcomes.deadLettered }
   for (const [outcome, count] of Object.entries(counts))

@@ -4,7 +4,7 @@ import type { Histogram } from '../../runtime/histogram.ts'
 export interface Reading {
   /** A name from the metric table. */
   readonly name: string
-  /** A histogram for a metric of that type. */
+  /** A Histogram for histogram metrics, otherwise a number. */
   readonly value: number | Histogram
   readonly labels: Readonly<Record<string, string>>
 }

@@ -19,7 +19,7 @@ export interface TopicCounts extends TrafficCounts {
   readonly topic: string
 }
 
-/** Not a valid topic name, so it cannot collide with one. */
+/** The label of the aggregate series. It is not a valid topic name, so it cannot collide with one. */
 export const REST = '(other)'
 
 /** Decay factor that is applied to earlier traffic at each collection. */
@@ -52,8 +52,8 @@ export class TopicCounters {
   /** @returns an entry for each topic with its own counters, and one for the rest, if any. */
   count(partitions: Iterable<CountedPartition>): readonly TopicCounts[] {
     this.#collectionCount++
-    // Choose before adding: if a topic lost its counters afterwards, its traffic since the last collection would be
-    // lost too.
+    // Reassign counters before adding traffic. Otherwise a topic that loses its counters would also lose the traffic
+    // that was just added to them.
     this.#choose()
     for (const topic of this.#topics.values()) topic.activity *= DECAY_FACTOR
     for (const partition of partitions) this.#add(partition)

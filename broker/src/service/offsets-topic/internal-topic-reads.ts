@@ -13,7 +13,7 @@ import type { RequestContext } from '../request-context.ts'
 import { OffsetsTranslator, type OffsetsTranslatorOptions } from './offsets-translator.ts'
 
 export interface InternalTopicReadsOptions extends OffsetsTranslatorOptions {
-  /** Available from {@link InternalTopicReads.begin} on. */
+  /** Available once {@link InternalTopicReads.begin} is called. */
   readonly controller: () => Pick<ControllerClient, 'onChange'>
 }
 
@@ -89,7 +89,7 @@ export class InternalTopicReads {
   }
 }
 
-/** Kafka's consumers report this error to the application instead of retrying. */
+/** Uses TOPIC_AUTHORIZATION_FAILED because Kafka's consumers report it to the application instead of retrying. */
 function refusalOf({ topic, partition }: BatchQuery): StratalogError {
   const text = `Kafka clients cannot read ${topic}, because its records are not in Kafka's format`
   return new StratalogError('TOPIC_AUTHORIZATION_FAILED', text, { topic, partition })

@@ -31,7 +31,8 @@ export function kafkaRecordOf(
   if (record.type === 'offset' && topic !== null) return offsetRecord(record, topic)
   if (record.type !== 'group') return null
   const { groupId, value } = record
-  // Some monitors forget a group's offsets at a tombstone, so later rebalances of a converted group must not repeat it.
+  // A group converted from the classic protocol gets a tombstone only once. Some monitors forget a group's offsets at
+  // each tombstone, so later rebalances must not repeat it.
   if (value === null || isConversion(value)) return { key: groupKey(groupId), value: null }
   return value.classic === undefined ? null : { key: groupKey(groupId), value: groupValue(value.classic, timestampMs) }
 }

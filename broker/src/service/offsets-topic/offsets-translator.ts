@@ -1,9 +1,9 @@
 /**
  * Translates batches of `__consumer_offsets` into Kafka's format.
  *
- * Every record keeps its offset, timestamp and leader epoch. Those without a counterpart become gaps, as after
- * compaction. The last record of a read is never a gap, because clients would fetch it again, and monitors wait for it
- * before they report.
+ * Every record keeps its offset, timestamp and leader epoch. Records without a Kafka equivalent become gaps, as after
+ * compaction. If the last record of a read would be a gap, a no-op record replaces it. Otherwise clients would fetch
+ * that offset again, and lag monitors, which read to the end before they report, would never reach it.
  */
 import { setImmediate } from 'node:timers/promises'
 import { StratalogError } from '@stratalog/proto'
@@ -45,8 +45,8 @@ const INITIAL_BATCH_BYTES = 256
 export class OffsetsTranslator {
   readonly #options: OffsetsTranslatorOptions
   /**
-   * Names by topic id, for the tombstones that follow a topic's deletion. Null = it was deleted before this broker
-   * started.
+   * Topic names by id, kept to translate the offset tombstones that follow a topic's deletion. Null = the topic was
+   * deleted before this broker started.
    */
   readonly #names = new Map<string, string | null>()
   #turnRecordCount = 0
@@ -78,8 +78,8 @@ export class OffsetsTranslator {
   }
 
   /**
-   * Remembers deleted topics, because a reader may have received their offsets from another broker, or before a
-   * restart.
+   * Remembers the names of deleted topics, even if this translator has not seen their offsets. A reader may have
+   * received those offsets from another broker or before a restart, and still needs their tombstones.
    */
   onMetadataChange({ before, records }: MetadataChange): void {
     for (const record of records) {
@@ -94,7 +94,8 @@ export class OffsetsTranslator {
   }
 
   /**
-   * Null for a commit to a deleted topic: its tombstone may not be translatable, so the offset would stay indefinitely.
+   * The topic name for an offset record. Returns null for a commit to a deleted topic, so that the commit is omitted.
+   * The matching tombstone may not be translatable, and without it readers would keep the offset indefinitely.
    */
   #topicOf(record: CoordinatorRecord): string | null {
     if (record.type !== 'offset') return null

@@ -3,8 +3,8 @@
  *
  * The records of a request that go to one partition form one batch, so they are appended atomically and in request
  * order. There is no producer id, so a retry after a timeout may duplicate them. Records for a partition that another
- * broker leads are forwarded to it. During a leader change they wait for the new leader, unless they may already have
- * been written.
+ * broker leads are forwarded to that broker. During a leader change the append is retried with the new leader, unless
+ * the records may already have been written.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError, partitionForKey, StratalogError } from '@stratalog/proto'
@@ -143,8 +143,8 @@ export class PlainAppender {
   }
 
   /**
-   * Returns the leader's results; null if this broker is the leader, no leader is known, or the records are too large
-   * to forward.
+   * Forwards the records and returns the leader's results, or 'older leader' if the leader's release does not accept
+   * them. Returns null if this broker is the leader, no leader is known, or the records are too large to forward.
    */
   async #forward(
     request: PlainRecords,
@@ -191,7 +191,7 @@ export class PlainAppender {
   }
 }
 
-/** The error for a leaderless partition when no write was attempted, so the records can safely be resent. */
+/** Marks a leadership error with `written: 'no'`: no write was attempted, so the records can safely be resent. */
 function unwritten(error: StratalogError): StratalogError {
   if (!LEADERSHIP.has(error.code)) return error
   const { code, message, topic, partition, leader, hint, metadata } = error

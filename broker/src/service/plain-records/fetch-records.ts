@@ -54,7 +54,7 @@ interface Call {
   readonly reservation: Reservation
   /** Aborts all waits when the client disconnects or the broker stops. */
   readonly signal: AbortSignal
-  /** A leader of an older release does not accept forwarded requests, so the client must contact it directly. */
+  /** Set if a leader runs an older release that rejects forwarded requests. The client must contact it directly. */
   hasOlderLeader: boolean
 }
 
@@ -128,11 +128,11 @@ export class RecordFetcher {
     let current = request
     for (;;) {
       const found = await readWhenAdmitted(current, call.reservation, call.signal, (next) => this.#round(next, call))
-      // Aborted before another broker was queried, so the client is redirected there.
+      // `found` is null if the wait was aborted before other brokers were queried. A local read yields redirects.
       const responses = found ?? (await this.#local.fetch({ ...current, maxWaitMs: 0 }, call.reservation, call.signal))
       if (!isLeaderless(responses) || call.hasOlderLeader || call.signal.aborted) return responses
       const nowMs = performance.now()
-      // Counted from when the loss was noticed, because the leader may fail after a long wait.
+      // The retry period starts when the missing leader is first noticed, which may be late in a long poll.
       electionEndMs = Math.min(electionEndMs, nowMs + ELECTION_MS)
       if (nowMs >= electionEndMs || nowMs + RETRY_MS >= endMs) return responses
       call.reservation.trim()
@@ -228,8 +228,8 @@ function withShareOf(request: RecordRequest, count: number): RecordRequest {
 }
 
 /**
- * Drops records that exceed the reserved memory, because they ended a long poll or exceeded the limits. They are read
- * again later.
+ * Drops the records of a response for which no memory could be reserved, and rewinds it so that they are read again.
+ * This can happen to a long poll's response, which has no advance reservation, or to one that exceeds the limits.
  */
 function withoutRecords(response: PartitionRecords): PartitionRecords {
   const [first] = decodeRecords(response.records)

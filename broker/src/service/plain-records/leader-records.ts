@@ -2,8 +2,8 @@
  * Fetches plain records from a partition leader on another broker. The records come back encoded, so this broker only
  * relays them.
  *
- * They share a connection with heartbeats, so a response has at most {@link FORWARDED_BYTES_MAX}. The leader waits for
- * records; if the client stops waiting, a second request cancels the first.
+ * The connection to the leader also carries heartbeats, so a response is limited to {@link FORWARDED_BYTES_MAX}. Long
+ * polls wait at the leader. If the client stops waiting, a second peer request cancels the poll.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
@@ -24,8 +24,8 @@ const WAITING_BYTES_MAX = 64 * 1024
 const PEER_MEMORY_FRACTION = 1 / 4
 const WAIT_ID_END = 2 ** 32
 /**
- * Maximum requests waiting at one leader. Open requests between two brokers are limited, and the brokers' own must not
- * be rejected. Further readers retry after {@link RETRY_MS}.
+ * Maximum long polls waiting at one leader. The requests in flight between two brokers are limited, and long polls must
+ * leave room for the brokers' internal requests. Further readers poll every {@link RETRY_MS} instead.
  */
 const WAITS_MAX = 300
 const RETRY_MS = 1000
@@ -101,8 +101,8 @@ export function serveLeaderRecords(
   local: LocalRecords,
 ): () => void {
   const waits = new Map<string, AbortController>()
-  // Peers get a separate limit. With a shared one, two brokers could deadlock, each filling it with reservations for
-  // requests that wait for memory on the other.
+  // Peer requests get a separate memory limit. If they shared the clients' limit, two brokers could deadlock: each
+  // would fill its memory with reservations for forwarded requests that wait for memory on the other broker.
   const peerMemory = new FetchMemory(() => fetchMemory.limitBytes * PEER_MEMORY_FRACTION, fetchMemory.clock)
   const account = new FetchAccount(peerMemory)
   requests.serve(FETCH_RECORDS, async ({ request, waitId }, { brokerId }) => {

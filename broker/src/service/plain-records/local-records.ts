@@ -159,8 +159,8 @@ class QueryRead {
     signal: AbortSignal,
   ): Promise<RecordPacker> {
     const reader = this.reader!
-    // All records of the first read get required memory. Otherwise, under memory pressure, a batch would be re-read for
-    // each of its records.
+    // Memory for the records of the first read is reserved as required, not optional. Otherwise, under memory
+    // pressure, a batch would be re-read for each of its records.
     let isRequired = isFirst
     this.isRefused = false
     const admit = (bytes: number): boolean => {
@@ -250,7 +250,7 @@ class ChangeWait {
   }
 }
 
-/** The share of the remaining limits for the first of `partitionCount` partitions. */
+/** Divides the remaining limits evenly among `partitionCount` partitions, and returns the next partition's part. */
 function shareOf({ records, bytes }: RecordLimits, partitionCount: number): RecordLimits {
   return { records: Math.ceil(records / partitionCount), bytes: Math.ceil(bytes / partitionCount) }
 }

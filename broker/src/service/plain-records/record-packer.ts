@@ -2,7 +2,7 @@
  * Converts record batches to the plain records of a response, within limits on records and bytes.
  *
  * A broker otherwise never decodes the batches that it serves, so this runs in small steps that yield to the event
- * loop. CRC and compression are checked here because the client cannot check them.
+ * loop. The broker checks CRC and compression here, because the client never sees the batches.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { isStratalogError, StratalogError } from '@stratalog/proto'

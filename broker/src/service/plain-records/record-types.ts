@@ -73,7 +73,7 @@ export interface PartitionRecords {
   readonly partition: number
   /** The start offset for the next request. After an error, the offset at which it occurred; -1 if unknown. */
   readonly nextOffset: number
-  /** 0, like the next three fields, when the partition was not found. */
+  /** This field and the next three are 0 if the partition was not found. */
   readonly visibleEnd: number
   readonly highWatermark: number
   readonly logStartOffset: number

@@ -5,12 +5,12 @@ import type { PartitionRecords, RecordQuery, RecordRequest } from './record-type
 
 /** A record is in memory three times: packed, in the serialized or decoded response, and in the transport frame. */
 export const RECORD_COPIES = 3
-/** How long a request waits for memory, unless its own wait is longer. */
+/** How long a request waits for memory. A request with a longer `maxWaitMs` waits that long instead. */
 export const MEMORY_TIMEOUT_MS = 10_000
 
 /**
- * Retries `read`, waiting for memory in between, until it returns records or its memory is not refused. If `signal`
- * aborts, the result may be empty.
+ * Calls `read` until it returns records or completes without being refused memory. Waits for memory between attempts.
+ * If `signal` aborts, the result may be empty.
  *
  * @param read must not wait for memory itself, and returns null if it could not start. Errors: OVERLOADED.
  */

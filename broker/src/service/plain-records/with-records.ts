@@ -9,8 +9,9 @@ import {
 import { withDecompressionLimit } from '../../runtime/decompression-limit.ts'
 
 /**
- * @param use must not keep the records after it resolves. Errors: CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE; those
- * of `use`.
+ * Decodes one batch and passes its reader to `use`.
+ * Errors: CORRUPT_MESSAGE, UNSUPPORTED_COMPRESSION_TYPE; those of `use`.
+ * @param use must not keep the records after it resolves.
  */
 export async function withRecords(
   batches: Buffer,

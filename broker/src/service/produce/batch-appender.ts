@@ -55,7 +55,7 @@ interface DelayedErrors {
   readonly later: (() => void)[]
 }
 
-/** Charged per batch in addition to its bytes, for the objects that track it. */
+/** Bytes charged per batch in addition to its size, to account for the objects that track it. */
 const BATCH_OVERHEAD_BYTES = 256
 
 export class BatchAppender {

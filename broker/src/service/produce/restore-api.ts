@@ -32,7 +32,7 @@ export class RestoreApi {
   }
 
   /**
-   * See RestorePath.restore; on the leader only.
+   * Writes a range of batches; see RestorePath.restore. This broker must be the partition's leader.
    * @returns the end offset of the written range (exclusive). Errors: CLUSTER_AUTHORIZATION_FAILED,
    * NOT_LEADER_OR_FOLLOWER, OVERLOADED, THROTTLING_QUOTA_EXCEEDED.
    */

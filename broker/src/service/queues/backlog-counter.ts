@@ -1,16 +1,16 @@
 /**
  * Counts the new jobs that a group is to receive, with a bounded number of reads.
  *
- * The first records of each partition are always read. The rest are read only if the group has bindings or jobs can
- * expire or be addressed to another group; those counts are cached, so repeated calls converge. Every offset that was
- * not read counts as a job.
+ * The first records of each partition are always read. The rest are read only if some records may not count: the group
+ * has bindings, or jobs can expire or be addressed to another group. Every offset that was not read counts as a job.
+ * Counts are cached in chunks, so repeated calls cover more of the log and become exact.
  */
 import type { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
 import { type JobReader, READ_COUNT_MAX } from './job-reader.ts'
 
 export interface BacklogCount {
   readonly count: number
-  /** The first job, if it was read; else the first offset that was not read, or the end. */
+  /** The offset of the first job, if one was read. Otherwise the first offset that was not read, or the end offset. */
   readonly firstOffset: number
   /** Timestamp of the first job; null if none was read. */
   readonly firstAtMs: number | null
@@ -25,7 +25,7 @@ export interface OffsetRange {
 interface Chunk extends OffsetRange, BacklogCount {
   /** The time at which the first of its jobs expires. */
   readonly validUntilMs: number
-  /** Whether one of its records is not counted, or can expire. */
+  /** Whether the chunk has a record that is excluded from the count or can expire. */
   readonly isSelective: boolean
 }
 

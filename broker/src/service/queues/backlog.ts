@@ -2,10 +2,10 @@
 import type { OutcomeCounts } from '../../coordinator/queues/queue-types.ts'
 
 export interface JobCounts {
-  /** Waiting for a worker, or for an earlier job of their key. */
+  /** Jobs that wait for a worker, or for an earlier job with the same key. */
   readonly ready: number
   readonly taken: number
-  /** Waiting for their retry backoff. */
+  /** Jobs that wait for their retry backoff. */
   readonly delayed: number
   /** When the first unfinished job was put, ms since 1970; null if there is none, or its time is unknown. */
   readonly oldestAtMs: number | null
@@ -28,7 +28,7 @@ export interface PartitionBacklog extends JobCounts {
   readonly firstUnfinishedOffset: number
   readonly logStartOffset: number
   readonly endOffset: number
-  /** Whether the next record to dispatch is not for the group. */
+  /** Whether the next record to dispatch is excluded by the group's bindings or addressed to another group. */
   readonly hasForeignJobNext: boolean
 }
 

@@ -2,10 +2,11 @@
  * Decides whether failed jobs may be written to `TOPIC.dead`.
  *
  * Any topic can be consumed as a queue with Read alone, so consuming must not be enough to create or write to another
- * topic. Dead letters are written on the authority of one of two users:
+ * topic. Dead letters are therefore authorized as follows:
  *
- * - the user who configured the topic as a queue, who needed a permission on the dead-letter topic to do so;
- * - on any other topic, the worker itself.
+ * - If the topic is configured as a queue, they are allowed. The user who configured it needed a permission on the
+ *   dead-letter topic to do so.
+ * - For any other topic, the worker itself needs the permission.
  */
 import { DEAD_SUFFIX } from '@stratalog/proto'
 import type { TopicDefaults } from '../../config/topic-config.ts'
@@ -42,7 +43,7 @@ export class DeadLetterAccess {
     return hasQueueConfig(configs) || topicDefaults.get('queue.done.jobs') === 'delete'
   }
 
-  /** For decisions made in advance, before any job has failed. Writes nothing to the audit log. */
+  /** Whether the caller's failed jobs may be dead-lettered. Used before any job has failed, so nothing is audited. */
   allows(caller: AccessCaller, topic: string): boolean {
     const { access } = this.#options
     const name = topic + DEAD_SUFFIX
@@ -60,8 +61,8 @@ export class DeadLetterAccess {
   }
 
   /**
-   * Uses {@link authorize} if a result fails its job. Otherwise uses {@link allows}, because a retry may be the last
-   * attempt.
+   * Checks the permission for a set of job results. If a result fails its job, uses {@link authorize}, which audits a
+   * denial. Otherwise uses {@link allows}: a retry can still cause a dead letter if it was the job's last attempt.
    */
   allowsResults(caller: AccessCaller, topic: string, results: readonly JobResult[]): boolean {
     const hasFailed = results.some(({ outcome }) => outcome.kind === 'fail')
@@ -69,8 +70,8 @@ export class DeadLetterAccess {
   }
 
   /**
-   * Checks settings that a topic is created or altered with. Errors: TOPIC_AUTHORIZATION_FAILED if they would make it a
-   * queue.
+   * Checks the settings that a topic is created or altered with. Errors: TOPIC_AUTHORIZATION_FAILED if they would make
+   * it a queue and the caller has no permission on the dead-letter topic.
    */
   assertConfigurable(caller: AccessCaller, topic: string, configs: ReadonlyMap<string, string>): void {
     if (!hasQueueConfig(configs) || this.isQueue(topic)) return

@@ -50,7 +50,7 @@ export function toDeadLetter({ queue, groupId, dead, content }: FailedJob): JobR
     const text = texts[name]
     return text === null ? [] : [{ key: DEAD_HEADERS[name], value: Buffer.from(text) }]
   })
-  // A dead letter that fails in its own queue needs the earlier headers for its redrive.
+  // If a dead letter fails again in the dead-letter queue, keep its earlier headers. Its redrive needs them.
   const own = isDeadLetterQueue(queue)
     ? content.headers
     : content.headers.filter(({ key }) => !key.startsWith(DEAD_LETTER_HEADER_PREFIX))
@@ -70,7 +70,7 @@ export function toRedrivenJob(queue: string, { key, value, headers }: JobRecord)
     queue,
   )
   const group = textOf(headers, DEAD_HEADERS.group)
-  // No group has seen a job that its queue has rejected.
+  // A negative partition means that the queue rejected the job. No group has seen it, so it goes to all groups.
   if (!group || partition < 0) return job
   return withHeader(job, JOB_HEADERS.onlyGroup, group === textOf(headers, DEAD_HEADERS.topic) ? queue : group)
 }

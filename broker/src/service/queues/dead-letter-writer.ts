@@ -28,7 +28,7 @@ const PAUSE_MAX_MS = 60_000
 export class DeadLetterWriter {
   readonly #options: DeadLetterWriterOptions
   readonly #running = new Set<Promise<void>>()
-  /** Starts the writes that wait for a slot, oldest first. */
+  /** Callbacks that start the writes waiting for a slot, oldest first. */
   readonly #waiting = new Set<() => void>()
   #inFlightCount = 0
   #nextWarningMs = Number.NEGATIVE_INFINITY

@@ -14,7 +14,10 @@ import type { JobWriter } from './job-writer.ts'
 
 export { isDeadLetterQueue } from './dead-letter-format.ts'
 
-/** Dead letters are kept for an operator to handle. Those that the broker writes may exceed `max.message.bytes`. */
+/**
+ * The settings of a dead-letter topic. Retention is long, to give an operator time to act. Dead letters that the broker
+ * writes may exceed `max.message.bytes`.
+ */
 export const DEAD_CONFIGS: Readonly<Record<string, string>> = {
   'retention.ms': String(30 * 24 * 3_600_000),
   'max.message.bytes': String(8 * 1024 * 1024),

@@ -84,7 +84,7 @@ export class DelayedJobApi {
     await quotas.admitWrite(context, () =>
       jobs.reduce((sum, job) => sum + recordBytes(job) + Buffer.byteLength(job.jobId ?? ''), 0),
     )
-    // From this feature level on, every coordinator honours the request id.
+    // The request id makes retries safe only from this feature level on, when every coordinator supports it.
     const hasMarker = requestId !== '' && featureGate(() => image().featureLevel).allows('job-sequences')
     const isRepeatable = hasMarker || jobs.every(({ jobId, unlessPut }) => jobId !== null && unlessPut)
     return await delayJobs(coordinators, { queue, jobs: timed, requestId }, isRepeatable)
@@ -127,8 +127,8 @@ export class DelayedJobApi {
       if (!hasPriorities)
         throw invalidField('priority', `the queue '${queue}' has no priorities: it was created without them`)
     }
-    // A job that its topic rejects when it is due becomes a dead letter. If this user may not write those, reject the
-    // job now.
+    // If the topic rejects a job when it is due, the job becomes a dead letter. A user who may not write dead letters
+    // gets the error now instead.
     if (!deadLetterAccess.allows(context, queue)) for (const job of jobs) assertAcceptable(queue, config, job)
   }
 }

@@ -1,8 +1,8 @@
 /**
  * Exports a queue's delayed jobs page by page, and plans their import.
  *
- * An import records its progress as one more stored id (the marker), which expires like the id of an enqueued job.
- * Without it, a retried import would bring back jobs that have run or were cancelled since.
+ * An import stores its progress in a marker entry among the jobs. The marker expires like a deduplication id. Without
+ * it, a retried import would bring back jobs that have run or were cancelled in the meantime.
  */
 import type { DueJob, GroupRecordStore } from '../../coordinator/group-host/group-record-store.ts'
 import { invalidField } from '../invalid-field.ts'

@@ -6,8 +6,8 @@
  * Jobs without a marker were stored by release 0.2.0, and belong to the topic that has their name.
  *
  * Below feature level 3, a coordinator of release 0.2.0 may have added jobs for a new topic without changing the
- * marker. The marker therefore also holds the last term that maintained it, and the jobs are removed only if there has
- * been no other term since.
+ * marker. The marker therefore also holds the last term that maintained it. After a topic is re-created, the old jobs
+ * are removed only if there has been no other coordinator between that term and the current one.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { DueJob } from '../../coordinator/group-host/group-record-store.ts'
@@ -18,7 +18,7 @@ import type { TopicView } from './topic-view.ts'
 
 interface Marker {
   readonly topicId: string
-  /** Null = written at a feature level at which every coordinator maintains it. */
+  /** The last term that maintained the marker. Null at feature levels at which every coordinator maintains it. */
   readonly epoch: number | null
 }
 

@@ -6,7 +6,7 @@ import type { DelayedJob } from '../../coordinator/consumer-groups/group-records
 
 export type JobRecord = Pick<DelayedJob, 'key' | 'value' | 'headers'>
 
-/** A delayed job is one record of the offsets topic, whose batches have at most 8 MiB. */
+/** The size limit of a delayed job. It is stored as one record of the offsets topic, whose batch limit is 8 MiB. */
 export const STORED_BYTES_MAX: number = 8 * 1024 * 1024 - 16 * 1024
 /** Upper bounds for the framing of a header, and of a batch with one record. */
 const HEADER_OVERHEAD_BYTES = 16

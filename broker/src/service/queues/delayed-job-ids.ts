@@ -8,8 +8,8 @@
  * | `\0request/ID`, `\0import/ID` | a marker that makes a request idempotent |
  * | `\0topic` | a marker with the id of the topic to which the jobs belong |
  *
- * Markers have the form of an enqueued job's id, so that release 0.2.0 keeps them until they expire and never enqueues
- * them.
+ * Markers are stored in the same form as deduplication ids. Release 0.2.0 therefore keeps them until they expire, and
+ * never enqueues them.
  */
 
 const RESERVED = '\0'
@@ -53,7 +53,8 @@ export function publicId(storedId: string): string | null {
 }
 
 /**
- * An id in the form of a UUID. Ids sort by their sequence, which keeps their jobs in order below feature level 3 too.
+ * Generates an id in UUID format that sorts by sequence number. This keeps jobs in order even below feature level 3,
+ * where sequence numbers are not stored.
  * @param suffix {@link ID_SUFFIX_BYTES} random bytes in hexadecimal.
  */
 export function generatedId(sequence: number, suffix: string): string {

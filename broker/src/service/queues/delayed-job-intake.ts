@@ -24,8 +24,8 @@ export interface NewDelayedJob extends Omit<DelayedJob, 'keepsId' | 'isPut'> {
   /** ms since 1970. */
   readonly dueMs: number
   /**
-   * Set if `dueMs` was computed from a delay. The coordinator computes it again, so that only its clock orders the
-   * jobs.
+   * Set if `dueMs` was computed from a delay. The coordinator then recomputes `dueMs` with its own clock, so that clock
+   * skew between brokers cannot reorder jobs.
    */
   readonly delayMs?: number
   /** Null = generate an id. */
@@ -127,11 +127,11 @@ export class JobIntake {
 
   async #admit(requests: readonly PutRequest[]): Promise<void> {
     const { binding, topics, step } = this.#options
-    // The topic may have been re-created through another broker a moment ago, and jobs that are stored for the old one
-    // would be removed.
+    // The topic may just have been re-created through another broker. Catch up first, because jobs that are stored
+    // for the old topic would be removed.
     await topics.tryCatchUp()
     if ((await this.#areIndependent(requests)) && binding.topicId !== null) {
-      // Each request reports a failure itself, and the next batch need not wait for this commit.
+      // Not awaited, so that the next batch can start. `#store` passes any failure on to each request.
       this.#store(requests, new Map()).catch(() => undefined)
       return
     }

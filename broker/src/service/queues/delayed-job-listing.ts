@@ -31,7 +31,7 @@ export interface DelayedJobList {
   readonly afterId: string
 }
 
-/** Bounds the work for one page: each index entry costs 1, and reading a job costs more. */
+/** Bounds the work for one page. Skipping an index entry costs 1, and reading a job costs READ_COST. */
 const COST_MAX = 200_000
 const READ_COST = 20
 

@@ -30,7 +30,7 @@ type Coordinators = Pick<CoordinatorRequests, 'send'>
 
 const TIMEOUT_MS = 10_000
 
-/** Release 0.2.0 sends and reads only the list of ids as the response. */
+/** In release 0.2.0 the response is only the list of ids. `readsPending` asks for the full AddedJobs instead. */
 const DELAY_JOBS: PeerRequestType<DelayRequest & { readonly readsPending: boolean }, AddedJobs | readonly string[]> = {
   kind: 'delay-jobs',
   timeoutMs: TIMEOUT_MS,

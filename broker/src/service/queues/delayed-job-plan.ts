@@ -51,8 +51,8 @@ export class JobPlan {
     if (unlessPut && this.#withId(job.jobId).some((other) => this.#isRecent(other))) return
     const former = this.find(job.jobId)
     if (unlessPut && job.dueMs <= this.#nowMs && !isSchedule(job.value)) {
-      // A coordinator of release 0.2.0 looks up only the plain id, so prefer that key while jobs have no sequence
-      // numbers.
+      // A coordinator of release 0.2.0 looks up only the plain id. Prefer that key while such a coordinator may still
+      // take over, which is as long as jobs have no sequence numbers.
       const keepsName = job.sequence === undefined && (former === null || former.value.isPut)
       this.set(keepsName ? job : { ...job, jobId: immediateId(job.jobId) })
     } else if (former !== null && isSchedule(former.value) && isSchedule(job.value)) {
@@ -82,8 +82,8 @@ export class JobPlan {
 }
 
 /**
- * The next run of a schedule that replaces `former`. Unless it names a future date, the declaration neither causes nor
- * skips a run.
+ * The next run of a schedule that replaces `former`. Redeclaring a schedule neither causes an extra run nor skips one,
+ * unless the new declaration names a future date.
  */
 function redeclaredRunMs(former: DueJob, { dueMs, value }: DueJob, isRelative: boolean, nowMs: number): number {
   const isOverdue = former.dueMs <= nowMs

@@ -4,9 +4,11 @@
  * ```
  *  due ─► dispatch saved (which jobs, producer, sequence) ─► batch in the queue ─► jobs and dispatch removed
  * ```
- * While more jobs are due, the final save of one batch is combined with the first save of the next. A new coordinator
- * retries the saved dispatch, and the queue's partition deduplicates it by the producer's sequence. Every method must
- * run as a step of the DelayedQueue.
+ * A dispatch is a saved record of the batch that is about to be written. A new coordinator retries the saved dispatch,
+ * and the queue's partition deduplicates it by the producer's sequence. While more jobs are due, the final save of one
+ * batch is combined with the first save of the next.
+ *
+ * Every method must run as a DelayedQueue step, that is, exclusively of other changes to the queue's delayed jobs.
  */
 import { type ErrorName, isStratalogError, StratalogError } from '@stratalog/proto'
 import type { ProducerIdentity } from '../../controller/controller-client.ts'
@@ -47,7 +49,7 @@ export class JobSender {
   readonly #options: JobSenderOptions
   /** Producer ids and their next sequences, by topic id and partition. */
   readonly #producers = new Map<string, Pick<JobDispatch, 'producerId' | 'sequence'>>()
-  /** Drops to 1 when the queue rejects a batch, to isolate the offending job. */
+  /** Maximum jobs per batch. It drops to 1 when the queue rejects a batch, to isolate the offending job. */
   #countMax = DUE_COUNT_MAX
   #lastBatch = { partition: -1, timestampMs: -1 }
 
@@ -190,7 +192,7 @@ export class JobSender {
         if (!isStratalogError(error)) throw error
         if (error.code === 'DUPLICATE_SEQUENCE_NUMBER') return null
         if (!isTransient(error) || PRODUCER_ID_ERRORS.has(error.code)) return error
-        // An attempt without a response may still be in flight, whatever the response to the next one is.
+        // QUEUE_FULL is final only if no earlier attempt may have been written. One may still be in flight.
         if (error.code === 'QUEUE_FULL' && !mayBeWritten) return error
         if (error.code !== 'QUEUE_FULL') mayBeWritten = true
         await sleepOn(clock, RETRY_MS)
@@ -202,8 +204,8 @@ export class JobSender {
   }
 
   /**
-   * Timestamps order the jobs of a key across partitions, so consecutive batches for different partitions never share
-   * one.
+   * Returns the next batch's timestamp. Jobs with the same key are ordered across partitions by timestamp, so this
+   * waits for the clock to advance if the previous batch went to another partition.
    */
   async #timestampFor(partition: number): Promise<number> {
     const { clock } = this.#options

@@ -2,7 +2,8 @@
  * One queue's stored jobs during one term of its coordinator: writes changes to the groups' log and finds the jobs that
  * are due.
  *
- * The store lags behind the log, so queries hide jobs whose removal is committed but not applied.
+ * The store lags behind the log, so queries hide jobs whose removal is committed but not applied. A job's name here is
+ * its due time, sequence number and id (see `nameOf`).
  */
 import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
 import type { DelayedJob, DelayedRecord, JobDispatch } from '../../coordinator/consumer-groups/group-records.ts'
@@ -16,7 +17,7 @@ export interface RemovedJob extends DelayedJobTime {
   readonly value: Pick<DelayedJob, 'isPut'>
 }
 
-/** Committed atomically, removals first. */
+/** A set of changes that is committed atomically. Removals are applied first. */
 export interface Change {
   readonly removed?: readonly RemovedJob[]
   readonly added?: readonly DueJob[]
@@ -42,7 +43,7 @@ export class DelayedJobTable {
   #removals: Removal[] = []
   #saving: Promise<unknown> = Promise.resolve()
   #isScanning = false
-  /** See DueQuery. */
+  /** The store position at which the next scan resumes; null = the beginning. See DueQuery. */
   #from: string | null = null
   /** All jobs due up to this time have been found, except those added after the scan. */
   #scannedUntilMs = 0
@@ -166,7 +167,7 @@ export class DelayedJobTable {
     })
   }
 
-  /** Drops applied removals, unless a query is in progress, because it may have started before they were applied. */
+  /** Drops applied removals. Keeps them during a scan, which may have started before they were applied. */
   #forgetRemovals(): void {
     if (!this.#isScanning) this.#removals = this.#removals.filter(({ isApplied }) => !isApplied)
   }

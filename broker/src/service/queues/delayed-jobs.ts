@@ -24,7 +24,7 @@ interface Hosted {
 
 const TICK_MS = 50
 
-/** Every method fails with the errors of the coordinator, such as NOT_COORDINATOR. */
+/** Hosts the delayed jobs of all queues. Every method can fail with coordinator errors, such as NOT_COORDINATOR. */
 export class DelayedJobs {
   readonly #options: DelayedJobsOptions
   readonly #hosted = new WeakMap<ActiveCoordinator, Hosted>()

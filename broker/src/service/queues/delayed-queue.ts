@@ -2,8 +2,9 @@
  * One queue's delayed jobs, schedules and deduplication ids, while this broker coordinates the group with the queue's
  * name.
  *
- * Every change to a job that may be due runs as a step. Steps run one at a time, so no job is enqueued after it was
- * cancelled or replaced. Each step first removes the jobs of a deleted topic and completes the work of a failed step.
+ * A step is a task that runs exclusively. Every change to a job that may be due runs as a step, so no job is enqueued
+ * after it was cancelled or replaced. Each step first removes the jobs of a deleted topic and completes the work of a
+ * failed step.
  */
 import { isStratalogError, messageOf } from '@stratalog/proto'
 import type { FeatureGate } from '../../config/feature-levels.ts'
@@ -80,7 +81,7 @@ export class DelayedQueue {
     })
   }
 
-  /** Errors (also of the other queries): those of the coordinator, StoreError. */
+  /** Counts the waiting jobs. Errors, as for `find` and `list`: those of the coordinator, StoreError. */
   async count(): Promise<number> {
     await this.#whenCurrent()
     return await this.#table.count.get()
@@ -158,7 +159,7 @@ export class DelayedQueue {
     this.#options.warn(error, `due jobs could not be put into the queue ${this.#table.queue}`)
   }
 
-  /** Prepares for a query. A full step would make the query wait while the queue's partition is unavailable. */
+  /** Prepares for a query. Skips a step's recovery, which would block while the queue's partition is unavailable. */
   async #whenCurrent(): Promise<void> {
     if (!this.#binding.isCurrent) await this.#exclusively(() => this.#binding.refresh())
   }

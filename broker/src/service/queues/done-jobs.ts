@@ -39,7 +39,7 @@ interface GroupStarts {
   readonly hasOwn: boolean
 }
 
-/** The partitions of a topic are checked one after another, and share a response for this time. */
+/** How long the groups' progress is cached, so that the checks of a topic's partitions can share one query. */
 const SHARED_MS = 100
 const WARNING_INTERVAL_MS = 3_600_000
 

@@ -2,8 +2,8 @@
  * Counts the fresh jobs of a group: those that were never dispatched. Offsets alone do not give that number, because
  * control batches, aborted transactions and jobs for other groups have offsets too.
  *
- * The first records are read, and each offset beyond them counts as a job. A scan is reused until the group moves, so a
- * queue that is empty or stalled costs no read.
+ * The first records are read, and each offset beyond them counts as a job. A scan is reused until the group's position
+ * changes, so a queue that is empty or stalled needs no reads.
  */
 import { isStratalogError } from '@stratalog/proto'
 import { compileBindings } from '../../coordinator/queues/bindings.ts'
@@ -19,7 +19,7 @@ export interface FreshRange {
   readonly topic: QueueTopic
   readonly partition: number
   readonly bindings: GroupControls['bindings']
-  /** Offsets that do not count. */
+  /** Offsets of jobs that were finished before they were dispatched. They are not counted. */
   readonly finishedEarly: ReadonlySet<number>
   readonly startOffset: number
   readonly endOffset: number
@@ -158,12 +158,12 @@ interface RangeScan {
   readonly scan: Scan
 }
 
-/** Without bindings, the offsets beyond the first jobs are a good estimate. */
+/** A group without bindings stops at JOB_COUNT_MAX jobs, because counting the remaining offsets is a good estimate. */
 function needsRead({ range, scan }: RangeScan): boolean {
   return scan.endOffset < range.endOffset && (scan.jobCount < JOB_COUNT_MAX || range.bindings.length > 0)
 }
 
-/** As JobPolicy.accepts. Dead letters keep the headers of their jobs, which do not apply to them. */
+/** Matches like JobPolicy.accepts. A dead letter's headers belong to the original job, so its options are ignored. */
 function matcherOf({ groupId, topic, bindings }: FreshRange): (content: JobContent) => boolean {
   const isBound = compileBindings(bindings)
   if (isDeadLetterQueue(topic.name)) return isBound

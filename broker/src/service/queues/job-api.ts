@@ -45,7 +45,7 @@ export interface NamedJob extends NamedQueue {
   readonly id: string
 }
 
-/** At most one of them is set. */
+/** At most one of the fields is set. */
 export interface FoundJob {
   readonly job: JobStatus | null
   readonly delayed: DelayedJobStatus | null
@@ -123,7 +123,7 @@ export class JobApi {
     return { ...name, jobId: id }
   }
 
-  /** An id that has the form of a position always names that position. */
+  /** Returns null for an id of the form `PARTITION@OFFSET`, which always refers to a job in the log. */
   async #findDelayed({ queue, jobId }: JobName): Promise<DelayedJobStatus | null> {
     if (positionOf(jobId) !== null) return null
     return await this.#options.coordinators.send(queue, FIND_DELAYED_JOB, { queue, jobId })

@@ -14,8 +14,8 @@ export class JobCount {
   }
 
   /**
-   * Counts the jobs eagerly if there are few. Later additions are then tracked, so that a query never has to wait for a
-   * large scan.
+   * Starts counting immediately, but gives up if there are many jobs. A queue that starts small is tracked from then
+   * on, so its queries never wait for a large scan.
    */
   begin(): void {
     // The error surfaces when the count is requested.

@@ -28,8 +28,8 @@ interface PartitionFeed {
   /** Whether a non-waiting read is in flight. */
   isReading: boolean
   /**
-   * Whether a long poll is in flight. It does not return for offsets without a record, so a non-waiting read may
-   * overlap it.
+   * Whether a long poll is in flight. A long poll does not end when the log advances without a record, so a non-waiting
+   * read may run at the same time.
    */
   isPolling: boolean
 }
@@ -96,7 +96,7 @@ export class JobFeed {
     if (current.length > 0) void this.#read(current, 'isPolling')
   }
 
-  /** See DispatchEffects.confirmation. */
+  /** Reads all partitions' end offsets, then confirms the job order for `ticket`. See DispatchEffects.confirmation. */
   async confirm(ticket: number): Promise<void> {
     const { dispatch, reader, onRead, pause, isClosed } = this.#options
     while (!isClosed()) {
@@ -113,7 +113,7 @@ export class JobFeed {
     }
   }
 
-  /** Reads the contents of open jobs. */
+  /** Reads the contents of jobs that are unfinished but not in memory. */
   load(missing: readonly JobPosition[]): void {
     const byPartition = new Map<number, number[]>()
     for (const { partition, offset } of missing) {
@@ -143,7 +143,7 @@ export class JobFeed {
       return !isAccepted || isStuck
     })
     for (const partition of partitions) this.#partitions[partition]![state] = failed.includes(partition)
-    // A long poll at another broker returns few bytes. Reading the rest first keeps a producer's batch in one delivery.
+    // A forwarded long poll returns few bytes. Read the rest before dispatching, so that a batch is delivered whole.
     const isTruncated = (partition: number): boolean => this.isBehind(partition) && dispatch.needsMore(partition)
     if (state === 'isPolling' && failed.length === 0 && partitions.some(isTruncated)) this.readAhead()
     else onRead()

@@ -33,7 +33,7 @@ interface Chunk {
 
 /** Maximum reads for one page, or for one partition of a peek. */
 const READS_MAX = 100
-/** Low enough that a page with one more job stays below the 4 MiB that gRPC clients accept by default. */
+/** A page can exceed this by one job, and must stay below the 4 MiB that gRPC clients accept by default. */
 const PAGE_BYTES_MAX = 2 * 1024 * 1024
 const INSPECTED_COUNT = 100
 const PEEK_BYTES_MAX = 16 * 1024 * 1024

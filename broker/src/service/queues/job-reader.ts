@@ -69,7 +69,7 @@ export class JobReader {
       try {
         return await this.#query({ queries, limits: { records: count, bytes: READ_BYTES_MAX }, maxWaitMs: waitMs })
       } catch (error) {
-        // The wait for fetch memory has timed out; the next one resumes its position in the queue.
+        // OVERLOADED means that the wait for fetch memory timed out. The retry keeps its place among the waiting reads.
         if (!isStratalogError(error, 'OVERLOADED')) throw error
         if (this.#closing.aborted) {
           return queries.map(({ offset }) => ({

@@ -52,7 +52,7 @@ interface Caller {
 const REPLY_TO = 'reply-to'
 const CORRELATION_ID = 'correlation-id'
 const BROKER_ADDRESS = /^broker:(\d{1,10})$/
-/** Brokers of release 0.2.0 issue ids without the queue. */
+/** Matches a correlation id that ends with the queue's name. Ids issued by release 0.2.0 have no queue name. */
 const ID_WITH_QUEUE = /^[0-9a-f]{32}:(.+)$/
 const TIMEOUT_MS = { default: 30_000, max: 3_600_000 }
 const RESPONSE_BYTES_MAX = 1024 * 1024
@@ -141,7 +141,7 @@ export class JobResponses {
   async failed(queue: string, headers: readonly RecordHeader[], reason: string): Promise<void> {
     const [replyTo, correlationId] = [REPLY_TO, CORRELATION_ID].map((name) => textOf(headers, name))
     if (!replyTo || !correlationId) return
-    // Any writer can copy these headers into a job of another queue, and fail it there.
+    // Ignore failures in another queue: any writer could copy these headers into a job there and fail it.
     if (this.#options.access.isEnforced && (queueOf(correlationId) ?? queue) !== queue) return
     await this.#forward({ replyTo, correlationId, value: null, failure: reason })
   }

@@ -16,14 +16,14 @@ export interface WaitingQueue {
 }
 
 /**
- * A wait is extended in steps, by at most this time, until the queue has checked for jobs. So a wait of 0 ms still
- * returns the available jobs.
+ * A wait that times out is extended, by at most this time, until the queue has read the jobs in the log. This lets a
+ * wait of 0 ms return the available jobs.
  */
 const CATCH_UP_MS_MAX = 2000
 const CATCH_UP_STEP_MS = 5
 /**
- * The wait of a worker that is over its quota is extended likewise, because an empty response would report an empty
- * queue.
+ * The wait of a worker that is over its quota is extended by at most this time. An empty response would wrongly
+ * suggest that the queue is empty.
  */
 const THROTTLED_MS_MAX = 30_000
 const THROTTLED_STEP_MS = 250

@@ -1,9 +1,9 @@
 /**
  * Writes the jobs that the broker moves between a queue and its dead letters.
  *
- * They pass through the coordinator of their destination, which drops a job whose id it has seen in the last five
- * minutes. A job that is too large for the coordinator, or for the topic, is appended directly: it may then be written
- * twice if the caller's broker fails.
+ * Jobs normally pass through the coordinator of their destination, which drops a job whose id it has seen in the last
+ * five minutes. A job that is too large for the coordinator or the topic is appended directly. Such a job is not
+ * deduplicated, so it may be written twice if this broker fails.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { BATCH_BYTES_MAX, RecordBatchBuilder } from '@stratalog/proto/records'
@@ -31,7 +31,7 @@ export interface JobWriterOptions {
   readonly clock: Clock
 }
 
-/** Above the largest `max.message.bytes`, and below the limit of messages between brokers. */
+/** The size limit of a direct append: above the largest `max.message.bytes`, and below the peer message limit. */
 const APPENDED_BYTES_MAX = 61 * 1024 * 1024
 const APPEND_RETRY_MS = 200
 const APPEND_TIMEOUT_MS = 10_000
@@ -86,8 +86,8 @@ export class JobWriter {
   }
 
   /**
-   * Compresses an oversized job, which may have fitted into its queue only because its producer compressed it. Returns
-   * null if no batch can hold it.
+   * Builds the job's batch. An oversized job is compressed, because it may originally have fitted only in compressed
+   * form. Returns null if no batch can hold the job.
    */
   async #batchOf(job: JobRecord, producerId: number, bytesMax: number): Promise<Buffer | null> {
     const bytes = storedBytes(job)

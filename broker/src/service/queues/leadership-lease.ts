@@ -1,6 +1,6 @@
 /**
  * A coordinator's leadership lease. A coordinator that was paused or partitioned may have been replaced without knowing
- * it, and would then deliver jobs that are already complete.
+ * it. Without the lease, it would deliver jobs that are already complete.
  *
  * The lease is safe because a majority that has just confirmed the leader cannot have elected another one since.
  */
@@ -9,8 +9,8 @@ import type { Clock } from '../../runtime/clock.ts'
 /** Lease duration. Much shorter than the time needed to elect a new leader and load its groups. */
 const LEASE_MS = 100
 /**
- * A confirmation that arrives within this time lets the coordinator act once, even if a slow network has used up the
- * lease. The election timeout is longer than this.
+ * On a slow network the lease may expire before its confirmation arrives. A confirmation that arrives within this time
+ * still lets the coordinator act once. That is safe because the election timeout is longer.
  */
 const FRESH_MS = 700
 /** Retry interval, because confirmation requests can be dropped. */

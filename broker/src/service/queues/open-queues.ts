@@ -40,7 +40,7 @@ export class OpenQueues {
 
   #follow(active: ActiveCoordinator, record: GroupRecord): void {
     if (record.type === 'queue-end' && record.value === null) {
-      // Close the queue, or it would continue from its in-memory progress and store only part of that again.
+      // The group's progress was deleted. An open queue would continue from memory and write part of it back.
       const error = new StratalogError('NOT_COORDINATOR', `the progress of group ${record.groupId} was deleted`)
       this.find(active, record.groupId, record.topicId)?.close(error)
     } else if (record.type === 'queue-controls') {

@@ -16,7 +16,7 @@ export interface PolledTakeOptions extends TakeSender {
 }
 
 /**
- * Returns no jobs if the caller has disconnected, or has lost the dead-letter permission that its request states.
+ * Takes jobs from the coordinator. Returns none if the caller disconnects or loses its dead-letter permission.
  * Errors: those of revoked access.
  */
 export async function pollJobs(
@@ -46,8 +46,8 @@ export async function pollJobs(
 }
 
 /**
- * Waits until pending socket closes have been read, because until then a write to a closed socket succeeds. The second
- * turn follows the event loop's poll phase.
+ * Waits until the event loop has processed pending socket closes. Until then, a write to a closed socket appears to
+ * succeed. Two turns are needed to be sure that the event loop's poll phase has run.
  */
 export async function pollSockets(): Promise<void> {
   await nextTurn()

@@ -2,9 +2,9 @@
  * Adapts an existing topic to the queue that a client expects: protects its unfinished jobs, and applies options that
  * differ.
  *
- * Invariants: every change is made with the caller's own permissions. None deletes a record earlier than before, or
- * overrides a value that was set explicitly. Whatever is not applied is returned as a warning, and logged for clients
- * that do not read warnings.
+ * Invariants: every change is made with the caller's own permissions. No change causes a record to be deleted earlier,
+ * or overrides a value that was set explicitly. A change that is not applied is returned as a warning. The warning is
+ * also logged, because some clients ignore warnings.
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
@@ -60,7 +60,7 @@ const PROPAGATION_POLL_MS = 10
 
 export class QueueAdoption {
   readonly #options: QueueAdoptionOptions
-  /** Each warning is logged once, because HTTP clients cause it with every request. */
+  /** Warnings that were logged. Each is logged once, because HTTP clients trigger it with every request. */
   readonly #logged = new Set<string>()
 
   constructor(options: QueueAdoptionOptions) {
@@ -80,7 +80,7 @@ export class QueueAdoption {
     return { topic: this.#current(topic), warnings }
   }
 
-  /** Each of these steps returns its warning, or null. */
+  /** Protects unfinished jobs from retention and compaction. Like the steps below, returns a warning or null. */
   async #keepUnfinishedJobs(context: RequestContext, topic: TopicImage): Promise<string | null> {
     const { topicDefaults, deadLetterAccess, image } = this.#options
     const { name, configs } = topic
@@ -113,7 +113,7 @@ export class QueueAdoption {
       (await this.#resize(context, topic, PRIORITY_COUNT, hasPriorities)) ??
       (hasPriorities ? null : await this.#configure(context, topic, 'queue.priorities', 'yes'))
     if (obstacle === null) await this.#propagate()
-    // A concurrent request may have added them, and put the first job.
+    // A concurrent request may have added the priorities and put a job, which makes this request's resize fail.
     const { configs: latest, partitions: latestPartitions } = this.#current(topic)
     if (latest.get('queue.priorities') === 'yes' && latestPartitions.length >= PRIORITY_COUNT) return null
     return obstacle && `priorities were not added to queue ${name}, because ${obstacle}`
@@ -134,7 +134,7 @@ export class QueueAdoption {
 
   /**
    * Resizes only a topic without records, because resizing moves keys to other partitions and cannot be undone.
-   * @param mayHaveJobs true if keys do not select the partition.
+   * @param mayHaveJobs skips the check for records; for topics in which keys do not select the partition.
    */
   async #resize(
     context: RequestContext,

@@ -75,7 +75,7 @@ export interface QueueDescription extends QueueState {
 
 export interface TakenJobs {
   readonly deliveries: readonly Delivery[]
-  /** Guarantees that the queue cannot give. */
+  /** Warnings about guarantees that the queue cannot give. */
   readonly warnings: string[]
 }
 
@@ -190,8 +190,8 @@ export class QueueApi {
   async describe(context: RequestContext, queue: string, group: string): Promise<QueueDescription> {
     const name = authorizeQueue(this.#options.access, context, { queue, group }, 'describe')
     await this.#options.lookup.topic(queue)
-    // Count in the order in which jobs move, so that a job that moves meanwhile may be counted twice but is never
-    // missed.
+    // Count the stages in the order in which jobs pass through them. A job that moves during the count may be counted
+    // twice, but is never missed.
     const scheduled = await this.#forward(COUNT_DELAYED_JOBS, { queue, groupId: queue })
     const stats = await this.#forward(DESCRIBE_QUEUE, name)
     return { ...stats, scheduled, dead: await this.#deadCount(context, queue) }

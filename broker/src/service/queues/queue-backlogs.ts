@@ -1,6 +1,6 @@
 /**
- * Reports the backlogs of the groups that this broker coordinates, including a queue's own group before its first
- * worker connects.
+ * Reports the backlogs of the groups that this broker coordinates. That includes a queue's own group (the group with
+ * the queue's name), even before its first worker connects.
  *
  * Invariant: each pair of queue and group is reported by one broker. Until the offsets topic exists there are no
  * coordinators, and the leader of the queue's first partition reports it.
@@ -89,7 +89,7 @@ export class QueueBacklogs {
     return await readBacklogs(this.#options, bound)
   }
 
-  /** By group, for the groups that this broker coordinates. Does no I/O. */
+  /** The worker count of each group that this broker coordinates. Does no I/O. */
   workerCounts(): ReadonlyMap<string, number> {
     const counts = new Map<string, number>()
     for (const { groupId, workerCount } of this.#begun()) counts.set(groupId, (counts.get(groupId) ?? 0) + workerCount)
@@ -136,8 +136,8 @@ export class QueueBacklogs {
       if (isInternalTopic(name) || withOwnGroup.has(name) || !(isDead || deadLetterAccess.isQueue(name))) continue
       if (!isSelected(topic)) continue
       const source = name.slice(0, -DEAD_SUFFIX.length)
-      // Consumers have dead-letter topics too. A topic that is not a dedicated queue may never get a group with its
-      // name.
+      // Ordinary consumers have dead-letter topics too, so report one only if its source is used as a queue. A topic
+      // that is not a dedicated queue may never get its own group, so report that group only until another starts.
       const isAwaited = isDead
         ? deadLetterAccess.isQueue(source) || (await isConsumed(source))
         : configs.get('queue.done.jobs') === 'delete' || !(await isConsumed(name))

@@ -1,8 +1,8 @@
 /**
  * Pauses and resumes the groups of queues, and changes their rate limits and bindings, on any broker.
  *
- * A change needs the permissions of a worker, Read on the topic and on the group, because a worker can already hold or
- * finish every job of its group. Workers can therefore declare their own bindings and rate limit.
+ * A change requires only a worker's permissions: Read on the topic and on the group. That is enough because a worker
+ * can already hold or finish every job of its group. It also lets workers declare their own bindings and rate limit.
  */
 import { featureGate, featureNotEnabledError } from '../../config/feature-levels.ts'
 import { checkControls } from '../../coordinator/consumer-groups/group-controls.ts'
@@ -57,7 +57,7 @@ export class QueueControlsApi {
     const error = checkGroupId(groupId) ?? checkControls(change)
     if (error !== null) throw error
     await this.#assertFeatureLevel()
-    // A binding, like a worker, may precede the first job, so it creates the queue.
+    // Setting bindings creates the queue if needed, because they may be declared before the first job is put.
     await (change.bindings === undefined ? lookup.topic(queue) : queueTopics.ensureToWork(context, queue))
     return await coordinators.send(groupId, ALTER_QUEUE, { queue, groupId, change })
   }

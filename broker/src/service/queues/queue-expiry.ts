@@ -2,8 +2,8 @@
  * Runs queues that have no worker, so that their expired jobs become dead letters and release capacity. A queue that
  * has been started expires jobs by its own timer for as long as it is open.
  *
- * Invariant: the only group that expiry creates is the own group of a dedicated queue, and only when one of its jobs
- * has expired.
+ * Invariant: expiry creates a group only for a dedicated queue (`queue.done.jobs=delete`) that has an expired job, and
+ * only the group with the queue's name.
  */
 import { isStratalogError } from '@stratalog/proto'
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
@@ -26,7 +26,7 @@ export interface QueueExpiryOptions {
 }
 
 const SWEEP_MS = 1000
-/** Queues without a length limit are checked in every tenth sweep, because no producer waits for them. */
+/** Queues without a length limit are checked only in every tenth sweep, because no producer waits for capacity. */
 const UNBOUNDED_INTERVAL = 10
 
 export class QueueExpiry {

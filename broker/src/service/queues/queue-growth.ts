@@ -47,7 +47,7 @@ export class QueueGrowth {
       (ledgers) => ledgers.slice(dispatch.ledgers.length),
       () => null,
     )
-    // Open jobs can only be restored by a new queue.
+    // Unfinished jobs can be restored only when a queue is opened, so close this one if the new partitions have any.
     if (added === null || added.some(({ openCount }) => openCount > 0)) {
       close(new StratalogError('NOT_COORDINATOR', 'partitions were added to the queue: retry the request'))
       return

@@ -67,7 +67,7 @@ interface Hosted {
   /** The group's `share.delivery.count.limit` from which the rules were derived. */
   deliveryLimit: number | null
   isolation: ShareGroupConfig['isolation']
-  /** By partition: jobs below it are deleted. */
+  /** For each partition, the offset below which jobs are deleted. */
   deletedEnds: readonly number[]
   /** The earliest time of the next deletion. */
   nextDeletionMs: number
@@ -79,7 +79,8 @@ const DELETION_MS = 10_000
 /** The deletion interval for a bounded queue, whose producers may be waiting for capacity. */
 const PROMPT_DELETION_MS = 100
 /**
- * The fraction of a partition's job limit that is deleted at a time, because each deletion adds an entry to the log.
+ * A bounded queue deletes finished jobs once they reach this fraction of a partition's job limit. Deletions are batched
+ * because each one adds an entry to the log.
  */
 const PROMPT_DELETION_PART = 1 / 32
 const BACKOFF = { backoffMs: 1000, backoffMaxMs: 60_000 }
@@ -197,8 +198,8 @@ export class QueueHost {
   }
 
   /**
-   * The dead-letter permission of a forwarded request. Checks the topic again, because the forwarding broker may not
-   * have known it yet.
+   * Returns the dead-letter permission check for a forwarded request. It tests again whether the topic is a queue,
+   * because the forwarding broker's metadata may have been older.
    */
   deadLetterCheck({ queue, mayDeadLetter }: Pick<QueueName, 'queue'> & WorkerPermissions): () => boolean {
     return () => mayDeadLetter || this.#options.deadLetterAccess.isQueue(queue)

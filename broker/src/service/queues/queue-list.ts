@@ -134,7 +134,7 @@ export class QueueList {
     return counts === null ? null : unfinishedCount(counts)
   }
 
-  /** As in the list of groups, Describe on the cluster shows all of them. */
+  /** Returns the groups that the caller may describe. As for ListGroups, Describe on the cluster shows all groups. */
   #visible(context: RequestContext, groups: readonly ListedGroup[]): readonly ListedGroup[] {
     const { access } = this.#options
     const seesAll = access.allows(context, 'describe', 'cluster', CLUSTER)

@@ -25,8 +25,8 @@ export interface QueueName {
 }
 
 /**
- * Decided by the broker that has authenticated the user, because the coordinator does not know the user of a forwarded
- * request.
+ * A worker's permissions. The broker that authenticated the worker determines them, because the coordinator does not
+ * know the user of a forwarded request.
  */
 export interface WorkerPermissions {
   /** See DeadLetterAccess.allows. */
@@ -251,7 +251,7 @@ export const SETTLE_JOBS: PeerRequestType<SettleRequest, Settled> = {
     },
   },
   response: {
-    // One entry per result; code 0 means success.
+    // One entry per result; an entry without an error means success.
     encode: (errors) => {
       const refusals = errors.map((error, index) => ({
         index,

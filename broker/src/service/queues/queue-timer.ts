@@ -1,8 +1,8 @@
 /**
  * A queue's clock, and the timer for its next deadline.
  *
- * Locks do not expire while the broker's event loop is blocked, because it cannot read their renewals then. `passTime`
- * does not expire them either.
+ * Locks do not expire while the broker's event loop is blocked, because renewals cannot be read during that time. Time
+ * that a test skips with `passTime` does not expire locks either.
  */
 import type { JobDispatch } from '../../coordinator/queues/job-dispatch.ts'
 import { type Clock, MonotonicTime } from '../../runtime/clock.ts'

@@ -33,7 +33,7 @@ export interface EnsuredQueue {
 }
 
 const ANY_SHAPE: QueueShape = { partitionCount: 0, replicationFactor: 0, byKey: false, priorities: false }
-/** Finished jobs are deleted in whole segments. */
+/** Caps the segment size, because the disk space of finished jobs is freed only in whole segments. */
 const SEGMENT_BYTES_MAX = 64 * 1024 * 1024
 
 export class QueueTopics {

@@ -76,7 +76,7 @@ export class QueueView {
     const { dispatch, reader, onLogStart } = this.#options
     const bounds = await reader.bounds()
     for (const [partition, { startOffset }] of bounds.entries()) onLogStart(partition, startOffset)
-    // Open and new jobs are separated at one instant, so that no job counts twice.
+    // Split the jobs into dispatched (open) and new ones synchronously, so that no job is counted twice.
     const nowMs = this.#options.nowMs()
     const open = bounds.map(({ startOffset }, partition) => this.#countOpen(partition, startOffset, nowMs))
     const ranges = bounds.map(({ startOffset, endOffset }, partition) => {

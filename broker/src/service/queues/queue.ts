@@ -75,7 +75,7 @@ export class Queue {
   /** Whether delivery is waiting for a majority to confirm this coordinator. */
   #awaitsLease = false
   #beginning: Promise<void> | null = null
-  /** Monotonic. */
+  /** Monotonic time at which the queue was last in use. */
   #lastUsedMs: number
 
   private constructor(options: QueueOptions, ledgers: readonly JobLedger[]) {
@@ -296,7 +296,7 @@ export class Queue {
     return this.#deadLetterWriter.settled(DEAD_LETTER_WAIT_MS)
   }
 
-  /** For backlogs. Does no I/O. */
+  /** The queue's current positions and counters, from which backlogs are computed. Does no I/O. */
   snapshot(): QueueSnapshot {
     const nowMs = this.#timer.nowMs()
     const partitions = this.#dispatch.ledgers.map((ledger) =>
@@ -311,7 +311,7 @@ export class Queue {
     return this.#dispatch.ledgers.map(({ firstOpenOffset }) => firstOpenOffset)
   }
 
-  /** By partition. */
+  /** The group's progress in each partition. */
   async progress(): Promise<readonly PartitionProgress[]> {
     await this.#growth.done
     return await this.#view.progress()
@@ -378,7 +378,7 @@ export class Queue {
   }
 
   /**
-   * Applies the topic's configuration. Workers keep their jobs, unless the order has changed: that closes the queue.
+   * Applies the topic's configuration. Workers keep their jobs. A change of the ordering rules closes the queue.
    */
   applyConfig(rules: QueueRules, partitionCount: number): void {
     const former = this.#dispatch.policy.rules

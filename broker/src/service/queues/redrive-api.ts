@@ -58,7 +58,7 @@ export class RedriveApi {
 
   async #round(context: RequestContext, round: RedriveRound): Promise<RedriveProgress> {
     const { coordinators, quotas } = this.#options
-    // The size of the jobs is known only afterwards.
+    // Admit with size 0 and charge the quota afterwards, because the size of the jobs is not known yet.
     await quotas.admitWrite(context, () => 0)
     this.#authorize(context, round.queue)
     const progress = await sendToUpgraded(coordinators, round.queue + DEAD_SUFFIX, REDRIVE_JOBS, round)

@@ -1,6 +1,6 @@
 /**
- * Prevents the redrive of a dead letter whose group no longer consumes the queue, because all other groups would skip
- * the job and it would be deleted.
+ * Prevents the redrive of a dead letter whose group no longer consumes the queue. A redriven job is addressed only to
+ * the group in which it failed, so all other groups would skip it and it would be deleted unprocessed.
  */
 import * as v from '@badrap/valita'
 import { JOB_HEADERS, StratalogError } from '@stratalog/proto'

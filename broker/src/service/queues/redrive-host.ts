@@ -1,9 +1,9 @@
 /**
  * Moves dead letters back to their queue, on the coordinator of the dead letters' group.
  *
- * A dead letter is never taken, so a failed redrive uses no attempt and leaves no lock. It is removed only after its
- * job is durable. The job's id derives from the letter's offset, so a redrive that is retried after a failover writes
- * the job once (see JobWriter for the limits). Rounds for one queue run one at a time.
+ * A redrive does not lock the dead letter, so a failed redrive uses no attempt and leaves no lock behind. The letter is
+ * removed only after its job is durable. The job's id is derived from the letter's offset, so a retry after a failover
+ * does not duplicate the job (see JobWriter for the limits). A redrive runs in rounds, one at a time per queue.
  */
 
 import * as v from '@badrap/valita'
@@ -144,7 +144,7 @@ export class RedriveHost {
     throw new StratalogError('QUEUE_FULL', text, { topic: topic.name })
   }
 
-  /** By partition. Offsets without a record are counted too if they lie beyond the first read. */
+  /** Counts each partition's records. Beyond the first read, every offset is counted, even if it has no record. */
   async #recordCounts({ name, topicId, partitions }: TopicImage): Promise<number[]> {
     const { read, clock } = this.#options
     const topic = { name, topicId, partitionCount: partitions.length }

@@ -38,7 +38,7 @@ export class StagedEnds {
       topicIds.map((topicId) => queues.openToWork({ queue: this.#nameOf(topicId), groupId })),
     )
     const isCommit = outcome === 'commit'
-    // Only the last transaction can have been committed.
+    // A commit applies only to the producer's latest transaction. Any earlier one that is still staged was aborted.
     const aborted = { producerId, producerEpoch: isCommit ? producerEpoch - 1 : producerEpoch }
     const steps = [this.#abort(groupId, opened, aborted)]
     if (isCommit) for (const queue of opened) steps.push(queue.endStaged(producerId, producerEpoch, 'commit'))
@@ -47,8 +47,8 @@ export class StagedEnds {
   }
 
   /**
-   * Aborts in the queues and the group in the same tick: from then on another transaction may stage the jobs, and it
-   * must come later in the log.
+   * Aborts the transaction in the queues and in the group within the same tick. Another transaction may stage the jobs
+   * right afterwards, and its records must follow the abort in the log.
    */
   async #abort(groupId: string, opened: readonly Queue[], aborted: Omit<End, 'outcome'>): Promise<void> {
     const { producerId, producerEpoch } = aborted

@@ -1,9 +1,9 @@
 /**
- * Cancels a take that is waiting at the coordinator when its caller loses access or disconnects, so that no job is
- * delivered to it.
+ * Cancels a take (a long poll for jobs) that is waiting at the coordinator, when its caller loses access or
+ * disconnects. This keeps jobs from being delivered to that caller.
  *
- * Best effort: a job may be delivered first, and the coordinator may run an older release. The caller then releases the
- * job.
+ * Cancellation is best effort: a job may be delivered first, or the coordinator may run an older release. The broker
+ * that serves the client then releases the job.
  */
 import { randomUUID } from 'node:crypto'
 import * as v from '@badrap/valita'
@@ -119,7 +119,7 @@ export class PendingTakes {
     this.#stopWatching()
   }
 
-  /** Ends the takes of brokers that are down, which can neither cancel them nor deliver their jobs. */
+  /** Ends the takes forwarded by brokers that are down. Such a broker can neither cancel a take nor deliver jobs. */
   #endOrphans(): void {
     if (this.#pending.size === 0) return
     const liveness = this.#cluster.liveness()

@@ -12,7 +12,7 @@ export interface ActivityQuery extends TargetPartition {
 export interface PartitionActivity {
   readonly logStartOffset: number
   readonly visibleEnd: number
-  /** The timestamp of the first batch; null if there are no records. */
+  /** The timestamp of the first batch. Reported only for a query without `times`; null if there are no records. */
   readonly firstMs: number | null
   /** For each timestamp, the first offset at or after it. */
   readonly offsets: readonly number[]

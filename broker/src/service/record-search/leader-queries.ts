@@ -32,8 +32,8 @@ export class LeaderQueries {
   }
 
   /**
-   * Registers a query. It is retried while the partition has no leader, for `waitMs` if given.
-   * @param type its timeout is added to `waitMs`.
+   * Registers a query type. A query is retried while its partition has no leader, for up to the caller's `waitMs`.
+   * @param type the peer request. Its timeout is added to `waitMs`.
    * @param execute runs on the leader.
    * @returns a function that runs the query and never rejects.
    */

@@ -37,10 +37,10 @@ export interface LiveRecordsOptions {
   readonly nowMs: () => number
 }
 
-/** The interval between events, which limits the output to 500 records per second. */
+/** The interval between events. With EVENT_RECORDS_MAX, it limits the output to 500 records per second. */
 const EVENT_MS = 250
 const EVENT_RECORDS_MAX = 125
-/** Maximum records per poll. The rest are skipped if the next poll could not catch up either. */
+/** Maximum records per poll. If more than this many remain after a poll, the view skips to the end of the log. */
 const POLL_RECORDS_MAX = 5_000
 const POLL_BYTES_MAX = 1024 * 1024
 /** Maximum bytes of a value in an event. */
@@ -73,7 +73,7 @@ export class LiveRecords {
 
   /** Finds the end offsets of all partitions. Only later records are shown. Errors: those of reading the topic. */
   async begin(): Promise<void> {
-    // A partition that has no leader now will start at this time.
+    // A partition that has no leader now has no known end offset, so it will start from this timestamp instead.
     const sinceMs = this.#options.nowMs()
     for (const partition of this.#partitions()) {
       this.#positions.set(partition, { offset: null, anchor: 'latest', timestampMs: null })
@@ -110,7 +110,7 @@ export class LiveRecords {
     throw invalidField('filter', text)
   }
 
-  /** Releases the response's memory immediately, and keeps only the matches. */
+  /** Polls the selected partitions. Releases the response's memory reservation as soon as the response arrives. */
   async #fetch(maxWaitMs: number): Promise<readonly PartitionRecords[]> {
     const { connection, principal, clientId, deadlineMs, signal } = this.#context
     const poll = new AbortController()

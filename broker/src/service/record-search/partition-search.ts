@@ -1,8 +1,8 @@
 /**
  * Searches the newest records of a partition before an offset, on its leader.
  *
- * A log can only be read forward, so the offset index locates the start of a final range of about one read, and that
- * range is scanned. Like any replay, the search gives priority to live readers. It yields to the event loop every
+ * A log can only be read forward. The search therefore uses the offset index to step back by about one read, and scans
+ * forward from there. Like any replay, it gives priority to live readers. It yields to the event loop every
  * {@link TURN_MS}.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'

@@ -52,7 +52,10 @@ const findingsBody = headAndRecords(
   }),
 )
 
-/** The timeout is added to the wait for other readers. The response is null if they had priority for the whole wait. */
+/**
+ * Searches one partition. The timeout is added to the query's `waitMs`. The response is null if live readers had
+ * priority for all of that time.
+ */
 export const SEARCH_PARTITION: PeerRequestType<PartitionQuery, ScanResult | null> = {
   kind: 'search-partition',
   timeoutMs: 5000,

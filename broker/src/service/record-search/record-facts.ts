@@ -29,7 +29,7 @@ export interface RecordFacts extends FoundRecord {
   readonly nextOffset: number | null
 }
 
-/** Larger values must be downloaded separately. */
+/** Maximum bytes of a value in the response. A larger value is truncated, and must be downloaded separately. */
 export const VALUE_BYTES_MAX: number = 1024 * 1024
 const WAIT_MS = 2_000
 

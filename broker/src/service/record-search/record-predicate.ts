@@ -13,7 +13,7 @@ interface Candidate {
   readonly isText: boolean
 }
 
-/** Term kinds by cost. Those that do not need the record's value come first. */
+/** Term kinds in evaluation order, cheapest first. The cheap ones do not need the record's value. */
 const ORDER: readonly (Term['kind'] | Condition['subject']['kind'])[] = ['offset', 'key', 'header', 'text', 'field']
 
 /** @returns whether any record of the partition can match. */
@@ -78,7 +78,7 @@ function testOf(term: Term): Test {
       const lastName = name.split('.').at(-1)!
       return (searched) => {
         const { valueText } = searched
-        // A name with escapes may be spelled differently in the text, and a numeric name may be an array index.
+        // Skip parsing if the text lacks the name. It may still match with an escaped spelling or as an array index.
         const mayHaveName = valueText.includes(lastName) || valueText.includes('\\u') || /^\d+$/.test(lastName)
         return mayHaveName && searched.isJson && isMet(term, jsonCandidates(valueText, name))
       }
@@ -143,7 +143,7 @@ function equalityOf({ operand, isQuoted }: Condition): (candidate: Candidate) =>
     text === operand || (isNumber && !isText && isDecimal(text) && compareDecimals(text, operand) === 0)
 }
 
-/** Whether the pieces follow each other in the text, the first at its beginning and the last at its end. */
+/** Matches a wildcard pattern, given as the literal pieces between its `*` characters. */
 function matchesPieces(text: string, pieces: readonly string[]): boolean {
   const first = pieces[0]!
   const last = pieces.at(-1)!

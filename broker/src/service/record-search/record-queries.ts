@@ -29,8 +29,8 @@ export interface PartialActivity extends TopicActivity {
 const TIMES_MAX = 4_000
 const CONCURRENT_LEADER_QUERIES = 8
 /**
- * Queries of one kind that a leader runs concurrently, for all clients and brokers. Each holds batches in memory while
- * it examines them.
+ * Maximum concurrent queries of each kind on a leader, across all clients and brokers. The limit exists because each
+ * query holds batches in memory.
  */
 const CONCURRENT_QUERIES_MAX = 4
 

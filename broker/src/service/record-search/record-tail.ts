@@ -47,7 +47,7 @@ export type TailPiece =
     }
   | { readonly kind: 'gap'; readonly partition: number; readonly offset: number; readonly nextOffset: number }
 
-/** Maximum partitions per reader, because their positions accompany each record. */
+/** Maximum partitions per reader. Limited because each record is sent with the positions of all partitions. */
 const PARTITIONS_MAX = 200
 const RESPONSE_LIMITS: RecordLimits = { records: 5_000, bytes: 512 * 1024 }
 const ONE_RECORD: RecordLimits = { records: 1, bytes: 1 }
@@ -93,7 +93,7 @@ export class RecordTail {
     }
     const topic = this.#topic()
     if (isMap(from)) for (const partition of from.keys()) orThrow(findPartition(topic, partition))
-    // A partition that has no leader now will start at this time.
+    // A partition that has no leader now has no known end offset, so `latest` means this timestamp instead.
     const now = at({ timestampMs: this.#options.nowMs() })
     const ends = await this.#findEnds(partitions)
     for (const partition of partitions) {
@@ -156,7 +156,7 @@ export class RecordTail {
     )
   }
 
-  /** A bounded read waits for end offsets that are not yet known. */
+  /** Finds the partitions' end offsets. A bounded read retries until all are known; an endless one tries once. */
   async #findEnds(partitions: readonly number[]): Promise<ReadonlyMap<number, number>> {
     const ends = new Map<number, number>()
     const untilMs = performance.now() + FAILING_MS_MAX

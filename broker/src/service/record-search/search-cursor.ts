@@ -16,7 +16,7 @@ export interface SearchCursor {
   readonly positions: ReadonlyMap<number, SearchPosition>
 }
 
-/** The positions that are not offsets, encoded as their index. Offsets are encoded as the numbers after them. */
+/** The special positions, encoded as their index in this list. An offset is encoded as `offset + CODES.length`. */
 const CODES = ['end', 'done'] as const
 const SUBJECT_BYTES = 4
 

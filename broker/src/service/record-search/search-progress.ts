@@ -6,8 +6,8 @@
  *  partition 0   ......m.......m..|<-- searched ---->|          `reachedMs`: every unsearched record is this old or older
  *  partition 1   ..m........|<-- searched ------m--->|          next: the partition that reaches back the least
  * ```
- * Each partition is searched backward without gaps, and its matches are returned in that order. One offset per
- * partition therefore records what was returned, and a match that does not fit is found again by the next request.
+ * Each partition is searched backward without gaps, and its matches are returned newest first. One offset per partition
+ * is therefore enough to resume. A match that does not fit in the response is found again by the next request.
  */
 import type { StratalogError } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
@@ -70,8 +70,8 @@ interface PartitionState {
 
 interface SortedMatch extends Match {
   /**
-   * The sort key: the lower of its timestamp and that of the previous match in its partition, so that sorting preserves
-   * each partition's order.
+   * The sort key: this match's timestamp, capped at the sort key of the partition's previous match. The cap preserves
+   * each partition's offset order even if its timestamps are out of order.
    */
   readonly sortMs: number
 }
@@ -118,7 +118,7 @@ export class SearchProgress {
     const { matches, startOffset, recordCount, oldestMs, isDone, nextSpan, problem } = scanResult
     state.isBusy = false
     this.#hasSearched = true
-    // A newer match of this partition was dropped in the meantime. These matches must follow it, in the next request.
+    // A newer match of this partition was dropped during the scan. Discard these older ones, to keep the order.
     if (state.isPaused) return
     state.position = isDone ? 'done' : startOffset
     state.isPaused = isDone

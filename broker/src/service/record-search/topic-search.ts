@@ -40,9 +40,9 @@ const READ_BYTES_MAX = 64 * 1024 * 1024
 export const MATCH_BYTES_MAX: number = 4 * 1024 * 1024
 /** Maximum size of another broker's response, because the connection also carries heartbeats. */
 const LEADER_BYTES_MAX = 512 * 1024
-/** Scans in flight: one from the local disk, the others on other brokers. */
+/** Maximum scans in flight. Typically one reads the local disk while the others run on other brokers. */
 const CONCURRENT_SCANS = 4
-/** Limited because the cursor has a number per partition and is part of a URL. */
+/** Maximum partitions per search. The cursor holds a number for each partition and must fit in a URL. */
 const PARTITIONS_MAX = 1_500
 
 export class TopicSearch {

@@ -1,8 +1,9 @@
 /**
- * The console sessions that were ended by a logout and have not expired. They are kept in memory only.
+ * Tracks the console sessions that were ended by a logout and have not expired yet. The list is kept in memory only.
  *
- * A logout is sent to all brokers. A broker that missed it, because it was down or unreachable, fetches the others'
- * lists when it verifies a session: before the first one, and then in the background every {@link REFRESH_MS}.
+ * A logout is sent to all brokers, but a broker that is down or unreachable misses it. So each broker fetches the other
+ * brokers' lists before it verifies its first session. Later verifications refresh the lists in the background, at most
+ * every {@link REFRESH_MS}.
  */
 import * as v from '@badrap/valita'
 import { isStratalogError } from '@stratalog/proto'
@@ -21,8 +22,8 @@ const SESSION_ID: v.Type<SessionId> = v.object({ user: v.string(), id: v.string(
 const TIMEOUT_MS = 2_000
 const REFRESH_MS = 30_000
 /**
- * Maximum logouts kept per user. At the limit, sessions that expire before all kept logouts also count as ended, so
- * that no logout is lost.
+ * Maximum logouts kept per user. At the limit, the logout that expires first is dropped. So that its session stays
+ * ended, every session of the user that expires before all kept logouts is then treated as logged out.
  */
 export const USER_LOGOUTS_MAX = 100
 
@@ -90,7 +91,7 @@ export class ConsoleLogouts {
     await this.#firstFetch
   }
 
-  /** Also drops the logouts of expired sessions. */
+  /** Records logouts, and drops those whose sessions have expired. */
   #merge(sessions: readonly SessionId[]): void {
     let hasNew = false
     for (const session of sessions) {

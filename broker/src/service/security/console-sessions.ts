@@ -2,7 +2,8 @@
  * Sessions of the console, which are valid at every broker of the cluster without being stored.
  *
  * A session token is signed with a key derived from the cluster's secret and the user's credential. Both are
- * replicated, so any broker can verify it, and it becomes invalid when the password changes or the user is removed.
+ * replicated, so any broker can verify a token. A token becomes invalid when its user's password changes or the user is
+ * removed.
  */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import * as v from '@badrap/valita'

@@ -3,7 +3,7 @@
  * token.
  *
  * Every call carries the header, and verifying a password takes milliseconds. So each connection caches its sessions,
- * keyed by a digest of the header that is useless elsewhere.
+ * keyed by an HMAC of the header. The HMAC key is random, so a cache key cannot be used as a credential.
  */
 import { createHmac, randomBytes } from 'node:crypto'
 import { StratalogError } from '@stratalog/proto'

@@ -116,7 +116,10 @@ export class LoginApi {
     })
   }
 
-  /** @param mechanism one of {@link mechanismsFor}. Errors of its messages: AuthenticationError. */
+  /**
+   * Starts a SASL exchange, whose steps fail with AuthenticationError.
+   * @param mechanism one of {@link mechanismsFor}.
+   */
   begin(mechanism: Mechanism): SaslExchange {
     return beginSaslExchange(mechanism, { passwords: this.#passwords, tokens: this.#tokens })
   }
@@ -149,7 +152,7 @@ export class LoginApi {
   }
 
   /**
-   * Continues the session of an earlier login, which was audited then.
+   * Continues the session of an earlier login. Writes no audit event, because the login has already written one.
    * @param isLoggedOut ends the session when it returns true.
    */
   resume({ user, mechanism, expiresAtMs, credential }: Login, isLoggedOut: () => boolean): Session {

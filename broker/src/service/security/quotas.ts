@@ -44,8 +44,8 @@ export class Quotas {
   }
 
   /**
-   * For unary calls: resolves when the client is within its quota. Errors: THROTTLING_QUOTA_EXCEEDED if that would take
-   * longer than the client waits.
+   * Resolves when the client of a unary call is within its quota. Errors: THROTTLING_QUOTA_EXCEEDED if the wait would
+   * exceed the call's deadline or {@link CALL_WAIT_MS_MAX}.
    */
   async whenWithin(meters: QuotaMeters, context: RequestContext): Promise<void> {
     const { deadlineMs, signal } = context
@@ -61,8 +61,8 @@ export class Quotas {
   }
 
   /**
-   * For unary calls that write records: waits for the quota, then charges their bytes. The waiting request is charged
-   * to its connection's memory. Errors: THROTTLING_QUOTA_EXCEEDED, OVERLOADED, CANCELLED.
+   * Admits a unary call that writes records: waits for the quota, then charges their bytes. While the call waits, its
+   * bytes count against the connection's produce budget. Errors: THROTTLING_QUOTA_EXCEEDED, OVERLOADED, CANCELLED.
    * @param sizeOf is called only if a quota exists.
    */
   async admitWrite(context: RequestContext, sizeOf: () => number): Promise<void> {
@@ -70,7 +70,7 @@ export class Quotas {
     if (!written.isUsed) return
     const bytes = sizeOf()
     const { produceBudget } = context.connection
-    // Without an await between the check and the charge, concurrent calls cannot all pass on the same allowance.
+    // No await may separate the final check from the charge. Otherwise concurrent calls could share one allowance.
     while (written.waitMs(context) > 0) {
       if (produceBudget.isOver) throw new StratalogError('OVERLOADED')
       produceBudget.acquire(bytes)
@@ -81,7 +81,7 @@ export class Quotas {
   }
 
   /**
-   * For unary calls that return records: waits for the quota, reads, and charges the result.
+   * Meters a unary call that returns records: waits for the quota, reads, and charges the result.
    * Errors: THROTTLING_QUOTA_EXCEEDED, CANCELLED; those of `read`.
    * @param read receives the size limit of its response; Infinity without a quota.
    */

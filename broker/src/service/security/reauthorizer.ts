@@ -6,7 +6,8 @@
  *  session expired ─────┼─► recheck ─► each open call: vetoes, session, recorded permissions ─► revoked ─► its protocol ends it
  *  another component ───┘
  * ```
- * A re-check is synchronous, so no call runs between a change and its effect. Nothing is checked per message.
+ * A veto is a check that another component registers to reject clients. A re-check is synchronous, so no call runs
+ * between a change and its effect. Nothing is checked per message.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { MetadataImage } from '../../metadata/metadata-image.ts'
@@ -36,8 +37,8 @@ export interface ReauthorizerOptions {
 }
 
 /**
- * Bounds the delay of an expiry after the system clock jumps, because expiry times are wall-clock times and timers are
- * monotonic.
+ * Maximum interval between expiry checks. Expiry times are wall-clock times, but timers are monotonic. This limit keeps
+ * a jump of the system clock from delaying an expiry for long.
  */
 const EXPIRY_CHECK_MS_MAX = 1_000
 
@@ -90,8 +91,8 @@ export class Reauthorizer {
   }
 
   /**
-   * Moves the connection's open calls with this key to a session that lasts longer. A call whose session is over stays
-   * revoked.
+   * Extends the connection's open calls with this key by moving them to `session`, if it ends later. A call whose
+   * session has already ended stays revoked.
    */
   renew(connection: ClientConnection, renewalKey: string, session: WatchedSession): void {
     if (session.isOver) return

@@ -40,7 +40,7 @@ export class RevocationGuard {
   }
 
   /**
-   * @param text the new value of the setting. A malformed one is left to the controller, which names the problem.
+   * @param text the new value of the setting. A malformed value passes here; the controller rejects it with details.
    * Errors: INVALID_CONFIG, QUORUM_WOULD_BE_LOST; INVALID_REQUEST below the feature level; NOT_CONTROLLER.
    */
   async check({ connection }: Pick<RequestContext, 'connection'>, text: string): Promise<void> {
@@ -72,7 +72,7 @@ export class RevocationGuard {
   }
 }
 
-/** The controller checks this too, but a controller of release 0.2.0 would only report an unknown setting. */
+/** Checks the feature level. The controller does too, but release 0.2.0 would report only an unknown setting. */
 function assertLevel({ featureLevel }: MetadataImage): void {
   if (featureGate(() => featureLevel).allows('revoked-certificates')) return
   const { what, level } = FEATURES['revoked-certificates']
@@ -108,8 +108,8 @@ function ownCertificateError(): StratalogError {
 }
 
 /**
- * This broker would be disconnected before it could confirm the change. Clients retry at another broker after
- * NOT_CONTROLLER.
+ * A broker cannot revoke its own certificate, because it would be disconnected before it could confirm the change. The
+ * error is NOT_CONTROLLER so that clients retry at another broker.
  */
 function ownBrokerError(brokerId: number): StratalogError {
   return new StratalogError('NOT_CONTROLLER', `broker ${brokerId} cannot revoke its own certificate`, {

@@ -11,7 +11,7 @@ export interface SessionFacts {
   readonly mechanism: Mechanism | 'certificate' | null
   /** ms since 1970; null = as long as the connection. */
   readonly endsAtMs: number | null
-  /** The credential that authenticated the user. The session ends when it changes. */
+  /** The credential that authenticated the user. The session ends when the stored credential changes. */
   readonly credential: Credential | null
   /** Set only for console sessions, which can be logged out. */
   readonly isLoggedOut?: () => boolean
@@ -46,9 +46,9 @@ export class Session {
   }
 
   /**
-   * The session of a request that has just presented these credentials. Sessions are cached, so without this a request
-   * that arrives just before `connections.max.reauth.ms` has passed would be revoked although its credentials are
-   * valid.
+   * Returns a session with a renewed expiry, for a request that has just presented these credentials. Sessions are
+   * cached. Without the renewal, a request that arrives just before the cached session reaches
+   * `connections.max.reauth.ms` would be revoked although its credentials are valid.
    */
   forRequest(): Session {
     const { renewedEndMs } = this.#facts
@@ -61,14 +61,14 @@ export class Session {
     return this.endsAtMs === null ? null : Math.max(0, this.endsAtMs - this.#clock.nowMs())
   }
 
-  /** Cheap enough to check on every request. */
+  /** Whether the session has expired or was revoked. Cheap enough to check on every request. */
   get isOver(): boolean {
     return (this.endsAtMs !== null && this.#clock.nowMs() >= this.endsAtMs) || this.isRevoked
   }
 
   /**
-   * Whether its password was changed, its user removed, or it was logged out. Unlike an expiry, a client cannot
-   * anticipate that.
+   * Whether the user's password was changed, the user was removed, or the session was logged out. A client can
+   * anticipate an expiry, but not a revocation.
    */
   get isRevoked(): boolean {
     if (this.#isLoggedOut?.()) return true

@@ -60,8 +60,8 @@ export class TopicAuthorizer {
   }
 
   /**
-   * Serves a request for several topics, rejecting only the unauthorized ones. A permission that is revoked while the
-   * response is being prepared takes effect, and interrupts a wait.
+   * Serves a request for several topics, rejecting only the unauthorized ones. If a permission is revoked while the
+   * response is being prepared, any wait is interrupted and that topic is rejected too.
    *
    * @param serve receives the allowed queries. `isPart` is true if others were rejected, in which case it should not
    * wait.

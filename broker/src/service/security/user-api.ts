@@ -136,8 +136,8 @@ export class UserApi {
 }
 
 /**
- * The salted password is as secret as the password. As in Kafka, it may have any length. Errors:
- * UNACCEPTABLE_CREDENTIAL.
+ * Derives a verifier from a salted password, which must be kept as secret as the password. As in Kafka, any non-empty
+ * length is accepted. Errors: UNACCEPTABLE_CREDENTIAL.
  */
 export function verifierOfSalted(
   mechanism: ScramMechanism,

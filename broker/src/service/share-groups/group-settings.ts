@@ -81,7 +81,7 @@ export class GroupSettings {
     })
   }
 
-  /** Sorted by name, with defaults. Errors: those of {@link of}. */
+  /** Describes a group's settings, including defaults, sorted by name. Errors: those of {@link of}. */
   async describe(groupId: string, brokerSettings: readonly DescribedSetting[]): Promise<readonly DescribedSetting[]> {
     return describeGroupSettings(await this.of(groupId), brokerSettings)
   }
@@ -92,7 +92,7 @@ export class GroupSettings {
     const error = checkGroupId(groupId)
     if (error !== null) throw error
     const { locator, coordinators } = this.#options
-    // There is no coordinator before the first group, and a read need not create one.
+    // The offsets topic does not exist yet, so no group has settings. A read should not create the topic.
     if (locator.locate(groupId) === null) return {}
     return await coordinators.send(groupId, GROUP_SETTINGS, { groupId })
   }

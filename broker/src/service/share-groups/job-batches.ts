@@ -24,7 +24,7 @@ const READ_BYTES = 256 * 1024
 
 /**
  * @param offsets ascending.
- * @param newCharge creates the memory charge of one read, whose whole buffer is retained by the batches that are kept.
+ * @param newCharge creates the memory charge for one read. If any batch is kept, the whole read buffer stays charged.
  * Errors: those of {@link RecordReads.read}.
  */
 export async function readJobBatches(

@@ -1,10 +1,12 @@
 /**
  * The share group API for Kafka's share consumers.
  *
- * Share consumers fetch from partition leaders. In Stratalog the group's coordinator dispatches all jobs of a group. So
- * there is a single record of their state, which needs no fencing when a partition leader changes, and each worker of
- * any protocol receives as many jobs as it has credit for. The leader therefore acquires records for the member from
- * the coordinator, and sends the batches from its own log.
+ * Share consumers fetch from partition leaders, but in Stratalog a group's coordinator dispatches all of its jobs.
+ * The leader therefore acquires records from the coordinator on the member's behalf, and sends the batches from its own
+ * log.
+ *
+ * With one dispatcher, job state is in one place and needs no fencing when a partition leader changes. Each worker,
+ * whatever its protocol, also receives as many jobs as it has credit for.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { AssignedTopic, ShareHeartbeat } from '../../coordinator/share-groups/share-members.ts'
@@ -72,7 +74,7 @@ export class ShareApi {
     this.#options = options
   }
 
-  /** On the group's coordinator. Errors: NOT_COORDINATOR; see {@link ShareHost.heartbeat}. */
+  /** Must be called on the group's coordinator. Errors: NOT_COORDINATOR; see {@link ShareHost.heartbeat}. */
   async heartbeat(
     context: RequestContext,
     request: Omit<ShareHeartbeat, 'clientId' | 'address'>,
@@ -86,7 +88,7 @@ export class ShareApi {
     return await groups.withCoordinator(context, groupId, host.heartbeat(heartbeat))
   }
 
-  /** On the group's coordinator. Errors: GROUP_ID_NOT_FOUND, NOT_COORDINATOR, and authorization errors. */
+  /** Must be called on the group's coordinator. Errors: GROUP_ID_NOT_FOUND, NOT_COORDINATOR, authorization errors. */
   async describe(context: RequestContext, groupId: string): Promise<DescribedShareGroup> {
     const { access, groups, host } = this.#options
     access.assert(context, 'describe', 'group', groupId)
@@ -98,8 +100,8 @@ export class ShareApi {
   }
 
   /**
-   * On the group's coordinator. Returns the group's offsets or an authorization error by topic name, and omits unknown
-   * topics.
+   * Returns the group's offsets or an authorization error by topic name, and omits unknown topics. Must be called on
+   * the group's coordinator.
    * @param names null = all that the caller may see.
    */
   async offsets(
@@ -124,8 +126,8 @@ export class ShareApi {
   }
 
   /**
-   * On the group's coordinator. One result per topic: see {@link ShareHost.alterOffsets}. Errors: those that concern
-   * the group.
+   * Sets the group's start offsets, and returns one result per topic; see {@link ShareHost.alterOffsets}. Must be
+   * called on the group's coordinator. Errors: those that concern the whole group.
    */
   async alterOffsets(
     context: RequestContext,
@@ -203,7 +205,7 @@ export class ShareApi {
 
   /** Returns an error that names the leader if this broker does not serve the partition; otherwise null. */
   refusalOf({ name, topicId }: NamedTopic, partition: number): StratalogError | null {
-    // Their stored batches are not in Kafka's format.
+    // The batches of internal topics are not stored in Kafka's format.
     if (isInternalTopic(name)) {
       const text = `share groups cannot read the internal topic ${name}`
       return new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', text, { topic: name, partition })

@@ -66,7 +66,7 @@ interface ShareGroup {
 const SWEEP_MS = 1000
 const HEARTBEATS_PER_SESSION_MIN = 3
 const AWAITED_COUNT_MAX = 1000
-/** Maximum time that the first records of a take, which are already locked, wait for records of other topics. */
+/** Once a take has locked its first records, it waits at most this long for records of other topics. */
 const GATHER_MS = 20
 
 export class ShareHost {
@@ -257,9 +257,9 @@ export class ShareHost {
 
   /** The group's start position in a topic that it has not consumed yet. */
   #startOf({ queue: topic, groupId }: QueueName, settings: Readonly<Record<string, string>>): GroupStart {
-    // Every record of such a topic was written after the subscription.
+    // The topic was created after the subscription, so all of its records are new to the group.
     if (this.#groups.get(groupId)?.awaited.has(topic)) return 'earliest'
-    // Jobs that the queue's own group skipped would be deleted as finished.
+    // The group with the queue's name starts at the beginning. Any jobs that it skipped would be deleted as finished.
     const isOwnGroup = groupId === topic && this.#options.deadLetterAccess.isQueue(topic)
     return shareGroupConfig(settings, isOwnGroup ? 'earliest' : 'latest').start
   }
@@ -364,12 +364,12 @@ async function takeFrom(
   if (end.signal.aborted) return []
   let ended: StratalogError | null = null
   const worker = queue.join({
-    // The leader reports them as lost when the member's connection ends.
+    // The locks are not tied to this worker. The leader reports the jobs as lost when the member's connection ends.
     lockMs,
     isBound: false,
     deliver: () => undefined,
     lost: () => undefined,
-    // A member fetches from several topics and leaders.
+    // A member fetches from several topics and leaders, so it may hold jobs that this worker does not know of.
     mayHoldOthers: true,
     mayDeadLetter,
     end: (error) => {

@@ -6,7 +6,7 @@ export interface TakeShared {
   readonly groupId: string
   readonly topics: readonly { readonly queue: string; readonly partitions: readonly number[] }[]
   /**
-   * The topics for which the member is not authorized to write dead letters. Release 0.2.0 neither sends nor reads it.
+   * The topics for which the member may not write dead letters. Release 0.2.0 neither sends nor reads this field.
    */
   readonly deadLettersDenied?: readonly string[] | undefined
   /** See take-cancellation.ts. */
@@ -24,7 +24,7 @@ export interface JobRun {
   readonly lastOffset: number
   /** Identifies the delivery; 1 for the first. */
   readonly attempt: number
-  /** `attempt`, excluding the times that the jobs were released unsent. Release 0.2.0 neither sends nor reads it. */
+  /** `attempt` minus the times that the jobs were released unsent. Release 0.2.0 does not know this field. */
   readonly deliveryCount?: number | undefined
 }
 

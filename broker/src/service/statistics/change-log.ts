@@ -1,9 +1,9 @@
 /**
- * Lists recent cluster changes. They come from the metadata log, whose records have a time and a user, and from this
- * broker's own observations of lost brokers and new leaders.
+ * Lists recent cluster changes from two sources. Metadata log records provide changes with a time and a user. This
+ * broker's own observations provide lost brokers and new leaders.
  *
- * The log is read on request, resuming where the previous request ended. The result is dropped after a few idle
- * minutes.
+ * The log is read on request, resuming where the previous request ended. The changes read so far (the journal) are
+ * dropped after ten minutes without a request.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { decodeBatchSync, iterateBatches } from '@stratalog/proto/records'

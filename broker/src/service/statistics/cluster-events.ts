@@ -12,7 +12,7 @@ export interface ClusterEventsOptions {
   readonly clock: Pick<Clock, 'nowMs' | 'schedule'>
 }
 
-/** Batches events, because a broker failure causes thousands. */
+/** Cluster changes are collected for this long before one check, because a broker failure causes thousands. */
 const BATCH_MS = 200
 
 export class ClusterEvents {

@@ -5,9 +5,9 @@
  * ```
  *  minute ends ─> counters, group lag ─> own rings ─> query the other brokers ─> a ring for each
  * ```
- * Every broker keeps the history of all brokers, so that it survives the loss of a broker, and restarts as long as one
- * broker stays up. It is held only in memory: 40 KB per broker, and at most 2 MB for topics and groups. An idle minute
- * costs one check of each partition and one small request to each broker.
+ * Every broker keeps the history of all brokers. The history therefore survives the loss of a broker, and survives
+ * restarts as long as one broker stays up. It is held only in memory: 40 KB per broker, and at most 2 MB for topics and
+ * groups. An idle minute costs one check of each partition and one small request to each broker.
  */
 import type { BrokerContext } from '../../cluster/broker-context.ts'
 import type { ClusterView } from '../../cluster/cluster-view.ts'
@@ -47,7 +47,7 @@ export const GROUP_LAG = 0
 export const MINUTE_MS = 60_000
 export const BROKER_MINUTES_MAX: number = 24 * 60
 export const NAMED_MINUTES_MAX = 60
-/** Gives the other brokers, whose clocks may be late, time to finish their minute. */
+/** The delay before peers are queried, so that a broker whose clock is behind can finish its minute first. */
 const PEER_QUERY_DELAY_MS = 5_000
 const IDLE_TOPIC: MinuteRow = [0, 0, 0, null, null]
 const IDLE_GROUP: MinuteRow = [null, null]
@@ -81,8 +81,8 @@ export class HistoryRecorder {
   /** Starts recording. */
   begin(): void {
     const { clock } = this.#options
-    // Timers may fire a millisecond or two early. A broker that starts in the last seconds of a minute begins with the
-    // next one.
+    // Rounding with this offset assigns the last 6 s of a minute to the next one. That covers timers that fire early,
+    // and lets a broker that starts in those seconds begin with the next minute.
     const minute = Math.round(clock.nowMs() / MINUTE_MS - 0.4)
     this.#cancelMinute = clock.schedule((minute + 1) * MINUTE_MS - clock.nowMs(), () => {
       this.begin()
@@ -180,7 +180,7 @@ export function greatest(values: readonly (number | null)[]): number | null {
   return values.reduce((a, b) => (a === null || (b !== null && b > a) ? b : a), null)
 }
 
-/** Topics with traffic or readers. */
+/** Builds a row of rates and worst lag for each topic that has traffic or an active group. */
 function withLags(topics: ReadonlyMap<string, Rates>, groups: readonly GroupProgress[]): Map<string, MinuteRow> {
   const lags = new Map<string, TopicLag[]>()
   for (const lag of groups.filter(isActive).flatMap((group) => group.topics)) {

@@ -40,7 +40,7 @@ export class MetadataChanges {
   /** Whether `#before` is the state before the next records, rather than the state at the end of the log. */
   #isExact = false
 
-  /** @param now the state at the end of the log, for names that no remaining record contains. */
+  /** @param now the state at the end of the log. It supplies names whose defining records are no longer read. */
   constructor(now: KnownBefore) {
     this.#before = now
   }

@@ -1,6 +1,6 @@
 /**
- * Minute rings by name, created on activity and dropped after being idle for a full ring length. Beyond the limit on
- * their number, the most active are kept and the history of the others is unknown.
+ * Keeps one MinuteRing per name, such as a topic or group. A ring is created on activity, and dropped after a full ring
+ * length without any. If there are too many names, only the most active get a ring; the others' history is unknown.
  */
 import { MinuteRing, type MinuteRow } from './minute-ring.ts'
 

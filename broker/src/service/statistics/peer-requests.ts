@@ -1,5 +1,5 @@
 /**
- * Peer requests for topic statistics. Release 0.1.0 supports none of them, so its share is reported as unknown.
+ * Peer requests for topic statistics. Release 0.1.0 supports none of them, so such a broker's values are unknown.
  *
  * Bodies are JSON. Rows are arrays of numbers, because there may be 10,000 of them.
  */
@@ -24,7 +24,7 @@ export type TopicRow = readonly [
   leaderCount: number,
   /** The total size of those partitions. */
   logBytes: number,
-  /** Those partitions that lack a replica or free disk space. */
+  /** The number of those partitions that lack a replica or free disk space. */
   faultyCount: number,
   ...rates: RateRow,
 ]
@@ -32,7 +32,7 @@ export type TopicRow = readonly [
 export interface BrokerFigures {
   /** Client traffic, excluding internal topics. */
   readonly rates: RateRow
-  /** The topics of which the broker leads a partition, or for which it serves client traffic. */
+  /** One row for each topic in which the broker leads a partition or serves client traffic. */
   readonly topics: readonly TopicRow[]
 }
 
@@ -129,7 +129,7 @@ export interface MinutesQuery {
   readonly toMinute: number
 }
 
-/** The last minutes of topics or groups on a broker: by name, then minute. */
+/** Requests a broker's recent per-minute rows for topics or groups. The response is indexed by name, then minute. */
 export const NAMED_MINUTES: PeerRequestType<MinutesQuery, readonly (readonly MinuteRow[])[]> = {
   kind: 'named-minutes',
   timeoutMs,

@@ -1,5 +1,6 @@
 /**
- * Computes rates from monotonic counters: the increase since the last mark, divided by the elapsed time.
+ * Computes rates from monotonic counters. A mark is a snapshot of the counters. A rate is the increase since a mark,
+ * divided by the elapsed time.
  *
  * ```
  *  minute mark      recent mark     now

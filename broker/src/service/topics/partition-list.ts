@@ -79,7 +79,7 @@ function leadersOf(log: LeaderLog & PartitionLeader, end: number): InspectedPart
   ]
 }
 
-/** The leader tracks the flushed offsets of its followers. */
+/** The flushed end offset of each replica. The leader knows a follower's log end only as far as it is flushed. */
 function flushedEnds(replicas: readonly ReplicaStatus[], leaderFlushedEnd: number | null): Record<string, number> {
   const ends: Record<string, number> = {}
   for (const { brokerId, role, logEndOffset } of replicas) {

@@ -62,7 +62,7 @@ export interface DeleteTopic extends Pick<CreateTopic, 'name' | 'validateOnly' |
 export interface TopicFilter {
   /** Names; empty = all topics. */
   readonly topics: readonly string[]
-  /** Whether "all" includes internal topics. */
+  /** Whether internal topics are included when `topics` is empty. */
   readonly includeInternal: boolean
   /** The partitions to describe; empty = all. */
   readonly partitions?: readonly number[]
@@ -74,7 +74,7 @@ export interface TopicDescription {
   /** The error that prevented describing the topic. If it is set, the other fields are empty. */
   readonly error: StratalogError | null
   readonly partitions: readonly PartitionDescription[]
-  /** The topic's own overrides. Without DescribeConfigs, only the setting that producers need. */
+  /** The topic's own overrides. A caller without DescribeConfigs sees only `max.message.bytes`. */
   readonly configs: Record<string, string>
   readonly replicationFactor: number
   readonly internal: boolean
@@ -133,7 +133,8 @@ const DEFAULT_REPLICATION_FACTOR_MAX = 3
 const LEADERS_TIMEOUT_MS = 5000
 const LEADERSHIP_CHECK_MS = 1000
 /**
- * Limits the notification rate, so that describing the partitions for one watcher takes at most a tenth of the time.
+ * Watchers are notified at most once per (partition count / this value) ms. This keeps the work of describing all
+ * partitions for one watcher below a tenth of the broker's time.
  */
 const PARTITIONS_NOTIFIED_PER_MS = 40
 
@@ -267,9 +268,9 @@ export class TopicApi {
   }
 
   /**
-   * For repeated descriptions; see {@link watch}.
-   * @returns a function that describes the topics from this broker's current metadata: those of the filter in order, or
-   * all by name.
+   * Prepares for describing the same topics repeatedly; see {@link watch}.
+   * @returns a function that describes the topics from this broker's current metadata. It returns the filter's topics
+   * in order or, if the filter names none, all topics sorted by name.
    */
   describer(context: RequestContext, filter: TopicFilter): () => TopicsDescription {
     const authorizer = new TopicAuthorizer(this.#options.access, context, 'describe')
@@ -306,8 +307,8 @@ export class TopicApi {
   }
 
   /**
-   * Calls `onChange` once for all changes of one turn of the event loop, and less often in a cluster with thousands of
-   * partitions, where a description is expensive.
+   * Calls `onChange` after topics or leaders change, at most once per event loop turn. In a cluster with thousands of
+   * partitions the calls are less frequent, because each description is expensive.
    * @returns a function that stops watching.
    */
   watch(onChange: () => void): () => void {
@@ -346,8 +347,8 @@ export class TopicApi {
   }
 
   /**
-   * Polls for leader changes. Partitions report them with the same event as every commit, so a listener for each
-   * watcher would slow commits.
+   * Polls for leader changes. A partition emits the same event for a leader change as for every commit, so listening to
+   * that event would slow commits.
    */
   #checkLeadership(): void {
     let leadership = 0

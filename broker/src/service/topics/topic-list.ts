@@ -2,8 +2,8 @@
  * Lists topics for operators, with search, sorting and paging. Each topic comes with its rate, size and consumer
  * groups.
  *
- * One request to each broker and one to each coordinator cover all topics, and both are cached for a few seconds, so
- * that 10,000 topics take no longer than a few.
+ * One request to each broker and one to each coordinator cover all topics, and the results are cached for a few
+ * seconds. Listing 10,000 topics therefore needs no more requests than listing a few.
  */
 import { resolveTopicConfig, type TopicDefaults } from '../../config/topic-config.ts'
 import type { TopicImage } from '../../metadata/metadata-image.ts'

@@ -45,7 +45,7 @@ export function refusalById(
   operation: TopicOperation,
   { name, topicId }: { readonly name: string; readonly topicId: string },
 ): StratalogError | null {
-  // An allowed request is authorized again by name, and the mode `log` records it then.
+  // Nothing is audited here for an allowed request. It is authorized again by name, where `rights=log` records it.
   if (access.allows(context, operation, 'topic', name)) return null
   access.refusal(context, operation, 'topic', name)
   const text = `${principalText(context.principal)} has no right to ${operation} the topic with id ${topicId}`

@@ -48,7 +48,7 @@ const SEQUENCE_MODULUS = 2 ** 31
 /** Per-connection state. */
 interface Gate {
   readonly order: OrderedResults
-  /** Translations in flight, by partition. The first batch of a transaction must be translated first. */
+  /** The last pending id translation of each partition. Translations are chained so that they run in batch order. */
   readonly translations: Map<string, Promise<unknown>>
 }
 
@@ -60,7 +60,10 @@ export class BatchGate {
     this.#options = options
   }
 
-  /** @param take called once, synchronously or later. Null means that the batch may be appended now. */
+  /**
+   * Holds a batch until it may be appended.
+   * @param take called once, synchronously or later, with an error or with null if the batch may be appended now.
+   */
   pass(context: RequestContext, batch: TransactionalBatch, take: (refusal: StratalogError | null) => void): void {
     const { connection } = context
     const { produceBudget } = connection
@@ -131,7 +134,7 @@ export class BatchGate {
     return transaction
   }
 
-  /** Waits because the partition rejects this transaction while the producer's previous one is still open there. */
+  /** Waits for the marker of the producer's previous transaction. Until then, the partition rejects the next one. */
   async #awaitMarker(topic: string, partition: number, transaction: TransactionId): Promise<null> {
     const { registry, clock } = this.#options
     const endMs = clock.monotonicMs() + HOLD_MS

@@ -22,7 +22,7 @@ export class BatchedRequests<Item, Result> {
     this.#type = type
   }
 
-  /** Resolves with an error instead of rejecting. */
+  /** Adds an item to the next request to the broker. Errors are returned as values instead of thrown. */
   enqueue(brokerId: number, item: Item): Promise<Result | StratalogError> {
     return new Promise((resolve) => {
       const waiting = this.#waiting.get(brokerId)

@@ -5,9 +5,10 @@
  *  first batch ─> joins ─> coordinator: committed to its log ─> the batch is appended
  *  later batches ─> cached as joined
  * ```
- * A cached join never needs invalidation: once the transaction has ended, its epoch fences late writes. Pre-KIP-890
- * clients, which keep one epoch, add participants explicitly, and their transaction id is translated by the coordinator
- * on every write.
+ * A cached join never needs invalidation: once the transaction has ended, its epoch fences late writes.
+ *
+ * Pre-KIP-890 clients keep one epoch for all transactions, and add participants explicitly. For each of their writes,
+ * the coordinator translates the producer id and epoch to the internal id of the current transaction.
  */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import type {
@@ -39,7 +40,7 @@ type Refusal = StratalogError | null
 
 interface CachedTransaction extends TransactionId {
   readonly transactionalId: string
-  /** By key of the participant; null once it has joined. */
+  /** The pending join of each participant, by participant key; null once the participant has joined. */
   readonly joined: Map<string, Promise<Refusal> | null>
 }
 
@@ -90,7 +91,7 @@ export class Joins {
     return this.#send(this.#translations, translating)
   }
 
-  /** Returns null for an outdated epoch, because only the coordinator can decide such a request. */
+  /** The cached joins of a transaction. Null for an outdated epoch, which only the coordinator can decide on. */
   #joinedOf(transactionalId: string, { producerId, producerEpoch }: TransactionId): CachedTransaction['joined'] | null {
     const known = this.#known.get(producerId)
     if (known !== undefined && known.producerEpoch > producerEpoch) return null

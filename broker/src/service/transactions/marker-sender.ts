@@ -5,9 +5,9 @@
  *  decided ── by broker ──> one request at a time ──> written: confirmed
  *                ^                             └──> any error: retried after a delay, at the participant's current broker
  * ```
- * Markers that accumulate during a request are sent in the next one. Commit markers are retried until they are
- * confirmed or the coordinator's term ends, in which case its successor resends them. Abort markers are dropped after a
- * while, because participants query the outcome themselves.
+ * Markers that accumulate during a request are sent in the next request. Commit markers are retried until they are
+ * confirmed or the coordinator's term ends; the next coordinator then resends them. Abort markers are dropped after a
+ * few attempts, because participants also query the outcome themselves.
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { ActiveTransactions } from '../../coordinator/transaction-host/active-transactions.ts'

@@ -1,6 +1,6 @@
 /**
- * Queries the coordinators about long-open transactions in the partitions that this broker leads and the groups that it
- * coordinates. This ensures that no transaction stays open indefinitely, even if messages are lost.
+ * Finds long-open transactions in the partitions that this broker leads and the groups that it coordinates, and asks
+ * the transaction coordinators for their outcome. No transaction stays open indefinitely, even if markers are lost.
  *
  * There is no cost without transactions: a partition is tracked only from its first transactional batch.
  */
@@ -35,7 +35,7 @@ interface Observation {
 }
 
 const CHECK_INTERVAL_MS = 500
-/** By this time the marker of a completed transaction has arrived, unless it was lost. */
+/** The delay before the first query. A completed transaction's marker arrives within this time unless it is lost. */
 const FIRST_QUERY_MS = 1000
 const QUERY_INTERVAL_MS_MAX = 10_000
 /** Retry delay after a query without a response. */
@@ -127,7 +127,7 @@ export class OpenTransactions {
 
   #coordinatorOf({ transaction }: OutcomeQuery): number | null {
     const { transactionLocator, topic } = this.#options
-    // This producer id was never issued, but only a coordinator can confirm that.
+    // Without the state topic, the producer id was never issued. Create the topic so a coordinator can confirm that.
     if (transactionLocator.topic === null)
       void resultOrError(() => topic.ready(() => transactionLocator.coordinatorIds().length > 0))
     try {
@@ -151,7 +151,7 @@ export class OpenTransactions {
         }
         return []
       })
-      // The coordinator that decided may have changed since. The epoch in a marker is only informational.
+      // The deciding coordinator's epoch is not known here. Pass 0, because a marker's epoch is only informational.
       if (markers.length > 0) await participants.end(markers, 0)
     } catch (error) {
       // The query is retried.

@@ -1,6 +1,6 @@
 /**
- * Peer requests for transactions, with JSON bodies. Brokers forward client requests to the coordinator, the coordinator
- * sends outcomes to partitions and groups, and these query it about transactions that stay open.
+ * Peer requests for transactions, with JSON bodies. Brokers forward client requests to the coordinator. The coordinator
+ * sends outcomes to the participants (partitions and groups). Participants query it about transactions that stay open.
  */
 import * as v from '@badrap/valita'
 import { ERRORS, type ErrorName, StratalogError } from '@stratalog/proto'
@@ -31,14 +31,14 @@ const participant: v.Type<Participant> = v.union(
 )
 const marker: v.Type<Marker> = v.object({ producerId: number, producerEpoch: number, outcome, participant })
 
-/** An error code that this release does not know keeps its message. */
+/** An error code that this release does not know becomes UNKNOWN_SERVER_ERROR, with its original message. */
 const error: v.Type<StratalogError> = v
   .object({ code: v.string(), message: v.string() })
   .map(
     ({ code, message }) => new StratalogError(code in ERRORS ? (code as ErrorName) : 'UNKNOWN_SERVER_ERROR', message),
   )
 
-/** Needed because JSON.stringify omits the fields of an error. */
+/** Copies the fields explicitly, because JSON.stringify omits an error's message. */
 function toJson(failure: StratalogError): { readonly code: string; readonly message: string } {
   return { code: failure.code, message: failure.message }
 }
@@ -75,7 +75,7 @@ interface EncodedEndResult {
 
 const endResult: v.Type<EndResponse> = v.object({ error: error.nullable(), next: transaction.nullable() })
 
-/** The response is sent after the commit. */
+/** Commits or aborts transactions. The response is sent once the decisions are committed to the coordinator's log. */
 export const END_TRANSACTIONS: PeerRequestType<readonly EndRequest[], Results<EndResponse>> = {
   kind: 'end-transactions',
   timeoutMs: TIMEOUT_MS,

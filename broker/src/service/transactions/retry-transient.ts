@@ -1,4 +1,4 @@
-/** Retries transient errors in the broker for up to 1 s, which is faster than the client's retry backoff. */
+/** Retries transient errors inside the broker for up to 1 s, to spare the client its longer retry backoff. */
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
 import { type Clock, sleepOn } from '../../runtime/clock.ts'
 import { resultOrError } from '../result-or-error.ts'

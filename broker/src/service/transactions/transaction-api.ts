@@ -142,8 +142,8 @@ export class TransactionApi {
   }
 
   /**
-   * Lists the transactions of the whole cluster, with an error for each part that is missing. Errors:
-   * CLUSTER_AUTHORIZATION_FAILED.
+   * Lists the transactions of the whole cluster, with an error for each coordinator that does not respond.
+   * Errors: CLUSTER_AUTHORIZATION_FAILED.
    */
   async list(context: RequestContext): Promise<Results<TransactionSummary>> {
     const { access, transactionLocator, requests } = this.#options
@@ -171,7 +171,7 @@ export class TransactionApi {
     return this.#options.image().topicsById.get(topicId)?.name ?? ''
   }
 
-  /** Checks that the caller may write to every participant of the transaction that it ends. */
+  /** Authorizes every participant of the transaction: Write on each topic, and Read on each group. */
   async #check(context: RequestContext, ending: TransactionEnding): Promise<EndRequest> {
     const { access } = this.#options
     const participants: Participant[] = []
@@ -184,7 +184,7 @@ export class TransactionApi {
     return { transaction, outcome, participants, principal: userOf(context) ?? '' }
   }
 
-  /** A topic that is identified by id may have been deleted; the rest of the transaction remains valid. */
+  /** Resolves a partition. A deleted topic that is identified by id is accepted, so the transaction can still end. */
   async #partitionOf(context: RequestContext, named: NamedPartition): Promise<Participant> {
     const { access, lookup, image } = this.#options
     const { topic, partition, topicId: idBytes } = named

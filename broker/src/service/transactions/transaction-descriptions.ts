@@ -22,7 +22,7 @@ export interface TransactionDescriptionsOptions {
 export interface DescribedTransaction extends Omit<RegisteredSummary, 'participants' | 'ageMs'> {
   /** Null if no transaction is open. */
   readonly beganAtMs: number | null
-  /** Partitions that have joined, of topics that the caller may see. */
+  /** The partitions that have joined the transaction, limited to the topics that the caller may see. */
   readonly topics: readonly { readonly topic: string; readonly partitions: readonly number[] }[]
 }
 
