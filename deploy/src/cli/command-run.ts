@@ -9,7 +9,7 @@ import { createProgram } from './program.ts'
 
 export class CommandRun {
   readonly #args: readonly string[]
-  /** Only the first failure is printed: later ones follow from it. */
+  /** The exit status of the first failure. Later failures are consequences of it, and are not printed. */
   #failure: Promise<number> | null = null
 
   /** @param args without the program's name. */
@@ -41,13 +41,13 @@ export class CommandRun {
     return failure.exitStatus
   }
 
-  /** Read from the arguments themselves, because a failure may come before they are parsed. */
+  /** Whether JSON output was requested. Checks the raw arguments, because a failure may occur before they are parsed. */
   #wantsJson(): boolean {
     return /(^| )--output[ =]jsonl?( |$)/.test(this.#args.join(' '))
   }
 }
 
-/** Commander reports usage errors with exit code 1 and multi-line messages. */
+/** Converts Commander's usage error, which has exit code 1 and several lines, to a one-line error with status 2. */
 function fromCommander(error: CommanderError): Error {
   const help = 'run the command with --help for its options'
   if (error.code === 'commander.help') return usageError('no command given', help)

@@ -22,7 +22,7 @@ export const EXIT_STATUS = {
 
 export type ExitStatus = (typeof EXIT_STATUS)[keyof typeof EXIT_STATUS]
 
-/** For `--help`; docs/cli.md has the same table. */
+/** The descriptions that `--help` prints. docs/cli.md has the same table. */
 export const EXIT_STATUS_TEXT: readonly (readonly [ExitStatus, string])[] = [
   [EXIT_STATUS.ok, 'done'],
   [EXIT_STATUS.failure, 'failed; see the error message'],

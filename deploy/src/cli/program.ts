@@ -68,7 +68,7 @@ export function createProgram(): Command {
   return program
 }
 
-/** Commands that are added with `addCommand` do not inherit error handling. */
+/** Copies the parent's settings, such as error handling, to a command tree. `addCommand` does not do that. */
 function adopt(command: Command, parent: Command): void {
   command.copyInheritedSettings(parent)
   command.helpCommand(false)

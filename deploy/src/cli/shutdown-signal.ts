@@ -5,8 +5,9 @@
  * times (from the terminal, npm and the parent process), so signals within SAME_PRESS_MS count as one. Repeated
  * SIGTERMs are ignored, because service managers send one to every process and each forwards it.
  *
- * SIGHUP means that the terminal was closed, and counts only if a terminal is attached. `nohup` detaches all three
- * standard streams from the terminal. Its ignoring of SIGHUP cannot be detected, because Node resets ignored signals.
+ * SIGHUP means that the terminal was closed, and counts only if a terminal is attached. This keeps `nohup` working,
+ * since it detaches all three standard streams from the terminal. `nohup` also sets SIGHUP to be ignored, but that has
+ * no effect here, because Node resets ignored signals at startup.
  */
 import { constants } from 'node:os'
 import { isatty } from 'node:tty'

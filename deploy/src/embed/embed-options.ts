@@ -8,7 +8,7 @@ export interface EmbedOptions {
   readonly folder?: string
   /** Limit of the in-memory data; 16 MiB..64 GiB, default 256 MiB. When it is reached, sending fails with DISK_FULL. */
   readonly memoryBytesMax?: number
-  /** Names, or names with options: created unless they exist. */
+  /** Topics to create unless they exist, given as names or as objects with options. */
   readonly topics?: readonly (string | InitialTopic)[]
   /** Also accepts local clients on 127.0.0.1 at this port; 0..65535, 0 picks a free port. Default: no listener. */
   readonly port?: number
@@ -49,7 +49,7 @@ const PORT = { default: 0, min: 0, max: 65_535 }
 /** Segment size as a fraction of the memory limit. Retention frees memory in whole segments. */
 const SEGMENT_PART = 1 / 64
 const SEGMENT_BYTES_MIN = MIB
-/** Small, because the cached data is in memory anyway. */
+/** The tail cache size for in-memory storage. It is small, because the log itself is already in memory. */
 const MEMORY_CACHE_BYTES = 4 * MIB
 
 /** Errors: INVALID_CONFIG naming the option; ConfigError for settings. */
@@ -87,7 +87,10 @@ export function resolveEmbedOptions(options: EmbedOptions): ResolvedEmbedOptions
   }
 }
 
-/** A job that crashes its worker also crashes the broker, which must still count the attempt. */
+/**
+ * Stores delivery counts durably. A job that crashes its worker takes the embedded broker down too, and the attempt
+ * must still count after the restart.
+ */
 function diskSettings(folder: string): Readonly<Record<string, string | boolean>> {
   return { 'data.dir': folder, 'queue.deliveries.durable': true }
 }

@@ -11,7 +11,7 @@ export class ProgramTransport implements LocalTransport {
   readonly #broker: Broker
   readonly #clients = new Set<CloseClient>()
   #failure: unknown = null
-  /** Set when closing begins. The clients need the broker until they are closed. */
+  /** Set once the clients are closed and the broker is stopping. Until then, they may open channels to flush. */
   #isStopping = false
   #closing: Promise<void> | null = null
 

@@ -20,10 +20,10 @@ import { type BackupReport, takeBackup } from './take-backup.ts'
 
 export interface BackupCommandOptions extends ClusterOptions {
   readonly topic?: readonly string[]
-  /** False with `--no-access`, `--no-settings`. */
+  /** False with `--no-access`. Likewise, `settings` is false with `--no-settings`. */
   readonly access: boolean
   readonly settings: boolean
-  /** In ms. */
+  /** How long to wait for open transactions, in ms. */
   readonly transactionWait: number
   readonly prune?: true
   readonly parallel: number

@@ -23,7 +23,7 @@ import { type BackupManifest, MANIFEST_FILE, recordFiles, type StoredFile, TOPIC
 import { corruptBackupError, decodeManifest, encodeManifest } from './manifest-json.ts'
 import type { StateStore } from './state-store.ts'
 
-/** Files that a run writes before a manifest references them: at the top level, and below `topics`. */
+/** Names of the files that a run writes, at the top level and below `topics`. Cleanup removes only such files. */
 const TOP_FILE = /^(users-[0-9a-f]{16}\.json(\.tmp)?|state-[0-9a-f]{16}\.tmp|backup\.json\.tmp)$/
 const TOPIC_FILE = /^(\d{20}\.log(\.tmp)?|delayed-jobs-[0-9a-f]{16}\.jsonl)$/
 /** Entries that do not prevent a first run. `lost+found` exists in the root of every ext4 file system. */

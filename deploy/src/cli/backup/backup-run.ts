@@ -1,6 +1,8 @@
 /**
- * Context shared by the parts of a backup run: its options, and the state that it has read but not yet committed to the
- * manifest.
+ * Context shared by the parts of a backup run: its options, and the state that is not yet in the manifest.
+ *
+ * A "run" is one invocation of `stratalog backup`. A "pass" reads every part once. A run makes another pass if a queue
+ * deleted jobs before they were saved.
  */
 import { type Client, isStratalogError, StratalogError, type TopicMetadata } from '@stratalog/client'
 import { type BackupPart, STATE_KINDS } from '@stratalog/proto'
@@ -45,7 +47,7 @@ export interface BackupProgress {
   readonly donePartitionCount: number
 }
 
-/** The result of one pass over all parts. Where a part could not be read, the manifest keeps what the previous run saved. */
+/** The result of one pass. If a part could not be read, the manifest keeps what the previous run saved for it. */
 export class BackupPass {
   access: BackupAccess | null = null
   settings: readonly BackupSettings[] | null = null
@@ -87,7 +89,7 @@ export interface BackupRun {
 /** Errors after which the next request would fail too. */
 const FATAL: ReadonlySet<string> = new Set(['OUTPUT_FAILED', 'CANCELLED', 'CLIENT_CLOSED', 'BROKER_NOT_AVAILABLE'])
 
-/** Returns an error that concerns one item, after which the run continues. Throws any other. */
+/** Returns the error if it affects only one topic or group, so that the run can continue. Throws any other error. */
 export function itemError(error: unknown): StratalogError {
   if (!isStratalogError(error) || FATAL.has(error.code)) throw error
   return error
@@ -97,7 +99,7 @@ export function isTopicDeleted({ code }: StratalogError): boolean {
   return code === 'UNKNOWN_TOPIC_OR_PARTITION' || code === 'UNKNOWN_TOPIC_ID'
 }
 
-/** Whether the broker, or the coordinator that it forwarded to, runs a release without the request. */
+/** Whether the request failed because the broker, or the coordinator it forwarded to, is too old to support it. */
 export function isUnsupported(error: unknown): boolean {
   return isStratalogError(error, 'INVALID_REQUEST') && /does not offer this call|knows no request/.test(error.message)
 }

@@ -56,7 +56,7 @@ async function checkCreation(run: RestoreRun, topic: PlannedTopic): Promise<void
   }
 }
 
-/** @returns by partition, the offset up to which the topic has the backup's records. */
+/** @returns for each partition, the offset up to which the topic already has the backup's records. */
 async function checkTopic(
   run: RestoreRun,
   directory: BackupDirectory,
@@ -74,7 +74,8 @@ async function checkTopic(
   if (await hasImportBegun(run, planned)) return partitions.map(({ endOffset }) => endOffset)
   const queries = partitions.map(({ partition }) => ({ topic: name, partition, position: 'latest' as const }))
   const context: RestoreContext = { client, directory, signal, limiter: null, onWritten: () => undefined }
-  // An earlier restore may have values that this backup lacks together with their tombstones.
+  // In a compacted topic, an earlier restore may have written keys that were deleted since. If this backup has neither
+  // their values nor their tombstones, continuing would leave those keys in the topic.
   const mayHaveDeletedKeys =
     !isSaved && (effectiveConfig(planned.saved, 'cleanup.policy')?.includes('compact') ?? false)
   const ends: number[] = []
@@ -96,7 +97,10 @@ async function checkTopic(
   return ends
 }
 
-/** A restored queue deletes its finished jobs automatically, which must not prevent repeating the restore. */
+/**
+ * Returns the first offset that the existing partition must still have for the restore to continue. For a queue that
+ * deletes finished jobs, this is its first unfinished job, so that those deletions do not block a repeated restore.
+ */
 function firstNeededOffset(
   { plan }: RestoreRun,
   { name, saved }: PlannedTopic,

@@ -2,7 +2,9 @@
  * The backup manifest. docs/backup.md specifies the file format.
  *
  * Invariant: the manifest only references complete files with matching checksums. A file may be longer than recorded if
- * an interrupted run has appended batches. Invariant: no committed offset is beyond the saved end of its partition.
+ * an interrupted run has appended batches.
+ * Invariant: no committed offset is beyond the saved end of its partition.
+ *
  * End offsets are exclusive, times are ISO 8601 in UTC, and topic ids are 32 hexadecimal digits.
  */
 import type { Acl, EntityQuotas } from '@stratalog/client'
@@ -87,7 +89,7 @@ export interface BackupJob {
   readonly headers: readonly { readonly key: string; readonly value: string | null }[]
 }
 
-/** Mutated during a run. */
+/** A saved topic. A backup run updates its fields in place. */
 export interface BackupTopic {
   readonly name: string
   readonly topicId: string
@@ -114,7 +116,10 @@ export interface BackupPartition {
   lastBatch: BatchPosition | null
   /** Sorted by offset. A gap between two files means that those offsets were deleted before they were saved. */
   readonly files: BackupFile[]
-  /** Replaces `files` below its end in a restore. Invariant: no file in `files` has batches on both sides of that end. */
+  /**
+   * A newer, compacted copy of the partition. Below the copy's end offset, a restore uses it instead of `files`.
+   * Invariant: no file in `files` has batches on both sides of that offset.
+   */
   compacted: CompactedCopy | null
   /** Whether the saved records may include keys whose tombstones the cluster removed before they were saved. */
   hasStaleKeys: boolean
@@ -242,7 +247,7 @@ export function recordFiles({ partitions }: BackupTopic): readonly BackupFile[] 
   return partitions.flatMap(({ files, compacted }) => [...files, ...(compacted?.files ?? [])])
 }
 
-/** `topics/orders/<topic id>/3`: a topic that was deleted and re-created has two directories. */
+/** Returns `topics/orders/<topic id>/3`. The id separates a re-created topic from the deleted one. */
 export function partitionDirectory({ name, topicId }: TopicName, partition: number): string {
   return `${TOPICS_DIRECTORY}/${name}/${topicId}/${partition}`
 }

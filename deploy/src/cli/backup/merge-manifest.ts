@@ -14,7 +14,11 @@ interface InTopic {
   readonly partition: number
 }
 
-/** @param isComplete whether the run was for all topics; otherwise the state of the others stays. */
+/**
+ * Merges the result of a pass into the manifest.
+ *
+ * @param isComplete whether the run covered all topics. If not, the other topics keep their saved state.
+ */
 export function withPass(manifest: BackupManifest, pass: BackupPass, isComplete: boolean): BackupManifest {
   const topics = manifest.topics.map((topic) => {
     const delayedJobs = pass.delayedJobs.get(topic.topicId)
@@ -59,7 +63,10 @@ function mergeGroups(saved: readonly BackupGroup[], pass: BackupPass, isComplete
   })
 }
 
-/** Limits positions to the saved records, since a restored partition continues at their end. Drops groups that have nothing left. */
+/**
+ * Caps each group's offsets at the saved end of the partition, because a restored partition continues from there.
+ * Drops groups that have no state left.
+ */
 function withinTopics(groups: readonly BackupGroup[], topics: readonly BackupTopic[]): BackupGroup[] {
   const partitionsById = new Map(topics.map(({ topicId, partitions }) => [topicId, partitions]))
   const limited = <Each extends InTopic>(all: readonly Each[], limit: (each: Each, end: number) => Each): Each[] =>

@@ -1,10 +1,11 @@
 /**
- * Brings the backup of one partition up to date, so that a restore gives every key the value that it has in the cluster.
+ * Updates the backup of one partition, so that a restore gives every key the value that it has in the cluster.
  *
  * Appending the new batches is not enough once a log is compacted:
- * - A tombstone may have been removed before it was saved, while the backup has the value that it deleted. The broker flags the batch, and
- *   the partition is then copied again from its start.
- * - A value may have been removed in favour of a record beyond the end that the run has planned. The copy then continues to the new end.
+ * - Compaction may remove a tombstone before it is saved, while the backup still has the deleted value. The broker
+ *   flags a batch that has lost tombstones, and the partition is then copied again from its start.
+ * - Compaction may remove a value because a newer one exists beyond the run's planned end offset. The copy then
+ *   continues to the current end of the log.
  *
  * A file that is missing or corrupt is dropped, and its partition is copied again too.
  */
@@ -56,7 +57,7 @@ export async function backUpPartition(
   return false
 }
 
-/** Checks sizes only; `backup verify` reads the contents. */
+/** Drops missing and truncated files from the partition. Checks only sizes; `backup verify` reads the contents. */
 function dropLostFiles({ backupDirectory, onLostFile }: CopyContext, partition: BackupPartition): void {
   const isIntact = ({ path, bytes }: BackupFile): boolean => {
     const fullPath = backupDirectory.pathOf(path)
@@ -93,8 +94,9 @@ async function copyAgain(context: CopyContext, topic: BackupTopic, partition: Ba
 }
 
 /**
- * A tombstone outlives the values that it deletes by `delete.retention.ms`, so a full copy that takes less time than
- * that sees both or neither.
+ * Returns the `performance.now()` time by which a full copy must finish to be consistent. A tombstone outlives the
+ * values that it deletes by `delete.retention.ms`. A copy that is faster than that cannot save a value and then miss
+ * its tombstone.
  */
 function tombstonesSafeUntilMs(topic: BackupTopic): number {
   return performance.now() + Number(effectiveConfig(topic, 'delete.retention.ms') ?? 0)

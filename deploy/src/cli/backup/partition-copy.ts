@@ -3,9 +3,11 @@
  *
  * ```
  *  saved     [ . . . . . ]
- *  cluster           [L . .  . . . . . .]      L, the last saved batch, is read again: it shows that this is the same log
+ *  cluster           [L . .  . . . . . .]
  *                           ^ endOffset  ^ end, as of the start of the run
  * ```
+ * L is the last saved batch. It is read again to verify that the cluster still has the same log.
+ *
  * Batches are stored as the broker sends them. Invariant: the partition's manifest entry references only complete
  * files.
  */
@@ -50,7 +52,7 @@ export interface MissedRange {
   readonly partition: number
   readonly startOffset: number
   readonly endOffset: number
-  /** `deleted`: by the cluster, before a run could save them. */
+  /** `deleted` means that the cluster deleted the records before a run could save them. */
   readonly cause: 'deleted' | 'corrupt'
 }
 
@@ -58,14 +60,14 @@ export interface CopyOptions {
   /** Destination of the files; default: the partition's directory. */
   readonly directory?: string
   /**
-   * Until this `performance.now()`, a tombstone that compaction has removed cannot belong to a value that this copy has saved.
-   * Default: any removed tombstone may.
+   * A `performance.now()` time. Before it, removed tombstones are harmless, because this copy cannot have saved the
+   * values that they deleted. After it, or by default, a removed tombstone sets the partition's `hasStaleKeys`.
    */
   readonly tombstonesSafeUntilMs?: number
 }
 
 export class PartitionCopy {
-  /** Whether compaction had removed records from the range, possibly in favour of records beyond its end. */
+  /** Whether compaction had removed records from the range. Their replacements may lie beyond the range's end. */
   sawCompaction = false
   readonly #context: CopyContext
   readonly #topic: BackupTopic
@@ -97,7 +99,7 @@ export class PartitionCopy {
       while (this.#position < end) await this.#readTo(end)
       this.#complete()
     } catch (error) {
-      // The disk may have failed.
+      // After a write error the open file cannot be trusted. After any other error its batches are kept.
       if (isStratalogError(error, 'OUTPUT_FAILED')) this.#discard()
       else this.#complete()
       throw error
@@ -135,7 +137,8 @@ export class PartitionCopy {
     }
     const unseen = chunk.batches.filter((batch) => batch.header.baseOffset < end && this.#isUnseen(batch))
     for (const batch of unseen) this.#noteCompaction(chunk.bytes, batch)
-    // A merged batch may reach beyond the range on either side. It has no records, and a restore fills the gap.
+    // Replicas merge adjacent empty batches, and the result may extend beyond the range. Such a batch is skipped,
+    // because it has no records and a restore fills gaps in the offsets.
     const batches = unseen.filter(
       ({ header }) => header.recordCount > 0 || (header.baseOffset >= before && header.lastOffset < end),
     )
@@ -154,7 +157,8 @@ export class PartitionCopy {
   /**
    * Whether the batch has offsets beyond what is saved. Throws if it contradicts the last saved batch.
    *
-   * Replicas merge empty batches at different times, so only a batch with records has fixed boundaries. A merge keeps the leader epoch.
+   * Only a batch with records has fixed boundaries, because replicas merge empty batches at different times. Merging
+   * keeps the leader epoch, so epochs can be compared for all batches.
    */
   #isUnseen({ header }: BatchView): boolean {
     const last = this.#lastBatch
@@ -176,7 +180,7 @@ export class PartitionCopy {
     }
   }
 
-  /** The last file, if the next offset follows it directly and a restore reads it. */
+  /** Returns the last file if new batches can be added: it ends at the saved end, and no compacted copy replaces it. */
   #extensibleFile(): BackupFile | null {
     const { files, endOffset, compacted } = this.#partition
     const last = files.at(-1)
@@ -237,7 +241,7 @@ export class PartitionCopy {
     if (offset <= this.#position) return
     this.#complete()
     const { files, partition, endOffset } = this.#partition
-    // Before the first run there was nothing to save.
+    // Records that were deleted before the first run are not reported as missed.
     if (files.length > 0 || endOffset > 0 || cause === 'corrupt') {
       const range = { topic: this.#topic.name, partition, startOffset: this.#position, endOffset: offset, cause }
       this.#context.onMissed(range)

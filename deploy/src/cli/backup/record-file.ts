@@ -1,8 +1,9 @@
 /**
  * Writes one file of record batches.
  *
- * A small file is extended by copying it to a new file, which then replaces it. The old file stays intact until then,
- * also for any hard links to it, and small runs do not each leave a file.
+ * A run extends a small last file instead of adding a new one, so that frequent runs do not leave many tiny files. It
+ * copies the file, appends to the copy, and renames the copy over the original. The original is never modified, so hard
+ * links to it stay intact.
  */
 import { createHash } from 'node:crypto'
 import { dirname } from 'node:path'

@@ -21,7 +21,7 @@ export interface RestoreCommandOptions extends ClusterOptions {
   readonly rename?: Readonly<Record<string, string>>
   readonly withDeleted?: true
   readonly replicationFactor?: number
-  /** False with `--no-access`, `--no-groups`, `--no-settings`. */
+  /** False with `--no-access`. Likewise, `--no-settings` and `--no-groups` clear the next two fields. */
   readonly access: boolean
   readonly settings: boolean
   readonly groups: boolean

@@ -3,8 +3,10 @@
  *
  * ```
  *  backup     files    [ . . . ][ . . ]   [ . . . ]
- *  requests   0 ──────────────> 1 MiB ──> 1 MiB ──>        each begins where the log ends; the broker fills offsets without a batch
+ *  requests   0 ──────────────> 1 MiB ──> 1 MiB ──>
  * ```
+ * Each request begins at the log end offset. The broker fills any offsets for which the backup has no batch.
+ *
  * A request whose response was lost may have been written. The broker then reports its log end offset, and writing
  * resumes there if the log matches the backup up to that point. An interrupted restore resumes in the same way.
  */
@@ -151,7 +153,7 @@ export class PartitionRestore {
     return before === null ? found === null : found !== null && isSameBatch(before.bytes, found)
   }
 
-  /** The last batch with records that the backup has before the offset, and the first that ends at it or later. */
+  /** Finds the backup's last non-empty batch below `offset`, and its first batch that ends at or after `offset`. */
   #batchesAround(offset: number): { before: StoredBatch | null; after: StoredBatch | null } {
     let before: StoredBatch | null = null
     for (const file of this.#files) {
@@ -249,8 +251,8 @@ const PRODUCER_ID_POSITION = 43
 const RECORD_COUNT_POSITION = 57
 
 /**
- * Whether `found` is the restored form of `saved`, which has a different leader epoch and CRC, and no producer or
- * transaction. If a batch's first records were deleted, the cluster sends only the rest.
+ * Whether `found` is the restored form of `saved`. A restored batch has a different leader epoch and CRC, and no
+ * producer or transaction. It may also have fewer records, because the cluster omits those below the log start offset.
  */
 function isSameBatch(saved: Buffer, found: Buffer): boolean {
   const stored = Buffer.from(saved)

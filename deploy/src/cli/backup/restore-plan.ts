@@ -17,11 +17,14 @@ import {
 } from './manifest.ts'
 import { hasState } from './merge-manifest.ts'
 
-/** With `--with-deleted`, a shorter retention leaves too little time to use the records. */
+/** With `--with-deleted`, a `retention.ms` below this is lifted, because it leaves too little time to read the records. */
 const RETENTION_MS_MIN = 24 * 3_600_000
 
 export interface RestoreChoice {
-  /** Names, or ids for topics that were deleted and created again. Empty: all that the cluster had at the last run. */
+  /**
+   * Topic names, or ids to choose among topics with the same name. Empty selects all topics that the cluster had at the
+   * last backup run.
+   */
   readonly topics: readonly string[]
   /** Maps old topic names to new ones. */
   readonly renamed: Readonly<Record<string, string>>
@@ -52,7 +55,7 @@ export interface PlannedPartition {
 
 export interface RestorePlan {
   readonly topics: readonly PlannedTopic[]
-  /** With the new names of topics and groups. */
+  /** The groups to restore, with `--rename` applied to topic names and to the default groups of queues. */
   readonly groups: readonly BackupGroup[]
   readonly access: BackupAccess | null
   readonly settings: readonly BackupSettings[]
@@ -150,7 +153,7 @@ function plannedGroups(saved: readonly BackupGroup[], topics: readonly PlannedTo
   }
   for (const group of saved.map((each) => ({ ...each, queues: each.queues.map(fromLogStart) }))) {
     const { groupId } = group
-    // A queue's own group has the queue's name, so it is renamed with it.
+    // A queue's default group has the queue's name, so renaming the queue renames that group too.
     const own = renamed(group.queues.filter(({ topic }) => topic === groupId))
     const ownControls = renamed(group.controls.filter(({ topic }) => topic === groupId))
     if (own[0] !== undefined) add({ ...group, groupId: own[0].topic, offsets: [], queues: own, controls: ownControls })
@@ -197,7 +200,7 @@ function plannedTopic(saved: BackupTopic, { renamed, withDeleted }: RestoreChoic
   }
 }
 
-/** Lifts retention limits that would delete the records of `--with-deleted` again right away. Adds a warning if it does. */
+/** Lifts retention limits that would at once delete the records that `--with-deleted` restores, and adds a warning. */
 function keepingDeleted(topic: PlannedTopic, warnings: Warning[]): PlannedTopic {
   const { name, saved, partitions } = topic
   const hasDeleted = partitions.some(({ partition, startOffset, endOffset }) => {
@@ -221,7 +224,7 @@ function keepingDeleted(topic: PlannedTopic, warnings: Warning[]): PlannedTopic 
   return { ...topic, saved: { ...saved, configs } }
 }
 
-/** Dead letters follow their queue, unless they are renamed themselves. */
+/** Applies `--rename`. A dead-letter topic is renamed with its queue, unless it has its own `--rename`. */
 function newName(name: string, renamed: RestoreChoice['renamed']): string {
   if (Object.hasOwn(renamed, name)) return renamed[name]!
   const queue = name.slice(0, -DEAD_SUFFIX.length)

@@ -21,7 +21,7 @@ export interface RestoreOptions {
   readonly bytesPerSecondMax: number | null
   readonly signal: AbortSignal
   readonly onProgress: (progress: RestoreProgress) => void
-  /** The restored state differs from the backup, or the restore has had to repeat work. */
+  /** Called when the restored state differs from the backup, or when the restore has to repeat work. */
   readonly onWarning: (warning: Warning) => void
 }
 
@@ -51,7 +51,7 @@ export interface RestoreRun {
   readonly options: RestoreOptions
   /** The restored topics, by their new names. */
   readonly targets: Map<string, TopicMetadata>
-  /** For existing topics, by name and partition: the offset up to which they already had the backup's records. */
+  /** The offset up to which an existing topic already had the backup's records, by topic name and partition. */
   readonly presentEnds: Map<string, readonly number[]>
   /** Topics whose files are corrupt. Neither their groups nor their delayed jobs are restored. */
   readonly skipped: Set<string>
@@ -66,8 +66,8 @@ export function newTopicOf({ options }: RestoreRun, { name, saved }: PlannedTopi
 }
 
 /**
- * Whether the cluster still has the saved topic, with the same id. The backup's groups and jobs for it are then
- * outdated.
+ * Whether the target is the very topic that was saved, with the same id. If so, the cluster's groups and jobs for the
+ * topic are newer than those in the backup.
  */
 export function isOriginal({ targets }: RestoreRun, { name, saved }: PlannedTopic): boolean {
   return targets.get(name)?.topicId.toString('hex') === saved.topicId
@@ -83,7 +83,7 @@ export async function restoreItem(run: RestoreRun, what: string, step: () => Pro
   }
 }
 
-/** The rest of the restore continues without this topic. */
+/** Records a topic as failed. The restore continues without it. */
 export function skipTopic(run: RestoreRun, name: string, error: CommandError): void {
   if (!run.skipped.has(name)) addFailure(run, `topic ${name}, with its groups and delayed jobs,`, error)
   run.skipped.add(name)

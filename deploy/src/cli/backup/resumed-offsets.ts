@@ -1,9 +1,9 @@
 /**
  * Finds committed offsets that lie below the log start although their group has missed no record.
  *
- * When a partition is emptied, its log start offset also moves past the trailing control batches, and the broker lets a
- * consumer resume across them. A restored log has none of these batches, so the same offset would be out of range
- * there.
+ * When a partition is emptied, its log start offset also moves past any trailing control batches. The broker lets a
+ * consumer resume from an offset just before those batches. A restored log does not have them, so the same offset would
+ * be out of range there.
  */
 import { type Client, isStratalogError } from '@stratalog/client'
 import { clusterSource } from '@stratalog/consumer'

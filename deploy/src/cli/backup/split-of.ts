@@ -1,4 +1,4 @@
-/** Describes a range of one partition for a replay's source, through which backup and restore read the cluster. */
+/** Describes a range of one partition as a replay split, because backup and restore read through the replay source. */
 import { type ReplaySplit, splitId } from '@stratalog/consumer'
 
 /** @param endOffset exclusive. */

@@ -6,7 +6,7 @@ import type { StoredFile } from './manifest.ts'
 
 export interface StateStore {
   /**
-   * Stores a text durably under a name that follows from its content, so that it never changes a file that a manifest names.
+   * Stores a text durably. The file name derives from the content, so a file that a manifest names is never changed.
    * Errors: OUTPUT_FAILED; those of `chunks`, after which nothing is stored.
    */
   writeText(pathOf: (sha256: string) => string, chunks: Iterable<string> | AsyncIterable<string>): Promise<StoredFile>

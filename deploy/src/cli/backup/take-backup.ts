@@ -6,8 +6,8 @@
  * ```
  *  group progress ──> delayed jobs ──> ends of the logs ──> records up to there ──> manifest with the new state
  * ```
- * Until the last step the manifest has the state of the previous run, which the saved records also cover. An
- * interrupted run therefore leaves a valid backup.
+ * Until the last step, the manifest keeps the groups and delayed jobs of the previous run. The saved records cover
+ * that older state too, so an interrupted run leaves a valid backup.
  */
 import type { Client, StratalogError } from '@stratalog/client'
 import { type BackupPart, VERSION } from '@stratalog/proto'
@@ -44,7 +44,7 @@ const PARTS: Readonly<
   records: saveRecords,
 }
 
-/** Each further pass is shorter, because it copies only what is new. */
+/** The maximum number of passes in a run. Each pass is shorter than the last, because it copies only what is new. */
 const PASSES_MAX = 3
 
 const NO_PROGRESS: BackupProgress = {

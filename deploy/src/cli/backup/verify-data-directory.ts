@@ -52,7 +52,7 @@ function partitionDirectories(directory: BackupDirectory): string[] {
   return PARTITION_PARENTS.filter((parent) => files.exists(directory.pathOf(parent))).flatMap((parent) =>
     files
       .list(directory.pathOf(parent))
-      // Abandoned replicas, as `orders-0.stale-g1`, are not opened.
+      // Skip abandoned replicas such as `orders-0.stale-g1`, which a broker does not open either.
       .filter(({ name, isFolder }) => isFolder && /-\d+$/.test(name))
       .map(({ name }) => `${parent}/${name}`),
   )

@@ -4,7 +4,7 @@ import { delay, isStratalogError } from '@stratalog/client'
 /** Longest wait before a retry, because the quota may be raised in the meantime. */
 const WAIT_MS_MAX = 10_000
 
-/** Repeats a call for as long as the broker rejects it with THROTTLING_QUOTA_EXCEEDED, which means that it had no effect. */
+/** Repeats a call while the broker rejects it with THROTTLING_QUOTA_EXCEEDED. A throttled call has had no effect. */
 export async function withinQuota<Result>(
   call: () => Promise<Result>,
   signal: AbortSignal | undefined,

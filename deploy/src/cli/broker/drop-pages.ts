@@ -3,7 +3,7 @@ import { closeSync, openSync } from 'node:fs'
 import { cFunction } from './c-library.ts'
 
 const POSIX_FADV_DONTNEED = 4
-/** Other platforms differ in the size of file offsets or in the value of the advice constant. */
+/** The supported platforms. Others differ in the size of file offsets or in the value of the advice constant. */
 const KNOWN_SYSTEMS: readonly string[] = ['linux x64', 'linux arm64']
 
 const loadAdvise = cFunction('int posix_fadvise(int descriptor, int64_t position, int64_t length, int advice)')

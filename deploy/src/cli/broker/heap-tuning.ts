@@ -5,10 +5,10 @@
  * unchanged heap for every 7 MB of payload, which took half of a broker's CPU time with 1 KiB records (see
  * `--trace-gc`). Therefore:
  *
- * - Buffers count towards the heap's own limit, which grows threefold. Otherwise every 64 MiB of buffers that survive
- *   the young generation trigger a full collection regardless of the limit: three per second at 160 MB/s.
- * - The young generation may grow to 32 MB. Buffers also trigger its collection, and buffers being replicated should
- *   not survive it.
+ * - Buffers count towards the heap's own limit, which is set to three times the live heap. By default, every 64 MiB of
+ *   buffers that survive the young generation trigger a full collection: three per second at 160 MB/s.
+ * - The young generation may grow to 32 MB. Buffer allocations also trigger its collection. A larger young generation
+ *   is collected less often, so buffers are released before they can be promoted during replication.
  * - Scavenges run on one thread, because there is too little work to parallelize.
  * - Pretenuring is off. With a thousand busy partitions V8 would allocate entries and waiters directly in the old
  *   generation, where they keep their payloads alive until a full collection.

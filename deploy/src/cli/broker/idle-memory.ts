@@ -19,15 +19,18 @@ import { useOptimizingCompiler } from './small-start.ts'
 const INTERVAL_MS = 1000
 /** Event loop utilization. An idle broker has 0.005 to 0.03, depending on other load on the host. */
 const IDLE_UTILIZATION_MAX = 0.05
-/** A utilization above that caused by releasing memory, and below that of any real load. */
+/** The utilization that counts as load. Releasing memory stays below it, and any real load exceeds it. */
 const BUSY_UTILIZATION_MIN = 0.2
 /** Number of consecutive checks that must find the broker idle. */
 const IDLE_CHECK_COUNT = 5
-/** Growth of the process since memory was last released. */
+/** Memory is released only if the process has grown by this much since the last release. */
 const GROWTH_BYTES_MIN = 32 * 1024 * 1024
-/** The pause grows with the heap, and no requests are served during it. 10,000 partitions use most of this limit. */
+/**
+ * A larger heap is not collected, because the pause grows with the heap and no requests are served during it. A broker
+ * with 10,000 partitions is close to this limit.
+ */
 const HEAP_BYTES_MAX = 320 * 1024 * 1024
-/** After a longer pause, as on an overloaded machine, the limit becomes half the size of that heap. */
+/** If a pause exceeds this, as on an overloaded machine, the heap limit above drops to half of the current heap. */
 const PAUSE_MS_MAX = 500
 /** Pause duration announced to other brokers. It has a margin because the machine may be busy by then. */
 const ANNOUNCED_PAUSE_MS = 3 * PAUSE_MS_MAX
@@ -36,7 +39,7 @@ const ANNOUNCED_PAUSE_MS = 3 * PAUSE_MS_MAX
  * pages.
  */
 const SMALL_HEAP_BYTES_MAX = 32 * 1024 * 1024
-/** V8 frees collected payloads on another thread. */
+/** The time to wait after a collection, because V8 frees collected buffers on another thread. */
 const FREED_AFTER_MS = 1000
 
 const loadTrim = cFunction('int malloc_trim(size_t pad)')

@@ -34,7 +34,7 @@ interface BrokerOptions {
 /** The built web console. The path is the same in a checkout and in the published package. */
 const CONSOLE = fileURLToPath(new URL('../../../console/dist', import.meta.url))
 
-/** Environment variables of `stratalog demo`; the others with this prefix are settings. */
+/** Environment variables of `stratalog demo`. They are removed so that they are not read as broker settings. */
 const COMMAND_VARIABLES = ['STRATALOG_DEMO_DATA', 'STRATALOG_DEMO_PORT'] as const
 
 /** Printed by `--print-config`, which cannot show the dynamic settings that a broker receives from its cluster. */
@@ -86,7 +86,7 @@ async function serve(options: BrokerOptions): Promise<void> {
     broker.releaseCaches()
     broker.announcePause(pauseMsMax)
   })
-  // With a terminal attached, SIGHUP means that the terminal was closed, and stops the broker.
+  // SIGHUP reloads certificates. If a terminal is attached, ShutdownSignal also treats it as a request to stop.
   process.on('SIGHUP', () => void broker.reloadCertificates())
   const removal = await Promise.race([stopped.then(() => null), broker.removed])
   await broker.stop()

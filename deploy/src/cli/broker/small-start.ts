@@ -3,17 +3,18 @@
  * file imports none of them.
  *
  * Loading modules creates more long-lived objects than any workload. V8 would grow the young generation to as much as
- * 32 MB and keep it, so growth is allowed only once the broker is ready. Compilation is also off until then, because
- * most startup code never runs again. The exception is data recovery, which would take a third longer. The optimizing
- * compiler, 6 MB of Node's binary, stays off until there is load (idle-memory.ts).
+ * 32 MB and keep it, so growth is allowed only once the broker is ready. JIT compilation is also off until then,
+ * because most startup code never runs again. A broker that has data to recover turns it on early, since recovery would
+ * otherwise take a third longer. The optimizing compiler, 6 MB of Node's binary, stays off until there is load
+ * (idle-memory.ts).
  *
- * If V8 considers a function while a compiler is off, it reconsiders it only at the next tier's threshold: 3,000 calls
- * instead of 400. A broker with large batches would run in the interpreter for minutes, so both thresholds are 400
- * during startup.
+ * V8 first considers a function for compilation after 400 calls. If the compiler is off then, V8 tries again only at
+ * the next tier's threshold of 3,000 calls. A broker with large batches makes few calls, and would run in the
+ * interpreter for minutes. Both thresholds are therefore 400 during startup.
  */
 import { setV8Flags, type V8Flags } from '@stratalog/proto/v8-flags'
 
-/** The factor by which the young generation grows when much of it survives; V8's default is 2. */
+/** The flags during startup. A growth factor of 1 keeps the young generation from growing; V8's default is 2. */
 const STARTING_FLAGS: V8Flags = {
   'semi-space-growth-factor': 1,
   turbofan: false,

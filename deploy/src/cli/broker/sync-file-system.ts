@@ -2,7 +2,7 @@
 import { constants } from 'node:os'
 import { cFunction } from './c-library.ts'
 
-/** Sandboxes may forbid the call, which must not be mistaken for a disk failure. */
+/** Probes with an invalid descriptor, so that a sandbox that forbids `syncfs` is not mistaken for a failed disk. */
 const loadSync = cFunction(
   'int syncfs(int descriptor)',
   (sync) => sync.call(-1) === -1 && sync.errno() === constants.errno.EBADF,

@@ -60,7 +60,7 @@ export async function decommissionBroker(
     )
   }
   await withClient(options, async ({ admin, metadata }) => {
-    // Learns the addresses of all brokers: the one that responds may be the one that is removed, and then exits.
+    // Fetch all broker addresses first. The bootstrap broker may be the one being removed, and will then exit.
     await metadata.refresh([])
     let broker = await admin.decommissionBroker(brokerId, { cancel, validateOnly })
     if (validateOnly) {

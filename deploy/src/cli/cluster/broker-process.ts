@@ -164,8 +164,8 @@ function spawnBroker(options: BrokerProcessOptions): ChildProcess {
       ],
       {
         stdio: ['ignore', 'ignore', log, 'ipc'],
-        // Only this process receives Ctrl-C, and it stops the brokers after their clients. If it dies, the brokers see
-        // the IPC channel close.
+        // Detached, so that Ctrl-C reaches only the parent, which stops the brokers after their clients. If the parent
+        // dies, the brokers stop because the IPC channel closes.
         detached: process.platform !== 'win32',
         env: { ...process.env, UV_THREADPOOL_SIZE: process.env['UV_THREADPOOL_SIZE'] ?? '24' },
       },

@@ -5,7 +5,7 @@ import { type Column, left, right } from '../output/table.ts'
 
 const UNKNOWN = '-'
 
-/** Formats a cell that is unknown for an unreachable broker. */
+/** Wraps a cell formatter so that the cell shows `-` for an unreachable broker. */
 function ifUp(cell: (broker: BrokerDescription) => string | number): Column<BrokerDescription>['cell'] {
   return (broker) => (broker.pid === 0 ? UNKNOWN : cell(broker))
 }

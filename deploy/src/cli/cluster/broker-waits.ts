@@ -45,7 +45,7 @@ export function handoverOf(admin: AdminClient, brokerId: number): PendingChange<
       // A broker that is down leads nothing.
       if (broker === null || broker.state === 'unreachable' || broker.leaderCount === 0) return { broker, stays: [] }
       const partitions = await led()
-      // It handed over its last partition between the two requests.
+      // The broker handed over its last partition between the two requests.
       if (partitions.length === 0) return { broker: { ...broker, leaderCount: 0 }, stays: [] }
       if (!partitions.every(({ replicas }) => replicas.length === 1)) return null
       return { broker, stays: partitions.map(nameOf) }

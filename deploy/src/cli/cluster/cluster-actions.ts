@@ -78,8 +78,8 @@ function unhealthy(cluster: ClusterDescription, unreachable: readonly number[]):
 }
 
 /**
- * The default level is the highest that any broker supports, so that the error names the brokers that still need an
- * upgrade.
+ * Raises the feature level. The default target is the highest level that any broker supports. If some brokers do not
+ * support it, the error names them.
  */
 export async function upgradeCluster(
   options: ClusterOptions & { readonly dryRun?: true; readonly level?: number },

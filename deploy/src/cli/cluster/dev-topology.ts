@@ -43,7 +43,8 @@ export async function planDevCluster({ brokerCount, basePort, host }: DevTopolog
 }
 
 /**
- * Ports are picked below the ephemeral range, where an outgoing connection could take one before the broker binds it.
+ * Ports are picked below the ephemeral range. Within that range, an outgoing connection could take a port before the
+ * broker binds it.
  */
 const LOWEST_FREE_PORT = 10_000
 const FREE_PORT_COUNT = 20_000

@@ -5,7 +5,8 @@ import { choice, integerArgument, listArgument } from './shared-options.ts'
 const LINES_MAX = Number.MAX_SAFE_INTEGER
 
 /**
- * @param noun the name of one input item, such as `record`. @param fields the fields of a line in the format `jsonl`.
+ * @param noun the name of one input item, such as `record`.
+ * @param fields the fields of a line in the format `jsonl`.
  */
 export function withInputOptions(command: Command, noun: string, fields: string): Command {
   return command

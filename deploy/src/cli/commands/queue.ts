@@ -24,7 +24,7 @@ Waiting jobs that no longer match are skipped permanently. If the group has wait
 const ID_TEXT = 'PARTITION@OFFSET, or the id with which it was put'
 const COUNT_MAX = 1_000_000
 const UINT32_MAX = 2 ** 32 - 1
-/** Below the longest delay of a timer. */
+/** 24 days, just below the longest delay that `setTimeout` supports. */
 const TIMEOUT_MS_MAX = 24 * 86_400_000
 
 const put = actionsOf(() => import('../queue/put-jobs.ts'))

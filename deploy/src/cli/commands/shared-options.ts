@@ -2,7 +2,10 @@
 import { parseDuration } from '@stratalog/proto'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 
-/** Returns the actions of a module by name. The module is loaded when a command runs, so that `--help` need not wait for it. */
+/**
+ * Returns a function that turns the name of a module's export into a command action. The module is loaded only when the
+ * command runs, which keeps `--help` fast.
+ */
 export function actionsOf<Module>(
   load: () => Promise<Module>,
 ): (name: keyof Module) => (...args: unknown[]) => Promise<void> {
@@ -94,7 +97,7 @@ export function integerListArgument(min: number, max: number): (text: string, pr
   return (text, previous = []) => [...previous, parse(text)]
 }
 
-/** `key=value`; a repeated key replaces the earlier value, which may be empty and contain `=`. */
+/** Parses `key=value`. The value may be empty or contain `=`. A repeated key replaces the earlier value. */
 export function pairArgument(text: string, previous: Record<string, string> = {}): Record<string, string> {
   const at = text.indexOf('=')
   if (at < 1) throw new InvalidArgumentError('It must be key=value.')

@@ -15,7 +15,7 @@ export type GivenOptions = Readonly<Record<string, string>>
 export const FILES = ':files'
 
 /**
- * The candidates that are safe to offer. A group id can be any text, and the shell could interpret other characters.
+ * Matches the candidates that are safe to offer. A group id can be any text, including shell metacharacters.
  */
 const PLAIN = /^[\w.:@%+,/=-]+$/
 
@@ -79,7 +79,7 @@ function positionAfter(program: Command, words: readonly string[]): Position {
   return { command, options, argumentCount, pending }
 }
 
-/** Commander has no public API for this. */
+/** Reads a private field, because Commander has no public API that tells whether a command is hidden. */
 function isHidden(command: Command): boolean {
   return (command as unknown as { _hidden?: boolean })._hidden === true
 }

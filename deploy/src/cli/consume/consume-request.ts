@@ -1,4 +1,4 @@
-/** Checks the options of `stratalog consume` before it connects: some are for reading a topic, others for a member of a group. */
+/** Validates the options of `stratalog consume` before it connects. Some apply only with `--group`, others only without. */
 
 import type { GroupStart, Isolation } from '@stratalog/consumer'
 import { shellWord } from '@stratalog/proto/terminal-text'

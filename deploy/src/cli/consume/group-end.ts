@@ -2,7 +2,8 @@
  * Decides when `consume --group` without `--follow` is done: this member has read each partition up to its end offset
  * at assignment time, and the group will assign no more partitions to it.
  *
- * If another member has stopped sending heartbeats, this one waits until that member returns or its session expires.
+ * If another member has unread partitions and has stopped sending heartbeats, this member waits until the other one
+ * returns or its session expires. Those partitions may still be reassigned to this member.
  */
 import type { AdminClient } from '@stratalog/client'
 import type { AssignedPartition, GroupSubscription } from '@stratalog/consumer'
@@ -14,7 +15,7 @@ import { ownersOfUnread, type UnreadOwner } from './unread-owners.ts'
 const INTERVAL_MS = 100
 /** Poll interval while waiting for a silent member's session to expire, which takes seconds. */
 const WAITING_INTERVAL_MS = 500
-/** Members send heartbeats every few seconds. */
+/** The time without a heartbeat after which a member is reported as silent. Members send one every few seconds. */
 const SILENCE_MS = 4_000
 
 export class GroupEnd {

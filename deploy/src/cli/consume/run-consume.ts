@@ -81,8 +81,8 @@ async function findRanges(client: Client, request: ReadRequest, chosen?: readonl
 
 interface CopyContext {
   /**
-   * `null` starts at the offsets of the ranges. `earliest` and times stay unresolved, because records may be deleted
-   * before the first fetch.
+   * The symbolic start position; `null` starts at the offsets of the ranges. `earliest` and timestamps are left for the
+   * consumer to resolve, because a precomputed offset could be deleted before the first fetch.
    */
   readonly startPosition: StartPosition | null
   readonly options: ConsumeOptions

@@ -1,8 +1,8 @@
 /**
  * `stratalog consume --group`: copies the partitions that the group assigns to this member to standard output.
  *
- * A batch is committed only after its last byte has left the process: a crash or a closed output may repeat records, but loses
- * none. Memory: what the consumer prefetches, and one output chunk.
+ * A batch is committed only after its last byte has left the process. A crash or a closed output may therefore repeat
+ * records, but loses none. Memory is bounded by the consumer's prefetch and one output chunk.
  */
 
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
@@ -28,7 +28,7 @@ import type { UnreadOwner } from './unread-owners.ts'
 /** After a crash, the records of up to one interval may be printed again. */
 const COMMIT_INTERVAL_MS = 1000
 const ASSIGNMENT_DELAY_MS = 50
-/** Bounds the close, because the reader of the output may have stopped reading. */
+/** Limits the time to close the subscription, because the reader of the output may have stopped reading. */
 const CLOSE_TIMEOUT_MS = 1000
 
 interface GroupProgress {

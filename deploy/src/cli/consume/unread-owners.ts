@@ -1,6 +1,6 @@
 /**
- * Other members of the group that own partitions with unread records. A member that has sent a heartbeat since this one joined reads
- * them itself; any other may be dead, and then the group will assign its partitions to others.
+ * Finds other members of the group that own partitions with unread records. A member that has sent a heartbeat since
+ * this member joined is alive and will read them. A silent member may be dead, and its partitions may be reassigned.
  */
 import type { GroupDescription, GroupMemberDescription } from '@stratalog/client'
 import type { TopicPartition } from '@stratalog/proto'

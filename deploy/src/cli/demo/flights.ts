@@ -1,6 +1,6 @@
 /**
- * The demo's records: 20,000 flights of January to March 2001, from the on-time statistics of the US Bureau of Transportation
- * Statistics, as chosen by the authors of vega-datasets (`flights-20k.json`). `data/README.md` says more.
+ * The demo's records: 20,000 flights of January to March 2001, from the on-time statistics of the US Bureau of
+ * Transportation Statistics, as chosen by the authors of vega-datasets (`flights-20k.json`). See `data/README.md`.
  */
 import { readFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
@@ -26,7 +26,8 @@ export async function readFlights(): Promise<FlightRecord[]> {
 
 /**
  * Returns the flights that an interrupted load did not send.
- * @param counts the number of records in each partition, which always holds a prefix of its flights.
+ * @param counts the number of records in each partition. A partition's flights are written in order, so the count tells
+ * which ones it has.
  */
 export function missingFlights(flights: readonly FlightRecord[], counts: readonly number[]): FlightRecord[] {
   const left = [...counts]

@@ -10,7 +10,7 @@ export interface HostsReport {
   readonly roundTripMs: number
 }
 
-/** More skew affects tokens, retention and record timestamps. */
+/** The largest acceptable clock skew. More than this affects tokens, retention and record timestamps. */
 const SKEW_MS_MAX = 1000
 /** A broker needs two file descriptors for each partition that is written to. */
 const OPEN_FILES_MIN = 4096

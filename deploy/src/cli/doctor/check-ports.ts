@@ -7,7 +7,7 @@ import { type Finding, finding } from './finding.ts'
 
 const TIMEOUT_MS = 3000
 
-/** Brokers that the cluster cannot reach either are left out. */
+/** Connects to each broker. Skips brokers that the cluster already reports as unreachable. */
 export async function checkPorts(brokers: readonly BrokerDescription[]): Promise<Finding[]> {
   const endpoints = brokers.flatMap(({ brokerId, address, state }) => {
     return address === null || state === 'unreachable' ? [] : [{ brokerId, address }]

@@ -57,7 +57,7 @@ async function describeHosts(admin: AdminClient): Promise<HostsReport | null> {
   try {
     const { nowMs, hosts } = await admin.describeHosts()
     const roundTripMs = performance.now() - startedMs
-    // The broker reads its clock after it has queried the others, so only the return trip lies in between.
+    // The broker reads its clock just before it responds. The return trip is estimated as half the round trip.
     return { hosts, roundTripMs, clockAheadMs: nowMs - (Date.now() - roundTripMs / 2) }
   } catch (error) {
     if (!isStratalogError(error, 'INVALID_REQUEST')) throw error

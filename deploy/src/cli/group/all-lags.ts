@@ -1,7 +1,8 @@
 /**
  * `group lag` without a name: the lag of every group, the largest first.
  *
- * Groups are described many at a time, so that thousands take seconds. Errors of single groups are reported after the table.
+ * Groups are described concurrently, so that thousands of them take only seconds. Errors for individual groups are
+ * reported after the table.
  */
 
 import { type AdminClient, type GroupListing, isStratalogError, StratalogError } from '@stratalog/client'
@@ -29,7 +30,7 @@ interface AllLags {
   readonly errors: readonly StratalogError[]
 }
 
-/** Errors: `LAGGING` (status 6) if a group is above a limit; those that leave a lag unknown (status 5). */
+/** Errors: `LAGGING` (status 6) if a group exceeds a limit; a cluster error (status 5) if a lag is unknown. */
 export async function showAllLags(options: GroupLagOptions): Promise<void> {
   const selections = options.topic === undefined ? null : parseTopicSelections(options.topic)
   const { lags, errors } = await withClient(options, ({ admin }) => fetchLags(admin, selections))
@@ -51,7 +52,11 @@ export async function showAllLags(options: GroupLagOptions): Promise<void> {
   throwIncomplete(errors)
 }
 
-/** Call this after printing the known groups. @param errors from coordinators and groups that did not respond. */
+/**
+ * Throws if a listing is incomplete. Call it after printing the known entries.
+ *
+ * @param errors the errors of coordinators and groups that did not respond.
+ */
 export function throwIncomplete(errors: readonly StratalogError[]): void {
   const [first] = errors
   if (first === undefined) return

@@ -39,7 +39,7 @@ export interface GroupLagOptions extends ClusterOptions {
 }
 
 export interface Excess {
-  /** Such as `1,234 records`. */
+  /** The formatted lag, such as `1,234 records`. */
   readonly lag: string
   readonly limit: string
 }

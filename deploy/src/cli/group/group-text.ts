@@ -32,7 +32,7 @@ const SETTING_COLUMNS: readonly Column<readonly [string, string]>[] = [
   left('VALUE', ([, value]) => value),
 ]
 
-/** The workers of a queue group share its partitions, and commit no offsets. */
+/** The partition columns for a queue's group. Its workers own no partitions and commit no offsets. */
 const QUEUE_COLUMNS: readonly Column<GroupPartitionDescription>[] = [
   left('QUEUE', ({ topic }) => topic),
   right('PARTITION', ({ partition }) => partition),
@@ -88,12 +88,12 @@ export function renderGroup(
   return `${head}${reasonList}${settingTable}${memberTable}${partitionTable}`
 }
 
-/** Such as `consumer`, or `consumer, classic` when the members assign the partitions themselves. */
+/** Formats the group type: `consumer`, or `consumer, classic` if the members assign the partitions themselves. */
 export function typeOf({ protocolType, isClassic }: Pick<GroupDescription, 'protocolType' | 'isClassic'>): string {
   return isClassic ? `${protocolType || '-'}, classic` : protocolType
 }
 
-/** Such as `1,234 records, 2.5 s behind`, then the partitions that are not counted. */
+/** Formats a lag as `1,234 records, 2.5 s behind`, followed by the number of partitions that it does not include. */
 export function lagText({ lagRecords, lagMs, uncommittedCount, unknownCount }: LagTotal): string {
   const time = lagMs === null || lagRecords === 0 ? '' : `, ${formatDuration(lagMs)} behind`
   const uncommitted =

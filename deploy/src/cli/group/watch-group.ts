@@ -10,7 +10,7 @@ import { renderGroup } from './group-text.ts'
 
 interface Snapshot {
   readonly group: GroupDescription
-  /** Monotonic, ms. */
+  /** When the snapshot was taken, in ms on the monotonic clock. */
   readonly atMs: number
 }
 

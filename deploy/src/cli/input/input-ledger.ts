@@ -40,7 +40,7 @@ export class InputLedger {
     if (!follows) this.#ranges.push({ inputIndex, lineNumber, recordNumber })
   }
 
-  /** The line of record number `recordCount`, counted from 1; `null` for 0. */
+  /** Returns the input line of the last of the first `recordCount` records; `null` if `recordCount` is 0. */
   positionOf(recordCount: number): InputPosition | null {
     const recordNumber = recordCount - 1
     const range = this.#ranges.findLast((each) => each.recordNumber <= recordNumber)

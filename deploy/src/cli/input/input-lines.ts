@@ -32,7 +32,7 @@ export class InputLines implements LineLocation {
   /** Converts a line to UTF-8; `null` = lines are not changed. */
   #toUtf8: ((line: Buffer) => Buffer) | null = null
   #lineNumber = 0
-  /** Whether the warning may still be printed: once per input, never with `--encoding binary`. */
+  /** Whether the carriage return warning may still be printed. It appears once per input, only with `--encoding auto`. */
   #watchesReturns: boolean
   #watchesUtf8: boolean
 
@@ -50,7 +50,10 @@ export class InputLines implements LineLocation {
     return this.#lineNumber
   }
 
-  /** The lines that `chunk` completes, which may share its memory. Errors: `INPUT_INVALID` for a line that is too long or not valid text. */
+  /**
+   * Yields the lines that `chunk` completes. They may be views of `chunk`.
+   * Errors: `INPUT_INVALID` for a line that is too long or not valid text.
+   */
   *push(chunk: Buffer): Generator<Buffer, void, undefined> {
     let bytes = chunk
     if (this.#splitter === null) {
@@ -118,7 +121,7 @@ export class InputLines implements LineLocation {
     }
   }
 
-  /** Splits at `\r` too: old Macs end lines with it alone. */
+  /** Converts a line to UTF-8 and splits it further at `\r`, which is the line ending of classic Mac OS. */
   *#textLines(bytes: Buffer): Generator<Buffer, void, undefined> {
     const text = this.#toUtf8!(bytes)
     const end = text.at(-1) === RETURN ? text.length - 1 : text.length

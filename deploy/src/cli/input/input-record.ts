@@ -2,7 +2,7 @@
  * Converts a line of input to a record. A plain line is the value, or key and value with `--key-separator`. A `jsonl`
  * line is an object with key, value, headers, timestamp and partition, as `consume --format json` prints it.
  *
- * JSON that becomes a key, value or header keeps its text, as parsing would change long numbers.
+ * A JSON value that becomes a key, value or header is copied as source text, because parsing would round long numbers.
  */
 import { type JsonMember, jsonItems, jsonMembers, nearestName } from '@stratalog/proto'
 import { CommandError } from '../command-error.ts'
@@ -24,7 +24,7 @@ export interface InputRecord {
 /** Rules for converting lines to records. */
 export interface InputShape {
   readonly format: 'lines' | 'jsonl'
-  /** Between key and value, for format `lines`; `null` = lines have no key. */
+  /** The separator between key and value in the format `lines`; `null` if lines have no key. */
   readonly keySeparator: Buffer | null
   /** Field of the JSON value that becomes the key; `null` = none. */
   readonly keyField: string | null
@@ -39,7 +39,7 @@ export interface InputShape {
 export interface LineLocation {
   /** Name of the file; `null` = standard input. */
   readonly source: string | null
-  /** From 1. */
+  /** One-based. */
   readonly lineNumber: number
 }
 
@@ -108,8 +108,8 @@ function jsonRecord(text: string, location: LineLocation, shape: InputShape): In
 }
 
 /**
- * Returns the members of a value that is a JSON object, or a string that contains one, as `consume --format json`
- * prints it.
+ * Returns the members of the JSON object in a record's value. In the input line, the value may be the object itself or
+ * a string that contains it, which is how `consume --format json` prints it.
  */
 function valueMembers(value: Buffer | null, location: LineLocation): JsonMember[] {
   const text = String(value)
@@ -118,8 +118,8 @@ function valueMembers(value: Buffer | null, location: LineLocation): JsonMember[
 }
 
 /**
- * Returns the bytes of a string field, or the JSON text of any other value; null if missing. `<name>Base64` holds
- * arbitrary bytes.
+ * Reads the field `name` as bytes. A string gives its UTF-8 bytes, and any other value its JSON text. A missing or null
+ * field gives null. If `<name>Base64` is present, it is decoded instead.
  */
 function readBytes(fields: Fields, name: string, location: LineLocation): Buffer | null {
   const encoded = fields.get(`${name}Base64`) ?? 'null'
@@ -182,7 +182,7 @@ function membersAt(members: readonly JsonMember[], path: string): JsonMember[] {
   )
 }
 
-/** The items of a list are named by their index. */
+/** Returns the members of an object, or the items of an array named by their index. */
 function childrenOf(text: string): readonly JsonMember[] {
   if (text.startsWith('{')) return jsonMembers(text)
   return text.startsWith('[') ? jsonItems(text).map((item, index) => ({ name: String(index), text: item })) : []

@@ -25,7 +25,7 @@ export class LineSplitter {
     this.#newline = newline
   }
 
-  /** The lines that `bytes` completes, which may share its memory. Errors: that of `refuse` for a line above the limit. */
+  /** Yields the lines that `bytes` completes. They may be views of `bytes`. Throws if a line exceeds the limit. */
   *push(bytes: Buffer): Generator<Buffer, void, undefined> {
     const chunk = this.#newline.length === 1 ? bytes : this.#wholeCharacters(bytes)
     let start = 0
@@ -50,7 +50,7 @@ export class LineSplitter {
   #find(chunk: Buffer, from: number): number {
     const width = this.#newline.length
     let at = chunk.indexOf(this.#newline, from)
-    // A misaligned match spans two characters.
+    // In UTF-16, a match at an odd position spans two characters and is not a newline.
     while (at % width > 0) at = chunk.indexOf(this.#newline, at + 1)
     return at
   }

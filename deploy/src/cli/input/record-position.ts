@@ -5,7 +5,7 @@
 import { usageError } from '../command-error.ts'
 import { formatTimestamp, parseTimestamp } from './timestamp.ts'
 
-/** A position that every partition resolves to an offset of its own. */
+/** A position in a topic. It is resolved to an offset separately for each partition. */
 export type RecordPosition =
   | { readonly kind: 'earliest' }
   | { readonly kind: 'latest' }
@@ -19,7 +19,10 @@ export type RecordPosition =
  */
 export type DeletionEnd = number | 'end' | Extract<RecordPosition, { kind: 'timestamp' }>
 
-/** A time is a day, ISO 8601 (local without a zone) or ms since 1970. Errors: `USAGE` naming the option and the valid forms. */
+/**
+ * Parses a position. A time is a date, an ISO 8601 time (local if it has no zone) or ms since 1970.
+ * Errors: `USAGE` naming the option and the valid forms.
+ */
 export function parseRecordPosition(option: string, text: string): RecordPosition {
   if (text === 'earliest' || text === 'latest') return { kind: text }
   if (/^\d+$/.test(text) && Number.isSafeInteger(Number(text))) return { kind: 'offset', offset: Number(text) }
@@ -33,7 +36,7 @@ export function parseRecordPosition(option: string, text: string): RecordPositio
   )
 }
 
-/** Such as `--from is 2026-01-31T00:00:00+09:00`; `null` if the position is not a time. */
+/** Formats a time position as `--from is 2026-01-31T00:00:00+09:00`; returns `null` for other positions. */
 export function resolvedTimeText(option: string, position: RecordPosition | null): string | null {
   return position?.kind === 'timestamp' ? `${option} is ${formatTimestamp(position.timestampMs)}` : null
 }

@@ -30,7 +30,7 @@ const MARKS: readonly Mark[] = [
 ]
 const SAMPLE_BYTES = 512
 const SAMPLE_BYTES_MIN = 8
-/** Share of characters with a zero byte in a UTF-16 text of Latin letters. */
+/** Input looks like UTF-16 if at least this fraction of its characters has a zero byte, as Latin letters do. */
 const LATIN_SHARE = 0.9
 
 /** Errors: `USAGE` for an unknown encoding. */
@@ -80,7 +80,7 @@ export function encodingOf(
   return { name: isText ? 'utf-8' : 'bytes', markBytes: 0 }
 }
 
-/** Recognises UTF-16 by its zero bytes: every other byte of a text in Latin letters. */
+/** Detects UTF-16 without a byte order mark. In text of Latin letters, every second byte is zero. */
 function unmarkedUtf16(head: Buffer): string | null {
   const length = Math.min(SAMPLE_BYTES, head.length & ~1)
   if (length < SAMPLE_BYTES_MIN) return null

@@ -1,6 +1,6 @@
 /**
- * Parses and formats times. A time without a zone is local, and so is a bare date, so that both notations of midnight
- * agree.
+ * Parses and formats times. A time without a zone is local. So is a bare date, which makes `2026-01-31` equal to
+ * `2026-01-31T00:00`.
  */
 const ISO_TIME =
   /^(\d{4})-(\d{2})-(\d{2})(?:[T ](\d{2}):(\d{2})(?::(\d{2})(?:[.,](\d{1,9}))?)?\s?(Z|[+-]\d{2}(?::?\d{2})?)?)?$/i
@@ -8,7 +8,11 @@ const MINUTE_MS = 60_000
 /** The largest time that a Date can hold. */
 const DATE_MS_MAX = 8_640_000_000_000_000
 
-/** Parses a day, a day with a time, or ms since 1970. @returns ms since 1970; `null` if invalid, such as the 30th of February. */
+/**
+ * Parses a date, a date with a time, or ms since 1970.
+ *
+ * @returns ms since 1970; `null` if invalid, such as the 30th of February.
+ */
 export function parseTimestamp(text: string): number | null {
   if (/^\d+$/.test(text)) return Number(text) <= DATE_MS_MAX ? Number(text) : null
   const [, year, month, day, hour = '0', minute = '0', second = '0', fraction = '', zone] = ISO_TIME.exec(text) ?? []

@@ -1,6 +1,6 @@
 /**
- * Turns any error into text for standard error and an exit status: `error: CODE: message` and `hint: what to do`, or a line of
- * JSON. Unexpected errors are defects to report and show their stack as well.
+ * Converts any error to an exit status and a text for standard error. The text is `error: CODE: message` followed by
+ * `hint: what to do`, or one line of JSON. An unexpected error is a defect, so its text includes the stack.
  */
 import { StratalogError, shortText } from '@stratalog/proto'
 import { CommandError } from '../command-error.ts'
@@ -28,7 +28,7 @@ export function describeFailure(thrown: unknown): Failure {
     const { code, message, hint, retriable, metadata } = thrown
     return { code, message, hint, retriable, metadata, exitStatus: exitStatusOf(code) }
   }
-  // For example SendBatchError, whose message has the number of failed records.
+  // An aggregate such as SendBatchError keeps its own message, which has the number of failed records.
   if (thrown instanceof AggregateError && thrown.errors[0] instanceof StratalogError) {
     return { ...describeFailure(thrown.errors[0]), message: thrown.message }
   }

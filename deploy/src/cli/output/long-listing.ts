@@ -1,4 +1,7 @@
-/** Prints a listing whose items are fetched page by page and may be large. JSON is streamed; a table keeps only its cells. */
+/**
+ * Prints a listing that is fetched page by page and may be large. JSON output is streamed. For a table, only the cell
+ * texts are kept in memory until the end.
+ */
 import { escapeControls } from '@stratalog/proto/terminal-text'
 import type { OutputFormat } from './failure.ts'
 import { writeOutput, writeRecordData } from './standard-streams.ts'

@@ -47,7 +47,7 @@ export interface ProduceProgress {
   readonly recordCount: number
   readonly bytes: number
   readonly totalBytes: number | null
-  /** Reveals a cluster that accepts no records even though the input has been read to its end. */
+  /** Shown so that the user notices when input is being read but the cluster accepts none of it. */
   readonly acknowledgedCount: number
 }
 

@@ -26,9 +26,9 @@ export type RecordFormat = (record: PrintableRecord, out: ChunkWriter) => boolea
 const NEWLINE = 0x0a
 
 /**
- * Errors: `USAGE` for a template without letters or with an unknown one.
+ * Errors: `USAGE` for a template that has no placeholder or an unknown one.
  * @param text `raw`, `json` or a template.
- * @param isTerminal whether to escape control characters in records. Those of a template are kept.
+ * @param isTerminal whether to escape control characters in records. The template's own are never escaped.
  */
 export function recordFormat(text: string, isTerminal: boolean = process.stdout.isTTY): RecordFormat {
   if (text === 'json') return isTerminal ? writeEscapedJson : writeJson
@@ -36,7 +36,7 @@ export function recordFormat(text: string, isTerminal: boolean = process.stdout.
   return templateFormat(text, isTerminal)
 }
 
-/** A null value is an empty line. */
+/** Writes the value and a newline. A null value gives an empty line. */
 function writeRaw(record: PrintableRecord, out: ChunkWriter): boolean {
   if (record.value !== null) out.appendBytes(record.value)
   return out.appendByte(NEWLINE)

@@ -1,8 +1,8 @@
 /**
  * The CLI's only way to write text to standard output and standard error.
  *
- * Invariant: no control character from a client reaches the terminal. Text is always escaped; record contents are escaped on a terminal
- * and written unchanged to a pipe or a file.
+ * Invariant: no control character from a client reaches the terminal. Text is always escaped. Record contents are
+ * escaped on a terminal, and written unchanged to a pipe or a file.
  */
 import { escapeControls } from '@stratalog/proto/terminal-text'
 
@@ -22,7 +22,7 @@ export function writeRecordData(data: Buffer | string): Promise<void> {
   })
 }
 
-/** Passes on the standard error of a program that the user chose to run, unchanged like the standard output that it inherits. */
+/** Forwards a job program's standard error without escaping it. The program's standard output is not escaped either. */
 export function forwardProgramErrors(chunk: Buffer): void {
   process.stderr.write(chunk)
 }

@@ -5,7 +5,7 @@
 import { escapeLine } from '@stratalog/proto/terminal-text'
 import stringWidth from 'string-width'
 
-/** A longer cell, such as a group id of 32 kB, does not widen its column and shifts only its own row. */
+/** A cell longer than this, such as a group id of 32 kB, does not widen its column. Only its own row is misaligned. */
 const ALIGNED_LENGTH_MAX = 255
 
 /** A column of a table with a row for each `Row`. */

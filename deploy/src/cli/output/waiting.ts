@@ -30,8 +30,8 @@ export interface WaitTimes {
   /** Delay before the first call of `explain`, and between calls. */
   readonly explainMs: number
   /**
-   * The command fails after this long without a response, or with an obstacle that needs an operator. Longer than an
-   * election.
+   * The command fails if no broker responds for this long, or if an obstacle that needs an operator lasts this long. It
+   * must be longer than a leader election.
    */
   readonly blockedTimeoutMs: number
 }
@@ -39,8 +39,9 @@ export interface WaitTimes {
 const TIMES: WaitTimes = { pollMs: 200, explainMs: 2_000, blockedTimeoutMs: 15_000 }
 
 /**
- * Errors: `BLOCKED` if an obstacle needs an operator; errors of `poll` and `explain`, retriable ones only if they
- * persist.
+ * Polls until the change is complete.
+ * Errors: `BLOCKED` if an obstacle needs an operator; errors of `poll` and `explain`. A retriable error is thrown only
+ * if it persists.
  */
 export async function waitUntilDone<Result extends object>(
   change: PendingChange<Result>,

@@ -6,7 +6,7 @@ import { CommandError } from '../command-error.ts'
 import type { InputPosition } from '../input/input-ledger.ts'
 import { type InputSource, STANDARD_INPUT } from './input-source.ts'
 
-/** Adds to an error the last line before which every record is acknowledged, and the options that continue after it. */
+/** Extends an error with the line up to which all records are acknowledged, and the options to resume after that line. */
 export function withResumeHint(
   error: unknown,
   acknowledgedPosition: InputPosition | null,

@@ -65,7 +65,7 @@ export class InputSender {
     return this.#ledger.recordCount
   }
 
-  /** With `--acks none`: records sent. */
+  /** The number of acknowledged records or, with `--acks none`, of sent records. */
   get acknowledgedCount(): number {
     return this.#producer.stats().recordsAcknowledged
   }

@@ -67,7 +67,10 @@ export async function removeBinding(name: string, options: BindingOptions & { re
   })
 }
 
-/** A group can be paused or limited before its first worker starts, so a misspelt name would otherwise look like a success. */
+/**
+ * Warns if the group is unknown. Pausing or limiting a group before its first worker starts is allowed, so a misspelled
+ * name would otherwise succeed silently.
+ */
 async function warnOfNewGroup({ client, name }: Queue<Buffer>, { group = name, output }: QueueOptions): Promise<void> {
   if (group === name) return
   const { queues, errors } = await client.call(QueueAdminService.listQueues, {})
@@ -78,7 +81,10 @@ async function warnOfNewGroup({ client, name }: Queue<Buffer>, { group = name, o
   printWarning({ code: 'NEW_GROUP', message, hint }, output)
 }
 
-/** Waiting jobs that no longer match are finished for the group, and do not return when the bindings change again. */
+/**
+ * Asks for confirmation if the group has waiting jobs. Those that no longer match are skipped permanently, even if the
+ * bindings are changed back.
+ */
 async function confirmNarrowing(queue: Queue<Buffer>, options: BindingOptions): Promise<void> {
   const { ready, delayed } = await queue.stats()
   if (ready + delayed === 0) return
@@ -88,7 +94,7 @@ async function confirmNarrowing(queue: Queue<Buffer>, options: BindingOptions): 
   await confirm({ warning, name: options.group ?? queue.name, refusal }, options.yes === true)
 }
 
-/** One for each key pattern, all with the same headers. */
+/** Builds one binding for each key pattern, all with the same headers. */
 function bindingsOf({ key: patterns = [], header = [] }: BindingOptions): Binding[] {
   if (patterns.includes('')) throw usageError('--key is empty', 'omit it to match any key')
   if (patterns.length === 0 && header.length === 0) {

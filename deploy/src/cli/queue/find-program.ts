@@ -2,7 +2,10 @@
 import { accessSync, constants } from 'node:fs'
 import { delimiter, join } from 'node:path'
 
-/** The error code with which starting the program would fail; null if none is known. Windows has other search rules, and is not checked. */
+/**
+ * Returns the error code with which starting the program would fail; null if no problem is found. Checks nothing on
+ * Windows, which has different search rules.
+ */
 export function startErrorOf(program: string): string | null {
   const searchPath = process.env['PATH']
   if (process.platform === 'win32' || searchPath === undefined) return null

@@ -1,5 +1,6 @@
 /**
- * Reads and prints the controls of a group. Uses the protobuf form, which preserves binary and wildcard header values.
+ * Reads and prints the controls of a group: pause, rate limit and bindings. Uses the protobuf form, which preserves
+ * binary and wildcard header values.
  */
 import type { Queue, RateLimit } from '@stratalog/consumer'
 import { QueuesService, type stratalog } from '@stratalog/proto'
@@ -14,7 +15,7 @@ export async function readControls({ client, name }: Queue<Buffer>, group: strin
   return (await client.call(QueuesService.describeQueue, { queue: name, group: group ?? name })).controls ?? {}
 }
 
-/** The same fields as in the HTTP API. */
+/** Converts controls for JSON output, with the same fields as in the HTTP API. */
 export function controlsAsData(controls: Controls): object {
   const bindings = (controls.bindings ?? []).map((binding) => ({
     ...(binding.keyPattern ? { key: binding.keyPattern } : {}),

@@ -21,7 +21,7 @@ export interface InputJob {
   readonly value: Buffer
   /** Their names are unique, and their values are not null. */
   readonly headers: readonly InputHeader[]
-  /** Null for a job that was an argument. */
+  /** The job's input line; null if the job was a command-line argument. */
   readonly place: InputPosition | null
 }
 
@@ -45,7 +45,8 @@ export class JobInput {
   }
 
   /**
-   * Yields jobs as soon as their lines are complete, so that it follows a pipe. The jobs before an invalid line are yielded before the error.
+   * Yields jobs as soon as their lines are complete, so that input from a pipe is not delayed. If a line is invalid, the
+   * jobs before it are yielded before the error is thrown.
    * Errors: `INPUT_INVALID` naming the line; those of {@link readInput}.
    */
   async *batches(): AsyncGenerator<readonly InputJob[], void, undefined> {

@@ -1,8 +1,8 @@
 /**
- * Runs a program for one job, which it receives on standard input.
+ * Runs a program for one job. The program receives the job on standard input.
  *
- * Except on Windows the program has its own process group. Ctrl-C in the terminal therefore lets it finish its job, and terminating it also
- * terminates the processes that it started.
+ * Except on Windows, the program has its own process group. So Ctrl-C in the terminal does not interrupt the program,
+ * and terminating the program also terminates its child processes.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -12,11 +12,11 @@ import type { Job } from '@stratalog/consumer'
 import { formatDuration } from '../output/quantity.ts'
 import { forwardProgramErrors } from '../output/standard-streams.ts'
 
-/** Fits the 4,096 characters that a dead letter keeps of a message. */
+/** How much of the end of standard error goes into the error message. A dead letter keeps 4,096 characters of it. */
 const STDERR_TAIL_BYTES = 3000
 /** The delay between SIGTERM and SIGKILL. */
 export const KILL_AFTER_MS = 2000
-/** A background process may keep standard error open after the program has exited. */
+/** How long to wait for standard error to close after the program exits. A background process may keep it open. */
 const STDERR_DRAIN_MS = 250
 const HAS_PROCESS_GROUPS = process.platform !== 'win32'
 
@@ -54,7 +54,11 @@ export class JobProgram {
     this.result = this.#run(command, job.value, timeoutMs)
   }
 
-  /** Sends SIGTERM, and SIGKILL shortly after. The job fails whatever the exit status. @param reason follows the program's name. */
+  /**
+   * Sends SIGTERM, and SIGKILL shortly after. The job fails whatever the exit status.
+   *
+   * @param reason the text that follows the program's name in the error message.
+   */
   terminate(reason: string): void {
     if (this.#hasExited || this.#stopReason !== null) return
     this.#stopReason = reason

@@ -7,7 +7,7 @@ export interface QueueOptions extends ClusterOptions {
   readonly group?: string
 }
 
-/** For producers and workers, which create the queue on first use. */
+/** Runs an action that puts or takes jobs. The queue is created on first use. */
 export async function withQueue<Result>(
   name: string,
   options: QueueOptions,
@@ -20,7 +20,10 @@ export async function withQueue<Result>(
   })
 }
 
-/** For commands that inspect or administer a queue: a mistyped name must not create one. Errors: UNKNOWN_TOPIC_OR_PARTITION. */
+/**
+ * Runs an action that inspects or administers a queue. Never creates the queue, because its name may be mistyped.
+ * Errors: UNKNOWN_TOPIC_OR_PARTITION.
+ */
 export async function withExistingQueue<Result>(
   name: string,
   options: QueueOptions,

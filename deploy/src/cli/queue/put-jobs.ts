@@ -1,4 +1,7 @@
-/** `stratalog queue put`: jobs from arguments, files or standard input. The first error ends it, and reports where to continue. */
+/**
+ * `stratalog queue put`: puts jobs from arguments, files or standard input. It exits on the first error, and reports
+ * the line to resume from.
+ */
 import type { PutOptions } from '@stratalog/consumer'
 import { interruptedError, usageError } from '../command-error.ts'
 import { type InputOptions, readShape } from '../input/input-options.ts'
@@ -29,7 +32,7 @@ type Batches = AsyncIterable<readonly InputJob[]> | Iterable<readonly InputJob[]
 
 /** How long an interrupted command waits for outstanding acknowledgements. */
 const GRACE_MS = 4000
-/** Printed by `queue take`, `peek` and `jobs`, so that their output can be put again. */
+/** Fields that `queue take`, `peek` and `jobs` print. They are ignored here, so that such output can be put again. */
 const PRINTED_FIELDS = ['id', 'putId', 'attempt', 'putAt', 'state', 'retryAt', 'progress', 'lastError']
 
 /** Errors: `USAGE`; `INPUT_INVALID` naming the line; the first error of a job; `INTERRUPTED` after Ctrl-C. */
@@ -119,7 +122,10 @@ function* argumentBatches(values: readonly string[], { headers }: InputShape): G
   }
 }
 
-/** Reads the input to its end: a second job with the same id would be dropped as a duplicate, or replace the first. */
+/**
+ * Reads the whole input and checks that it has at most one job, as `--id` requires. A second job with the same id would
+ * be dropped as a duplicate, or would replace the first.
+ */
 async function onlyJob(batches: Batches): Promise<Batches> {
   const jobs: InputJob[] = []
   for await (const batch of batches) {

@@ -70,7 +70,8 @@ class ProgramWorker {
       await Promise.race([running, stopped])
       const reason = `was still running ${formatDuration(stopTimeout)} after its worker was stopped`
       timer = setTimeout(() => this.#terminateAll(reason), stopTimeout)
-      // The first call stops deliveries; the second shortens its deadline, in case the cluster is unreachable.
+      // The first `close` stops deliveries. Once the programs have exited, the second one shortens the deadline, in
+      // case the cluster is unreachable.
       const closing = this.#queue.close({ timeoutMs: stopTimeout + KILL_AFTER_MS + SETTLE_MS })
       await Promise.race([closing, this.#exited()])
       await this.#queue.close({ timeoutMs: SETTLE_MS })

@@ -8,7 +8,7 @@ import { printWarning } from '../output/warning.ts'
 
 export interface CopyTarget {
   readonly topic: string
-  /** `null` = as many as the source has; each record keeps its partition number. */
+  /** `null` uses the source's partition count, and each record then keeps its partition number. */
   readonly partitionCount: number | null
 }
 

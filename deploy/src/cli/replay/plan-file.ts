@@ -5,7 +5,10 @@ import { decodeText } from '@stratalog/proto'
 import { CommandError, fileError } from '../command-error.ts'
 import { EXIT_STATUS } from '../exit-status.ts'
 
-/** Does nothing if the file holds the same plan, as when a replay is resumed. Errors: `USAGE` if it holds anything else. */
+/**
+ * Writes the plan. Does nothing if the file already holds the same plan, as when a replay is resumed.
+ * Errors: `USAGE` if the file holds anything else.
+ */
 export async function savePlan(path: string, manifest: ReplayManifest): Promise<void> {
   try {
     await writeFile(path, `${JSON.stringify(manifest, null, 2)}\n`, { flag: 'wx' })

@@ -69,7 +69,7 @@ export function renderSummary(summary: ReplaySummary): string {
   return [renderTable(columns, summary.partitions), ...sentences(summary).map((line) => `${line}\n`)].join('')
 }
 
-/** Fields that the options name and no record has. */
+/** Returns a warning for each field of `--fields` or `--where` that no record has. */
 export function absentFieldWarnings({ absentFields, absentWhereFields }: ReplaySummary): Warning[] {
   const warning = (option: string, field: string, effect: string): Warning => ({
     code: 'FIELD_NOT_FOUND',
@@ -82,7 +82,7 @@ export function absentFieldWarnings({ absentFields, absentWhereFields }: ReplayS
   ]
 }
 
-/** Values that a column holds as null or truncated, for runs that print no summary. */
+/** Returns warnings for values that were written as null or truncated. Used when `--quiet` suppresses the summary. */
 export function misfitWarnings(summary: ReplaySummary): Warning[] {
   const misfits = summary.misfits.filter(({ reason }) => reason === 'type' || reason === 'precision')
   const hint = 'choose a type that holds them with --fields, such as string'

@@ -1,4 +1,4 @@
-/** Checks the options of `stratalog replay` before it connects, and turns them into bounds, filters and an output format. */
+/** Validates the options of `stratalog replay` before it connects, and converts them to bounds, filters and a format. */
 
 import {
   type Column,

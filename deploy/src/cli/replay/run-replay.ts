@@ -123,7 +123,7 @@ interface FoundPlan {
   readonly planOptions: Readonly<Record<string, unknown>>
 }
 
-/** From `--plan`, from the checkpoint of the replay to resume, or a new plan. */
+/** Loads the plan from `--plan` or from the checkpoint of the replay to resume. Otherwise creates a new plan. */
 async function findPlan(
   request: ReplayRequest,
   options: ReplayCommandOptions,
@@ -201,7 +201,7 @@ function printSummary(summary: ReplaySummary, { target }: ReplayRequest, { outpu
   else write(`${JSON.stringify(summary, null, output === 'json' ? 2 : undefined)}\n`)
 }
 
-/** The replay has ended, but some records are not in the output. */
+/** Creates the error for a replay that has ended with some records missing from the output. */
 function incomplete({ gaps, rejectedCount }: ReplaySummary, { target }: ReplayRequest): CommandError {
   const lost = gaps.filter(({ cause }) => cause === 'corrupt' || cause === 'deleted')
   const missingCount = lost.reduce((sum, gap) => sum + gap.missingCount, 0)
@@ -216,7 +216,7 @@ function incomplete({ gaps, rejectedCount }: ReplaySummary, { target }: ReplayRe
   return new CommandError('INCOMPLETE', `the output is incomplete: ${parts.join('; ')}`, where, EXIT_STATUS.unhealthy)
 }
 
-/** `--resume` rereads the records of unfinished splits. */
+/** Creates the error for Ctrl-C. It reports finished splits, because `--resume` rereads unfinished ones. */
 function interrupted(progress: ReplayProgress | null, request: ReplayRequest): CommandError {
   const hint =
     checkpointDirOf(request) === null

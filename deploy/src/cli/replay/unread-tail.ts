@@ -1,11 +1,13 @@
-/** Finds records of a data directory that a replay leaves out because the broker had not yet recorded them as committed. */
+/** Finds records in a data directory that a replay omits because the broker had not yet checkpointed their commit. */
 import { folderSource, type ReplayManifest, type ReplaySource } from '@stratalog/consumer'
 import { counted, isStratalogError } from '@stratalog/proto'
 import type { Warning } from '../output/warning.ts'
 
 /**
- * The checkpoint of committed offsets lags by about a second, so after a crash the tail may have acknowledged records.
- * @param source reads `directory` up to that checkpoint. @returns null if no planned partition has such a tail.
+ * The checkpoint of committed offsets lags by about a second. After a crash, acknowledged records may lie beyond it.
+ *
+ * @param source reads `directory` up to that checkpoint.
+ * @returns a warning, or null if no planned partition has records beyond the checkpoint.
  */
 export async function unreadTailWarning(
   directory: string,
@@ -25,7 +27,7 @@ export async function unreadTailWarning(
       const [written] = await whole.bounds([{ topic, partition }])
       if (written!.visibleEnd > endOffset) tails.push(`${topic}-${partition} from offset ${endOffset}`)
     } catch (error) {
-      // A partition that cannot be read fails the replay itself.
+      // Ignore an unreadable partition here, because the replay itself will report it.
       if (!isStratalogError(error)) throw error
     }
   }

@@ -34,7 +34,7 @@ export async function listAcls(options: ClusterOptions & FilterOptions): Promise
   const found = await withClient(options, ({ admin }) =>
     Promise.all(aclFilters(options, 'match').map((filter) => admin.security.listAcls(filter))),
   )
-  // Several filters may find the same one.
+  // Several filters may match the same ACL, so duplicates are removed.
   const acls = new Map(found.flat().map((acl) => [JSON.stringify(acl), acl]))
   printListing([...acls.values()], COLUMNS, options.output)
 }

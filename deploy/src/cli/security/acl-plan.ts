@@ -119,7 +119,7 @@ function resourcesOf({ topic = [], group = [], transactionalId = [], cluster }: 
   ]
 }
 
-/** Users of Kafka's tools write `User:alice`. */
+/** Adds the prefix `User:`, unless it is already there, as is usual with Kafka's tools. */
 function principalOf(user: string): string {
   return user.startsWith('User:') ? user : `User:${user}`
 }

@@ -25,7 +25,8 @@ export function updateAddresses(original: string, { before, after, names }: Addr
     const line = new RegExp(`^([ \\t]*${name.replaceAll('.', '\\.')}[ \\t]*=[ \\t]*)"([^"\\n]*)"`, 'm')
     const current = line.exec(text)?.[2]
     if (current === wanted) continue
-    // No client or peer could verify the certificate at an advertised host that it does not name.
+    // An advertised host that the certificate does not name would fail TLS verification, so it is replaced even if it
+    // was edited by hand.
     const isUnverifiable = current !== undefined && name.endsWith('advertised') && !names.includes(hostOf(current))
     if (current === before[name] || isUnverifiable) text = text.replace(line, (_, start) => `${start}"${wanted}"`)
     else if (before[name] !== wanted) skipped.push(`${name} = "${wanted}"`)

@@ -4,11 +4,12 @@ import { type BrokerHost, peerPort } from './broker-host.ts'
 import type { ClusterRecord } from './security-directory.ts'
 
 /**
- * Controller quorum sizes, largest first. An even size would need one more broker up without tolerating more failures.
+ * Controller quorum sizes, largest first. Only odd sizes are used, because an even size needs a larger majority without
+ * tolerating more failures.
  */
 const CONTROLLER_COUNTS = [5, 3, 1]
 
-/** TOML. The files that it names are in the same directory. */
+/** Renders `broker.toml`. The files that it names are in the same directory. */
 export function renderBrokerSettings(broker: BrokerHost, cluster: ClusterRecord): string {
   const { brokerId } = broker
   return [

@@ -15,7 +15,7 @@ export interface ClientFile {
   readonly proof: ClientCredentials
 }
 
-/** Environment variables. */
+/** Renders `client.env`, a file of environment variables. */
 export function renderProfile({ bootstrap, ca, proof }: ClientFile): string {
   const values = {
     BOOTSTRAP: bootstrap,

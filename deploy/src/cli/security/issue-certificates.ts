@@ -38,7 +38,7 @@ export async function issueCertificates(options: IssueOptions): Promise<void> {
   for (const { each, key, certificate } of issued) {
     const owner = `broker-${each.brokerId}`
     await directory.write(owner, { 'broker.key': key, 'broker.pem': certificate })
-    // During a CA rotation the existing file holds both CAs.
+    // Keep an existing `ca.pem`, because during a CA rotation it holds both CAs.
     if (!(await directory.has(`${owner}/ca.pem`))) await directory.write(owner, { 'ca.pem': authority.certificate })
     if (await directory.has(`${owner}/broker.toml`)) continue
     await directory.write(owner, { 'broker.toml': renderBrokerSettings(each, cluster) })
@@ -61,7 +61,11 @@ export async function issueCertificates(options: IssueOptions): Promise<void> {
   ])
 }
 
-/** Updates every broker's file, because a controller's address is in the others' too. @returns the paths that changed. */
+/**
+ * Updates the addresses in every broker's `broker.toml`, because each file also lists the controllers' addresses.
+ *
+ * @returns the paths that changed.
+ */
 async function updateBrokerSettings(
   directory: SecurityDirectory,
   before: ClusterRecord,

@@ -60,7 +60,7 @@ export async function revokeCertificates(options: RevokeOptions): Promise<void> 
     await confirm({ warning, name: 'revoke', refusal: 'nothing was revoked' }, yes === true)
   }
   await withClient(options, async ({ admin, metadata }) => {
-    // Learns the addresses of all brokers, because a broker cannot revoke its own certificate.
+    // Fetch all broker addresses first. A broker cannot revoke its own certificate, so another one may have to.
     await metadata.refresh([])
     await admin.alterBrokerConfig(null, { set: changeOf('+', revocations), validateOnly })
   })

@@ -56,7 +56,7 @@ export async function initSecurity({
   }
   await writeClient(directory, authority, cluster, { name: ADMIN, days, password })
   await directory.write('.', { 'cluster.json': renderCluster(cluster), 'ca.pem': authority.certificate })
-  // Last, so that the command can be repeated if it is interrupted.
+  // The CA key is written last, because its presence stops `security init` from running again after an interruption.
   await directory.write('.', { 'ca.key': authority.key })
   const owners = brokers.map(({ each }) => `broker-${each.brokerId}`)
   reportWritten({ dir, clusterId, brokers: owners, clients: [ADMIN], updated: [] }, output, [

@@ -116,7 +116,7 @@ async function tryToCall(
 function certificateExpiry({ host, port }: BrokerAddress, timeoutMs: number): Promise<Date | null> {
   const servername = isIP(host) === 0 ? { servername: host } : {}
   return new Promise((resolve) => {
-    // Trust is checked by the connection attempt with the CLI's own options.
+    // This connection only reads the expiry date. `checkBroker` verifies trust on a separate connection.
     const socket = connect({ host, port, ...servername, ALPNProtocols: ['h2'], rejectUnauthorized: false })
     const finish = (end: Date | null): void => {
       clearTimeout(timer)

@@ -19,7 +19,7 @@ import type { BrokerHost } from './broker-host.ts'
 /** The content of `cluster.json`. */
 export interface ClusterRecord {
   readonly clusterId: string
-  /** Sorted by id. */
+  /** The brokers that were named in `security init`, sorted by id. */
   readonly founders: readonly BrokerHost[]
   /** Brokers that joined later. */
   readonly joined: readonly BrokerHost[]
@@ -89,7 +89,7 @@ export class SecurityDirectory {
     return names.sort()
   }
 
-  /** Keeps the keys out of a repository that the directory is in. Does nothing in a directory that has other files. */
+  /** Writes a `.gitignore` that keeps the keys out of Git. Does nothing if the directory already has files. */
   async hideFromGit(): Promise<void> {
     const isEmpty = (await readdir(this.path).catch(() => [])).length === 0
     if (isEmpty) await this.write('.', { '.gitignore': '*\n' })

@@ -2,7 +2,7 @@
 import type { ClusterDescription, GroupListing, PartitionDescription } from '@stratalog/client'
 
 export interface ClusterSample {
-  /** Monotonic, ms. */
+  /** When the sample was taken, in ms on the monotonic clock. */
   readonly atMs: number
   readonly cluster: ClusterDescription
   readonly partitions: readonly PartitionDescription[]
@@ -34,7 +34,7 @@ export interface GroupActivity {
   readonly memberCount: number
   readonly lagRecords: number | null
   readonly lagMs: number | null
-  /** Such as `orders-3@481` when a member has been processing a record for long. */
+  /** The record that a member has been processing for a long time, such as `orders-3@481`; null if there is none. */
   readonly stuckOn: string | null
 }
 
@@ -69,7 +69,7 @@ export function snapshotOf(sample: ClusterSample, before: ClusterSample | null, 
   }
 }
 
-/** Computes a partition's records per second: 0 if it is new or its leader did not respond in both samples. */
+/** Returns a function that gives a partition's records per second, or 0 if either sample lacks its end offset. */
 function rates({ atMs }: ClusterSample, before: ClusterSample | null): (partition: PartitionDescription) => number {
   const ends = new Map(before?.partitions.map((each) => [`${each.topic}-${each.partition}`, each.visibleEnd]))
   const seconds = Math.max(1, atMs - (before?.atMs ?? 0)) / 1000

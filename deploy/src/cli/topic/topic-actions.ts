@@ -146,7 +146,7 @@ export async function deleteRecords(topic: string, options: DeleteRecordsOptions
   })
 }
 
-/** The first offset that stays; `null` = the end of what is committed, also if no record is at or after the time. */
+/** Resolves `--before` to the first offset to keep. `null` deletes all committed records, as does a time after them all. */
 async function deletionEnd(
   admin: AdminClient,
   topicPartition: { readonly topic: string; readonly partition: number },

@@ -1,4 +1,7 @@
-/** Saves and restores delayed jobs, schedules, and the job ids that queues keep for deduplication. Memory holds one page of them. */
+/**
+ * Saves and restores delayed jobs, schedules, and the job ids that queues keep for deduplication. Only one page of jobs
+ * is in memory at a time.
+ */
 import { StratalogError, type TopicMetadata } from '@stratalog/client'
 import { BackupService, DEAD_SUFFIX, stratalog } from '@stratalog/proto'
 import {
@@ -22,10 +25,10 @@ const PAGE_JOBS_MAX = 1000
 const PAGE_CHARS_MAX = 1024 * 1024
 
 export async function saveDelayedJobs(run: BackupRun, pass: BackupPass): Promise<void> {
-  // The group coordinators, which also store the delayed jobs, have just failed to export the groups.
+  // The group export has just failed. Delayed jobs are stored by the same coordinators, so they are skipped too.
   if (pass.groups === null) return
   const topics = await listChosenTopics(run)
-  // A job that its queue rejects moves to the dead letters, so those are read afterwards.
+  // A due job that its queue rejects moves to the dead-letter topic. Read those topics last, so that it is not missed.
   const isDead = ({ name }: TopicMetadata): boolean => name.endsWith(DEAD_SUFFIX)
   try {
     for (const round of [topics.filter((topic) => !isDead(topic)), topics.filter(isDead)]) {
@@ -84,7 +87,10 @@ export async function restoreDelayedJobs(run: RestoreRun): Promise<void> {
   })
 }
 
-/** Whether an earlier run has reached the topic's delayed jobs. Its records are then complete, and due jobs may follow them. */
+/**
+ * Whether an earlier restore has begun to import the topic's delayed jobs. If so, the topic's records are completely
+ * restored, and jobs that have become due may have been appended after them.
+ */
 export async function hasImportBegun(run: RestoreRun, { name, saved }: PlannedTopic): Promise<boolean> {
   return saved.delayedJobs !== null && (await importPage(run, name, saved.delayedJobs, 0, [])).hasBegun
 }

@@ -1,4 +1,4 @@
-/** Saves and restores groups of every type: their protocol, settings, committed offsets, queue progress and queue controls. */
+/** Saves and restores groups of every type: protocol, settings, committed offsets, queue progress and queue controls. */
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
 import { BackupService, stratalog } from '@stratalog/proto'
 import { type BackupPass, type BackupRun, isUnsupported, itemError, listChosenTopics } from '../backup-run.ts'
@@ -15,7 +15,7 @@ import { isOriginal, type RestoreRun, restoreItem } from '../restore-run.ts'
 
 const v1 = stratalog.v1
 
-/** Longest wait of one request for open transactions. It only has to outlast the delivery of commit markers. */
+/** The longest time that one export request waits for open transactions. It only has to cover commit marker delivery. */
 const TRANSACTION_WAIT_MS_MAX = 2000
 
 type GroupDraft = { -readonly [Field in keyof BackupGroup]: BackupGroup[Field] } & {
@@ -71,7 +71,7 @@ async function exportGroups(run: BackupRun, pass: BackupPass): Promise<Map<strin
   return withSavedState(run, groups, denied)
 }
 
-/** Saved groups that the export lacks because the user may no longer see them. They must not count as deleted. */
+/** Finds saved groups that are missing from the export only for lack of permission. They must not count as deleted. */
 async function hiddenGroups(
   { client, manifest, options }: BackupRun,
   found: ReadonlyMap<string, unknown>,
@@ -139,7 +139,7 @@ function controlsMessage({ paused, rateLimit, bindings }: BackupQueueControls): 
   }
 }
 
-/** For brokers of an earlier release, which report committed offsets only. */
+/** Reads groups from brokers of an earlier release, which report only committed offsets. */
 async function fetchOffsets(run: BackupRun, pass: BackupPass): Promise<Map<string, BackupGroup>> {
   const { admin } = run.client
   const { signal } = run.options
@@ -163,7 +163,7 @@ async function fetchOffsets(run: BackupRun, pass: BackupPass): Promise<Map<strin
   return withSavedState(run, found, queueGroups)
 }
 
-/** Completes groups that could be read only in part with what the previous run saved. */
+/** For groups that could be read only in part, fills in the missing state from the previous run. */
 function withSavedState(
   { manifest }: BackupRun,
   found: ReadonlyMap<string, BackupGroup>,
@@ -191,7 +191,8 @@ export async function restoreGroups(run: RestoreRun): Promise<void> {
       controls: group.controls.filter(isRestored),
     }
   })
-  // Finished jobs are deleted once a queue's default group is restored, so all other groups must be restored first.
+  // A queue's default group has the queue's name. Once that group is restored, the queue starts to delete finished
+  // jobs, so all other groups must be restored first.
   const isOwn = ({ groupId, queues }: BackupGroup): boolean => queues.some(({ topic }) => topic === groupId)
   for (const round of [groups.filter((group) => !isOwn(group)), groups.filter(isOwn)]) {
     await forEachConcurrently(round, REQUESTS_IN_FLIGHT, (group) => {
@@ -236,7 +237,7 @@ async function restoreGroup({ client, targets, options }: RestoreRun, group: Bac
   }
 }
 
-/** Errors: that of the first coordinator that is unavailable, because its groups would be missing. */
+/** Lists all groups. Throws if any coordinator is unavailable, because its groups would be missing from the list. */
 async function listGroupIds(client: Client, signal: AbortSignal): Promise<string[]> {
   const { groups, errors } = await client.admin.listGroups({ signal })
   if (errors[0] !== undefined) throw errors[0]

@@ -1,9 +1,11 @@
 /**
  * Restores topics with their settings and records.
  *
- * Topics that exist have been checked (check-topics.ts), and continue where they end. A new leader of a partition writes an
- * entry of its own, which may take an offset that the backup has a record for. A topic that this run has created is then deleted and
- * restored again, unless another client has written to it.
+ * Existing topics have already been checked (check-topics.ts), and are continued from their end.
+ *
+ * If a partition changes leaders during the restore, the new leader writes a control batch. That batch may take an
+ * offset that the backup needs for a record. If this run created the topic and no other client has written to it, the
+ * topic is then deleted and restored again.
  */
 import { type Client, delay, isStratalogError, type TopicMetadata } from '@stratalog/client'
 import { createRateLimit, RateLimiter } from '@stratalog/consumer/output'
@@ -79,7 +81,7 @@ interface Work {
   readonly topic: PlannedTopic
   readonly planned: PlannedPartition
   readonly restore: PartitionRestore
-  /** Deletes the records that the cluster had deleted. */
+  /** Moves the log start offset to the planned start, which drops records that the original cluster had deleted. */
   readonly trim: () => Promise<void>
 }
 

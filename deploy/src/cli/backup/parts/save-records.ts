@@ -152,8 +152,8 @@ async function copyPartition(context: CopyContext, pass: BackupPass, work: Work)
 }
 
 /**
- * Whether the queue has deleted jobs that were unfinished when its progress was read. Their results may lie beyond the
- * saved ends.
+ * Whether the queue has deleted jobs that were still unfinished when the group progress was read. Records that those
+ * jobs produced may lie beyond the saved end offsets, and so be missing from the backup.
  */
 function hasLostOpenJobs({ groups }: BackupPass, { topic, partition, formerStartOffset }: Work): boolean {
   if (groups === null || partition.logStartOffset <= formerStartOffset) return false
@@ -165,9 +165,9 @@ function hasLostOpenJobs({ groups }: BackupPass, { topic, partition, formerStart
 }
 
 /**
- * Queries each saved topic that the listing lacks, because a listing also omits topics that the user may not see or
- * that the broker does not know yet. A topic wrongly marked as deleted would not be restored, and `--prune` would
- * remove it.
+ * Marks saved topics that the cluster has deleted. Each topic that is absent from the listing is queried by name,
+ * because a listing also omits topics that the user may not see or that the broker does not know yet. A topic wrongly
+ * marked as deleted would not be restored, and `--prune` would remove it.
  */
 async function markMissingTopics(run: BackupRun, pass: BackupPass, chosen: readonly TopicMetadata[]): Promise<void> {
   const { topics: named, signal } = run.options
@@ -223,8 +223,9 @@ function mergeTopics(saved: readonly BackupTopic[], chosen: readonly TopicMetada
 }
 
 /**
- * Returns the partitions with their end offsets. An open transaction hides all later records, including acknowledged
- * ones, so the end offsets are polled until they pass the high watermarks at the start of the call.
+ * Returns the partitions with the end offsets to copy up to. An open transaction hides all later records, even
+ * acknowledged ones. So this polls until each last stable offset reaches the high watermark seen at the start of the
+ * call, or until `transactionWaitMs` has passed.
  */
 async function planWork(run: BackupRun, pass: BackupPass, topics: readonly BackupTopic[]): Promise<Work[]> {
   const { signal, transactionWaitMs } = run.options

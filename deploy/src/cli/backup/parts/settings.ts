@@ -1,4 +1,7 @@
-/** Saves and restores dynamic broker settings. A restore keeps the values that the cluster already has, and merges revoked certificates. */
+/**
+ * Saves and restores dynamic broker settings. A restore keeps the values that the cluster already has. The exception is
+ * the list of revoked certificates, which is merged with the cluster's list.
+ */
 import { type Client, isStratalogError } from '@stratalog/client'
 import { BackupService } from '@stratalog/proto'
 import { type BackupPass, type BackupRun, isUnsupported } from '../backup-run.ts'
@@ -61,8 +64,8 @@ export async function restoreSettings(run: RestoreRun): Promise<void> {
 }
 
 /**
- * Adds entries in chunks: one at a time would rewrite the list for each, and all together could exceed the value length
- * limit.
+ * Adds revocations in chunks. Adding them one by one would rewrite the list for each entry, and adding all at once
+ * could exceed the length limit of a setting.
  */
 async function addRevocations(client: Client, list: string, signal: AbortSignal): Promise<void> {
   const additions = list.split(',').map((entry) => `+${entry}`)

@@ -33,10 +33,13 @@ export async function saveTopicConfigs(
   }
 }
 
-/** Gives restored topics the effective settings that they had, and reports where that changes what they would inherit. */
+/**
+ * Gives restored topics their original effective settings. If an inherited value differs from the target cluster's
+ * default, it is "pinned": set on the topic itself, with a warning.
+ */
 export class TopicConfigRestore {
   readonly #run: RestoreRun
-  /** Topics by `key=value`. */
+  /** The names of the topics on which each `key=value` was pinned. */
   readonly #pinned = new Map<string, Set<string>>()
   readonly #kept = new Set<string>()
 
@@ -44,7 +47,7 @@ export class TopicConfigRestore {
     this.#run = run
   }
 
-  /** A value that is set on the existing topic is kept. */
+  /** Applies the saved settings to a topic. Values that are already set on the topic are kept. */
   async apply({ name, saved }: PlannedTopic): Promise<void> {
     const { client, options } = this.#run
     const { signal } = options
@@ -52,7 +55,7 @@ export class TopicConfigRestore {
     if (Object.keys(wanted).length === 0) return
     await restoreItem(this.#run, `the settings of ${name}`, async () => {
       const entries = await client.admin.describeTopicConfig(name, { signal })
-      // Configs without an effect are listed only where they are set.
+      // The broker lists a setting that has no effect in Stratalog only once it is set, so `entries` may lack it.
       const unlisted = Object.entries(saved.configs).filter(([key]) => entries.every((entry) => entry.key !== key))
       const set: Record<string, string> = Object.fromEntries(unlisted)
       for (const { key, value, source } of entries) {
