@@ -1,7 +1,7 @@
-/** Finds the leader of a topic's first partition, which has none for a moment while its leadership moves. */
+/** Finds the leader of a topic's first partition. Retries, because a partition has no leader during an election. */
 import { retried } from './retried.ts'
 
-/** @param leaders by partition; null = it has none. */
+/** @param leaders returns the leader of each partition, or null for a partition without a leader */
 export function firstLeader<Server>(
   topic: string,
   leaders: () => Promise<readonly (Server | null)[]>,

@@ -1,4 +1,4 @@
-/** Retries calls to servers that are not ready yet: a cluster has no leader, or a port is open too early. */
+/** Retries calls to servers that are not ready yet, for example because they have no leader or are still starting. */
 import { setTimeout as sleep } from 'node:timers/promises'
 
 const DEADLINE_MS = 60_000

@@ -41,7 +41,7 @@ export function runCommand(): Command {
         try {
           await runOne(workload, targets, flags)
         } catch (error) {
-          // A workload that fails has no figures; the others keep theirs.
+          // A failed workload writes no results, and the remaining workloads still run.
           console.error(`${workload.name} failed:`, error)
           process.exitCode = 1
         }

@@ -18,7 +18,7 @@ export interface RunOptions extends Pick<ScenarioContext, 'scale' | 'outDirector
   readonly only: readonly string[]
 }
 
-/** Throws a RangeError for an invalid workload, or one of which no contender can run. */
+/** Throws a RangeError if the workload is invalid or none of its contenders can run. */
 export async function runWorkload(workload: Workload, options: RunOptions): Promise<WorkloadRun> {
   const scenario = KNOWN_SCENARIOS[workload.scenario]
   if (scenario === undefined) {
@@ -53,7 +53,7 @@ export async function runWorkload(workload: Workload, options: RunOptions): Prom
   return { workload, scale: options.scale, contenders: await Promise.all(profiled), turns, samples }
 }
 
-/** Names missing systems on standard error, with the way to install them. */
+/** Returns the installed contenders. Prints the missing ones on standard error, with their install command. */
 async function installedContenders(
   workload: Workload,
   only: readonly string[],

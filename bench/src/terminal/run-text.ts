@@ -1,4 +1,4 @@
-/** A run as the terminal shows it: tables, targets, and how far to trust them. */
+/** Renders a run for the terminal: its tables, its targets, and notes on how noisy the machine was. */
 import { figureTables } from '../perf/results/figure-tables.ts'
 import { settingsTable } from '../perf/results/run-notes.ts'
 import { noiseNotes } from '../perf/results/turn-record.ts'
@@ -8,7 +8,7 @@ import type { Target } from '../perf/targets/target.ts'
 import { targetTable } from '../perf/targets/target-table.ts'
 import { renderTable } from './text-table.ts'
 
-/** @param targets of all workloads */
+/** @param targets the targets of all workloads */
 export function renderRun(run: WorkloadRun, targets: readonly Target[]): string {
   const { workload, samples, turns, contenders } = run
   const verdicts = targets

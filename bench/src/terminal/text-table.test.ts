@@ -23,7 +23,7 @@ test('figures are split by work, and a contender stands only where it was measur
   deepEqual(figureTables(samples), [
     {
       title: 'Writing',
-      head: ['case', 'class', 'contender', 'written records/s', 'Stratalog to it'],
+      head: ['case', 'class', 'contender', 'written records/s', 'Stratalog relative to it'],
       rows: [
         ['1 KiB', 'D4', 'bare', '2,000', '1.00 (0.50..1.50)'],
         ['1 KiB', 'D4', 'stratalog', '2,000', ''],

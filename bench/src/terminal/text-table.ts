@@ -2,7 +2,7 @@
 import Table from 'cli-table3'
 import { type FigureTable, KEY_COLUMN_COUNT } from '../perf/results/figure-tables.ts'
 
-/** Characters in a line of a heading. */
+/** Width at which column headings wrap, in characters. */
 const HEAD_WIDTH = 11
 /** Width of a text column, in characters. */
 const TEXT_WIDTH = 42
@@ -19,7 +19,11 @@ export function renderTable({ title, head, rows }: FigureTable): string {
   return `${title}\n${table.toString()}`
 }
 
-/** A table without title or wrapped text. @param textColumns those aligned left */
+/**
+ * Renders a table without a title or wrapping.
+ *
+ * @param textColumns indexes of the left-aligned columns
+ */
 export function plainTable(
   head: readonly string[],
   rows: readonly (readonly (string | number)[])[],
@@ -31,7 +35,7 @@ export function plainTable(
   return table.toString()
 }
 
-/** A word that is longer has a line of its own. */
+/** Wraps text at `width`. A word that exceeds the width gets its own line. */
 export function wrapWords(text: string, width: number): string {
   const lines = ['']
   for (const word of text.split(' ')) {

@@ -1,4 +1,4 @@
-/** Beanstalkd with a tube for each partition, each over a connection of its own. Its protocol has no batches. */
+/** A Beanstalkd client with one tube and one connection per partition. The protocol has no batches. */
 import { BeanstalkdConnection } from './beanstalkd-connection.ts'
 import type { Client, ClientTarget } from './client.ts'
 import { WindowWriter } from './window-writer.ts'
@@ -33,8 +33,7 @@ export const beanstalkdClient: Client = {
         const lanes = connections.flatMap((connection, partition) =>
           Array.from({ length: READ_AHEAD }, () => takeJobs(connection, (value) => take(partition, value))),
         )
-        // One lane finishes when all records have arrived; the others then wait for jobs until the connections are
-        // closed.
+        // One loop finishes when all records have arrived. The others wait for jobs until the connections are closed.
         await Promise.race(lanes)
       },
       [Symbol.asyncDispose]: async () => closeAll(connections),
@@ -67,7 +66,7 @@ async function takeJobs(connection: BeanstalkdConnection, take: (value: Buffer) 
     if (!take(job!)) return
     await deleted
     deleted = connection.call(`delete ${id}`, 'DELETED')
-    // Awaited in the next turn; until then a failure must not count as unhandled.
+    // The next iteration awaits this promise. Until then, a failure must not count as an unhandled rejection.
     deleted.catch(() => {})
   }
 }

@@ -11,7 +11,7 @@ export interface BeanstalkdReply {
 }
 
 const LINE_END = '\r\n'
-/** `RESERVED id bytes`, the only response with a job to the commands that are used here. */
+/** Matches `RESERVED id bytes`. Among the responses to the commands used here, only this one is followed by a job. */
 const WITH_JOB = /^RESERVED \d+ (\d+)$/
 
 /** Splits the server's byte stream into responses. */

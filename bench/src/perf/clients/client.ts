@@ -12,7 +12,7 @@ export interface Batching {
 }
 
 export interface ClientTarget {
-  /** The system's address: `host:port`, several with commas, or a directory. */
+  /** The system's address: `host:port`, a comma-separated list of those, or a directory. */
   readonly address: string
   readonly topic: string
   readonly partitionCount: number
@@ -21,7 +21,7 @@ export interface ClientTarget {
 
 /** The buffers of a record are reused once `enqueue` has returned or `send` has resolved. */
 export interface LoadRecord {
-  /** Null lets the client choose the partition from the key. */
+  /** Target partition, or null to let the client choose it from the key. */
   readonly partition: number | null
   readonly key: Buffer | null
   readonly value: Buffer
@@ -40,7 +40,7 @@ export interface Writer extends AsyncDisposable {
   send(record: LoadRecord): Promise<void>
 }
 
-/** Called for each record of a reader; the value is valid during the call. Returns false to end the reading. */
+/** Called for each record read. The value is valid only during the call. Returns false to stop reading. */
 export type TakeValue = (partition: number, value: Buffer) => boolean
 
 export interface Reader extends AsyncDisposable {
@@ -51,7 +51,7 @@ export interface Reader extends AsyncDisposable {
 /**
  * Reads through a library that calls back for each record.
  *
- * @param start begins to read, and has `deliver` called for each record
+ * @param start starts reading, and must call `deliver` for each record
  * @returns resolves when `take` has returned false; rejects with the first failure of `take` or `start`
  */
 export function readByCallback(take: TakeValue, start: (deliver: TakeValue) => Promise<unknown>): Promise<void> {

@@ -55,7 +55,10 @@ interface Batch {
 }
 
 const FETCH_PARTITION_BYTES_MAX = 1024 * 1024
-/** Short, because a fetch omits partitions that are being processed, and they must wait until that fetch returns. */
+/**
+ * Maximum fetch wait. It is short because a fetch omits the partitions that are being processed, and those partitions
+ * are not fetched again until it returns.
+ */
 const FETCH_WAIT_MS = 5
 /** The retry times of Kafka's own producer, which retries indefinitely when it is idempotent. */
 const RETRY = { initialRetryTime: 100, maxRetryTime: 1000, retries: Number.MAX_SAFE_INTEGER }
@@ -106,7 +109,7 @@ export const kafkajsClient: Client = {
 
 async function connect(address: string) {
   const library = await importCompetitorPackage<KafkaJs>('kafkajs')
-  // The library also logs what it retries; lasting failures reject.
+  // Logging is off because the library also logs errors that it retries. Permanent failures reject the call.
   const kafka = new library.Kafka({
     clientId: 'bench',
     brokers: address.split(','),

@@ -2,8 +2,8 @@
  * `@nats-io/jetstream`, from the peers directory. Each record is published and acknowledged individually, so throughput
  * depends on the number in flight.
  *
- * Fast ingest (NATS 2.14), which acknowledges records by the hundred, is not used: the library offers it only to its
- * companion packages, and under load two runs got no response.
+ * Fast ingest (NATS 2.14), which acknowledges hundreds of records at once, is not used. The library exposes it only to
+ * its companion packages, and in two runs under load the server did not respond.
  */
 import { importCompetitorPackage } from '../competitors/install-directory.ts'
 import { type Client, type ClientTarget, readByCallback, type TakeValue } from './client.ts'
@@ -27,13 +27,13 @@ interface ConsumeOptions {
 }
 
 /**
- * Publishes in flight per stream: the default of `nats bench js pub async`. More are somewhat faster, but if each
- * record is synced, a load then takes half a minute to finish.
+ * Publishes in flight per stream, as in the defaults of `nats bench js pub async`. A larger window is somewhat faster,
+ * but a load then takes half a minute to finish if each record is synced.
  */
 export const WINDOW_MAX = 500
 /**
- * A publish that is not acknowledged in time fails the load. A whole window of individually synced records may precede
- * it.
+ * A publish that is not acknowledged within this time fails the load. The timeout is long because a publish may wait
+ * behind a whole window of records that are synced one by one.
  */
 const WINDOW_TIMEOUT_MS = 60_000
 /** The library's default, so that a single record is retried soon after its server has died. */
@@ -42,7 +42,7 @@ const CONNECTION_OPTIONS = {
   /** When its server has died, a client tries the next immediately, not after the library's two seconds. */
   reconnectTimeWait: 50,
   maxReconnectAttempts: -1,
-  /** Otherwise each publish keeps a stack trace, which takes half of the client's time or more. */
+  /** By default each publish captures a stack trace, which takes at least half of the client's time. */
   noAsyncTraces: true,
 }
 /** Records that a consumer requests ahead. */

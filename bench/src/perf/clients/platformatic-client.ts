@@ -31,7 +31,7 @@ interface MessageStream {
 
 /** The default of Kafka's own clients: a request that takes longer is sent again. */
 const REQUEST_TIMEOUT_MS = 30_000
-/** The default of Kafka's own clients; the library's, a second, would be part of every failover. */
+/** The default of Kafka's own clients. This library's default of one second would be added to every failover. */
 const RETRY_DELAY_MS = 100
 const FETCH_PARTITION_BYTES_MAX = 1024 * 1024
 
@@ -55,7 +55,7 @@ export const platformaticClient: Client = {
   openReader: ({ address, topic }) => retried(() => joinedReader(address, topic)),
 }
 
-/** Rejects while the group coordinator is unavailable, as while a new cluster creates its offsets topic. */
+/** Rejects while the group coordinator is unavailable, for example while a new cluster creates its offsets topic. */
 async function joinedReader(address: string, topic: string): Promise<Reader> {
   const { Consumer } = await load()
   const consumer = new Consumer({ ...connectionOf(address), groupId: randomUUID() })

@@ -1,10 +1,9 @@
 /**
- * `rabbitmq-client`, from the peers directory, with quorum queues, or with streams, which speak the same protocol
- * (AMQP). Streams have a faster one of their own, but its only library for Node needs RabbitMQ 3.11, which Debian does
- * not have.
+ * `rabbitmq-client`, from the peers directory. It uses AMQP for both quorum queues and streams. Streams also have a
+ * faster native protocol, but its only Node library needs RabbitMQ 3.11, which Debian does not ship.
  *
- * Queue `i` has its leader on node `i` modulo the nodes, where it was declared, and is written and read there, so that
- * records are not forwarded. Window and prefetch are those of RabbitMQ's own measurements; its protocol has no batches.
+ * Queue `i` is declared on node `i % nodeCount`, which becomes its leader. It is written and read through that node, so
+ * records are not forwarded. The window and prefetch sizes come from RabbitMQ's own benchmarks. AMQP has no batches.
  */
 import { importCompetitorPackage } from '../competitors/install-directory.ts'
 import { type Client, type ClientTarget, readByCallback, type TakeValue } from './client.ts'
@@ -115,14 +114,14 @@ async function openChannels({ address, partitionCount }: Omit<ClientTarget, 'bat
     'rabbitmq-client',
   )
   const connections = address.split(',').map((node) => new Connection(`amqp://guest:guest@${node}`))
-  // Pending calls fail too. A reader has none, and fails by its idle timeout.
+  // A connection error also fails the pending calls. A reader has no pending call, and fails on its idle timeout.
   for (const connection of connections) connection.on('error', (error) => console.error(error))
   const channels: Channel[] = []
   for (let partition = 0; partition < partitionCount; partition++) {
     channels.push(await connections[partition % connections.length]!.acquire())
   }
   const close = async (): Promise<void> => {
-    // To close, a connection waits for its channels.
+    // Close the channels first: a connection does not close until its channels have.
     await Promise.all(channels.map((channel) => channel.close()))
     await Promise.all(connections.map((connection) => connection.close()))
   }

@@ -1,8 +1,8 @@
 /**
  * `ioredis`, from the peers directory: a record is an entry of its partition's stream.
  *
- * A batch is one call of a script that adds its records. It was measured at 3 to 7 times the rate of a pipeline of
- * `XADD`, which the server processes, and with `appendfsync always` syncs, 16 KiB at a time.
+ * Each batch is added by one script call, which measured 3 to 7 times as fast as a pipeline of `XADD` commands. The
+ * server processes a pipeline 16 KiB at a time and, with `appendfsync always`, syncs after each piece.
  */
 import { partitionForKey } from '@stratalog/proto'
 import { importCompetitorPackage } from '../competitors/install-directory.ts'
@@ -67,7 +67,7 @@ async function readStreams(redis: Redis, streams: readonly string[], take: TakeV
     const reply = (await next) ?? []
     const partitions = reply.map(([name]) => streams.indexOf(name.toString()))
     for (const [i, [, entries]] of reply.entries()) lastIds[partitions[i]!] = entries.at(-1)![0].toString()
-    // The server sends the next ones while these are processed.
+    // Request the next entries now, so that the server sends them while this reply is processed.
     next = readNext()
     for (const [i, [, entries]] of reply.entries()) {
       for (const [, fields] of entries) if (!take(partitions[i]!, fields[1]!)) return void next.catch(() => {})

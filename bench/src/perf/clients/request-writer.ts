@@ -1,8 +1,9 @@
 /**
- * Batches records for client libraries that send what they are given, by the rules of Kafka's own producer: a batch for
- * each partition, ready when it is full or its linger time is over, and a request for each broker that carries the
- * oldest ready batch of every partition it leads. While a broker is at its limit of requests in flight, further records
- * join the waiting batches.
+ * Batches records for client libraries that do no batching themselves, following the rules of Kafka's own producer.
+ *
+ * Records are batched per partition. A batch is ready when it is full or its linger time has passed. A request to a
+ * broker carries the oldest ready batch of every partition that the broker leads. While a broker is at its limit of
+ * requests in flight, new records join the waiting batches.
  */
 import type { Batching, LoadRecord, Writer } from './client.ts'
 import { UnacknowledgedBytes } from './unacknowledged-bytes.ts'
@@ -13,7 +14,7 @@ export interface RequestWriterOptions {
   readonly batching: Batching
   /** The leader of each partition. After a change of leader the library finds the new one by itself. */
   readonly leaders: readonly number[]
-  /** Requests in flight per broker; default 1, as idempotent producers of Kafka's libraries for Node allow no more. */
+  /** Requests in flight per broker. Defaults to 1, the limit of the idempotent producers in Node's Kafka libraries. */
   readonly requestsMax?: number
   readonly partitionOfKey: (key: Buffer | null) => number
   readonly sendRequest: (records: readonly PlacedRecord[]) => Promise<void>
@@ -106,7 +107,7 @@ export class RequestWriter implements Writer {
     return { lane, batch }
   }
 
-  /** Sends at the end of the current tick, so that its records share a request. */
+  /** Schedules a send for the end of the current tick, so that the records added in this tick share a request. */
   #wake(lane: Lane): void {
     if (lane.isWoken || lane.requestCount >= this.#requestsMax) return
     lane.isWoken = true
@@ -137,7 +138,7 @@ export class RequestWriter implements Writer {
     }
   }
 
-  /** The oldest batch of every partition, if it is ready. */
+  /** Removes and returns the oldest batch of each partition, if that batch is ready. */
   #takeReady(lane: Lane): Batch[] {
     const nowMs = performance.now()
     const taken: Batch[] = []

@@ -24,14 +24,14 @@ export class UnacknowledgedBytes {
     this.#bytes += bytes
   }
 
-  /** @param error null when they are acknowledged */
+  /** @param error the failure of the write, or null if the bytes were acknowledged */
   acknowledged(bytes: number, error: Error | null): void {
     this.#bytes -= bytes
     this.#failure ??= error
     for (const resolve of this.#waiters.splice(0)) resolve()
   }
 
-  /** Waits for acknowledgements until `isTrue` is true. Rejects with the first failure, whenever that was. */
+  /** Waits for acknowledgements until `isTrue` returns true. Rejects if any write has failed, even before this call. */
   async until(isTrue: () => boolean): Promise<void> {
     while (!isTrue() && this.#failure === null) await new Promise<void>((resolve) => this.#waiters.push(resolve))
     this.throwIfFailed()

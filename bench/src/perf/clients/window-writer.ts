@@ -15,7 +15,7 @@ export interface WindowWriterOptions {
 
 export class WindowWriter implements Writer {
   readonly #options: WindowWriterOptions
-  /** With large records this limit in bytes is reached before `windowMax`. */
+  /** Limits the bytes in flight. With large records, this limit is reached before `windowMax`. */
   readonly #unacknowledged = new UnacknowledgedBytes()
   #inFlightCount = 0
 

@@ -5,7 +5,7 @@ import { AdminService } from '@stratalog/proto'
 
 const DEADLINE_MS = 180_000
 const CALL_TIMEOUT_MS = 5_000
-/** Each check costs every broker work. */
+/** Pause between checks, because each check adds load to every broker. */
 const PAUSE_MS = 50
 
 /**

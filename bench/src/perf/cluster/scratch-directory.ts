@@ -12,7 +12,7 @@ export async function inScratchDirectory<Result>(
 ): Promise<Result> {
   await mkdir(parent, { recursive: true })
   const directory = await mkdtemp(join(parent, 'run-'))
-  // Servers that were just killed, or are still starting, may create a file meanwhile.
+  // Retries, because a server that is still starting or was just killed may create a file during the removal.
   const removeAtExit = () => rmSync(directory, { recursive: true, force: true, maxRetries: 10, retryDelay: 200 })
   process.once('exit', removeAtExit)
   try {

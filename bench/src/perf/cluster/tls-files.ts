@@ -10,7 +10,7 @@ export interface TlsFiles {
   readonly ca: string
   readonly certificate: string
   readonly key: string
-  /** Key and certificate, as Kafka wants them. */
+  /** Key and certificate in one file, as Kafka requires. */
   readonly keyStore: string
 }
 

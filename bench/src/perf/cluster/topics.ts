@@ -18,7 +18,7 @@ export async function createTopic(
   try {
     await createOnceRegistered(client, topic)
   } catch (error) {
-    // Thousands of partitions on a busy machine: the topic is created after the brokers have stopped waiting for it.
+    // With thousands of partitions on a busy machine, the request can time out although the creation later succeeds.
     if (!isStratalogError(error) || error.code !== 'REQUEST_TIMED_OUT') throw error
     await waitForPartitions(bootstrap, topic.name, topic.partitionCount)
   }
@@ -29,7 +29,10 @@ export async function deleteTopic(bootstrap: string, name: string): Promise<void
   await client.admin.deleteTopic(name, { timeoutMs: CHANGE_TIMEOUT_MS })
 }
 
-/** A broker responds before the controller has registered it: until then there are too few brokers for the replicas. */
+/**
+ * Retries while the controller has registered too few brokers for the replication factor. A broker accepts requests
+ * before it is registered.
+ */
 async function createOnceRegistered(client: Client, topic: NewTopic): Promise<void> {
   const deadlineMs = performance.now() + REGISTRATION_TIMEOUT_MS
   for (;;) {

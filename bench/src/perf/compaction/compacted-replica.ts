@@ -15,7 +15,10 @@ export interface LastRecord {
 export interface CompactedReplica {
   readonly lastRecords: ReadonlyMap<string, LastRecord>
   readonly recordCount: number
-  /** Offsets and epoch of every batch, in order. Adjacent empty batches count as one, so all replicas must agree. */
+  /**
+   * Offset range and epoch of every batch, in order. Adjacent empty batches of one epoch count as one, so that the list
+   * is the same on all replicas.
+   */
   readonly batches: readonly string[]
   readonly emptyBatchCount: number
   readonly segmentCount: number

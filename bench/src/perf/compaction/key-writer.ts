@@ -1,8 +1,8 @@
 /**
- * Writes updates of keys to one partition and remembers the last one of each key, with its offset: what compaction must
- * keep.
+ * Writes key updates to one partition. Remembers each key's last update and its offset, because compaction must keep
+ * that record.
  *
- * A value is the number of its update, padded, so the last update of a key has the highest number.
+ * Each value is the update's padded sequence number, so the last update of a key has the highest number.
  */
 import { createProducer, type Producer } from '@stratalog/producer'
 
@@ -10,7 +10,10 @@ export interface KeyUpdate {
   readonly sequence: number
   /** Null for a tombstone. */
   readonly value: string | null
-  /** -1 when unknown: the first response was lost in a crash, and the record was sent twice. */
+  /**
+   * Offset of the update, or -1 if it is unknown because the first response was lost in a crash and the record was
+   * resent.
+   */
   readonly offset: number
 }
 
@@ -46,7 +49,7 @@ export class KeyWriter {
     }
   }
 
-  /** Resolves when all that was sent by now is acknowledged and in {@link last}. Rejects when a record was refused. */
+  /** Resolves when every record sent so far is acknowledged and stored in {@link last}. Rejects if one was rejected. */
   acknowledged(): Promise<void> {
     return this.#bulkUnderWay
   }

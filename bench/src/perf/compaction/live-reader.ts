@@ -18,7 +18,7 @@ export class LiveReader {
   readonly #writer: Pick<KeyWriter, 'last' | 'acknowledged'>
   #stopped = false
 
-  /** @param topic of one partition */
+  /** @param topic a topic with one partition */
   constructor(bootstrap: string, topic: string, writer: Pick<KeyWriter, 'last' | 'acknowledged'>) {
     this.#bootstrap = bootstrap
     this.#topic = topic
@@ -45,13 +45,13 @@ export class LiveReader {
     const check = new PassCheck()
     await using consumer = createConsumer({ bootstrap: this.#bootstrap })
     const everything = { topics: [this.#topic], from: 'earliest', until: 'end' } as const
-    // On a busy machine brokers may restart more slowly than a client waits.
+    // Retry, because on a busy machine a broker restart can take longer than the client's timeout.
     const subscription = await retried(() => consumer.assign(everything))
     const endOffset = subscription.assignment[0]?.endOffset ?? 0
     for await (const record of subscription) check.take(record)
     const unseen = check.unseen(acknowledged)
     if (unseen.size > 0) {
-      // The updates that replaced them may be in the log and not acknowledged yet.
+      // The updates that superseded the unseen ones may be in the log but not yet acknowledged.
       await this.#writer.acknowledged()
       assertSuperseded(unseen, this.#writer.last, endOffset)
     }

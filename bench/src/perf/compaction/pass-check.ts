@@ -1,9 +1,9 @@
 /**
- * Checks one pass, from the topic's beginning to an end fixed beforehand, for what readers of a compacted topic rely
- * on: offsets grow, updates of a key come in order, and no acknowledged update is missing.
+ * Checks one pass over a compacted topic, from its beginning to a fixed end offset. Offsets must increase, the updates
+ * of a key must arrive in order, and no acknowledged update may be missing.
  *
- * An update is missing when no record of its key came at its offset or later. Compaction explains that only where a
- * later update has replaced it: one beyond the pass's end, or a tombstone that is gone too.
+ * An update is unseen if the pass read no record of its key at or after its offset. That is valid only if a later
+ * update superseded it. The later update must be beyond the end of the pass, or be a tombstone that was also removed.
  */
 import type { KeyUpdate } from './key-writer.ts'
 
@@ -37,7 +37,8 @@ export class PassCheck {
 
   /**
    * Returns the updates for which the pass read no record of the same key at that offset or later. Tombstones are
-   * excluded, because they may have been removed. Updates with an unknown offset (-1) are checked in the files at the end.
+   * excluded, because they may have been removed. Updates with an unknown offset (-1) are checked in the files at the
+   * end.
    */
   unseen(acknowledged: UpdatesByKey): UpdatesByKey {
     const isUnseen = ([key, { offset, value }]: [string, KeyUpdate]): boolean =>
@@ -49,8 +50,8 @@ export class PassCheck {
 /**
  * Throws when compaction does not explain why a pass has not seen an update.
  *
- * @param newest the last update of each key, of all that were sent before the pass was over
- * @param endOffset of the pass, exclusive
+ * @param newest the last update of each key among those sent before the pass ended
+ * @param endOffset exclusive end offset of the pass
  */
 export function assertSuperseded(unseen: UpdatesByKey, newest: UpdatesByKey, endOffset: number): void {
   for (const [key, { sequence, offset }] of unseen) {

@@ -1,8 +1,9 @@
 /**
- * Compares two runs of a workload: which figures changed by more than the rounds differ among themselves.
+ * Compares two runs of a workload, and finds the figures that changed by more than the variation between rounds.
  *
- * The noise band of a figure is the mean of both runs' ranges (maximum minus minimum, as a fraction of the median), at
- * least {@link BAND_MIN}: where the change is larger, even the nearest rounds of the two runs are about as far apart.
+ * A figure's range in a run is its maximum minus its minimum, as a fraction of the median. Its noise band is the mean
+ * of the two runs' ranges, but at least {@link BAND_MIN}. If a change exceeds the band, the ranges of the two runs
+ * barely overlap, if at all.
  */
 import { keysOf } from '../results/figure-tables.ts'
 import { FIGURES, type FigureName } from '../results/figures.ts'
@@ -12,23 +13,23 @@ import { spreadOf } from '../results/statistics.ts'
 /** Smaller changes always count as noise. */
 export const BAND_MIN = 0.03
 
-/** Fewer rounds, on either side, give no noise band. */
+/** Minimum number of rounds that each run needs for a noise band. */
 export const ROUNDS_MIN = 3
 
 export interface Change extends SampleKey {
   readonly figure: FigureName
   readonly before: number
   readonly after: number
-  /** 0.1 = ten percent more than before. */
+  /** Relative change: 0.1 means ten percent more than before. */
   readonly change: number
-  /** In the same unit; null with too few rounds. */
+  /** The noise band, as a fraction like `change`. Null if there are too few rounds. */
   readonly band: number | null
   readonly verdict: 'better' | 'worse' | 'same' | 'too few rounds'
 }
 
 /**
- * @param beside a contender by whose figures all others are divided, round by round, which cancels drifts of the
- * machine
+ * @param beside a baseline contender. The figures of all others are divided by its figures, round by round, which
+ * cancels out drift in the machine's speed.
  */
 export function compareSamples(before: readonly Sample[], after: readonly Sample[], beside?: string): Change[] {
   const valuesIn = (samples: readonly Sample[], key: SampleKey, figure: FigureName): number[] =>

@@ -1,9 +1,9 @@
-/** Commands that exit with this process, however it exits, so that no server of another system is left running. */
+/** Ties child processes to the lifetime of this process, so that no competing server is left running after any exit. */
 import { existsSync } from 'node:fs'
 
 /**
- * From util-linux: has the kernel send a signal when the parent ends, and replaces itself by the command, so that the
- * pid stays.
+ * A util-linux tool that asks the kernel to signal the process when its parent exits. It then executes the command in
+ * its own place, so the pid stays the same.
  */
 const SETPRIV = '/usr/bin/setpriv'
 

@@ -1,4 +1,6 @@
-/** A competing system whose servers run on this machine, and whose loads run in load processes or in programs of its own. */
+/**
+ * A competing system whose servers run on this machine. Its loads run in load processes or in separate client programs.
+ */
 import type { ClientName } from '../clients/load-client.ts'
 import type { LoadResult } from '../load/job.ts'
 import { runLoad } from '../load/load-process.ts'
@@ -13,7 +15,7 @@ import type {
 import { ServerGroup } from './server-group.ts'
 
 export interface RunningCompetitor {
-  /** For its client; see `ClientTarget`. */
+  /** The address that clients connect to; see `ClientTarget`. */
   readonly address: string
   readonly settings: RunningSystem['settings']
   readonly createTopic: (topic: SystemTopic) => Promise<void>
@@ -26,14 +28,16 @@ export interface RunningCompetitor {
   readonly untilReplicated?: (topic: string) => Promise<void>
   /** See `CrashableSystem`. */
   readonly partitions?: PartitionAdmin
-  /** Runs a load when no library of ours was chosen. */
+  /** Runs a load for a system that was started with a null `client`. */
   readonly load?: RunningSystem['load']
 }
 
 /**
  * Starts a competing system. `start` must add its servers to the group.
  *
- * Rejects as `start` does; no server is left running then. @param client null if the system runs its own load programs
+ * If `start` rejects, all servers are stopped and the error is rethrown.
+ *
+ * @param client the client library for loads, or null if the system runs its own load programs
  */
 export async function startCompetitor(
   client: ClientName | null,

@@ -1,6 +1,7 @@
 /**
- * Competing systems are installed outside of the repository, in `~/.cache/stratalog-peers` or the directory in STRATALOG_PEERS. The
- * project does not depend on them; client libraries from npm are imported from that directory.
+ * The peers directory, in which competing systems are installed. It is outside the repository:
+ * `~/.cache/stratalog-peers`, or the directory in STRATALOG_PEERS. The project does not depend on these systems, so
+ * their npm client libraries are imported from that directory too.
  */
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'

@@ -1,6 +1,6 @@
 /**
- * Installs competing systems from apt, npm, Maven and the Go module proxy. Each part of a recipe is one command, printed before it
- * runs, so that a person can run the same by hand.
+ * Installs competing systems from apt, npm, Maven and the Go module proxy. Each command of a recipe is printed before
+ * it runs, so that it can be repeated by hand.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

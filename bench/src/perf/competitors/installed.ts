@@ -6,7 +6,7 @@ import { installedPackageVersion } from './install-directory.ts'
 
 export type NpmPackages = Readonly<Record<string, string>>
 
-/** A command of a recipe. No package's own scripts are run. */
+/** Returns the recipe command that installs the packages without running their install scripts. */
 export function npmInstallCommand(packages: NpmPackages): string {
   const wanted = Object.entries(packages).map(([name, version]) => `${name}@${version}`)
   return `npm install --prefix . --ignore-scripts --no-audit --no-fund --loglevel=error ${wanted.join(' ')}`
@@ -15,7 +15,7 @@ export function npmInstallCommand(packages: NpmPackages): string {
 /**
  * Whether a competing system's server and client packages are installed, in any version.
  *
- * @param peer name of the kind of system
+ * @param peer name of the competing system
  * @param serverVersion rejects, or resolves with null, when there is no server
  */
 export async function findInstallation(
@@ -29,7 +29,11 @@ export async function findInstallation(
   return { kind: 'missing', installWith: `npm run bench -- peers install ${peer}` }
 }
 
-/** Runs a server's program. @param pattern its first group matches the version in the output */
+/**
+ * Runs a server's executable to get its version.
+ *
+ * @param pattern a pattern whose first group matches the version in the output
+ */
 export async function printedVersion(command: string, flag: string, pattern: RegExp): Promise<string> {
   const { stdout } = await promisify(execFile)(command, [flag])
   return pattern.exec(stdout)?.[1] ?? stdout.trim()

@@ -1,6 +1,7 @@
 /**
  * The server processes of one system on this machine, by name. They are killed together, at the latest when this
- * process exits: their data is discarded, and a graceful shutdown would first move each server's leaderships.
+ * process exits. A graceful shutdown is not needed because their data is discarded, and it would first move each
+ * server's leaderships.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -37,12 +38,13 @@ export class ServerGroup implements AsyncDisposable {
   }
 
   constructor() {
-    // Before all other listeners: the servers' directory is removed at exit, too.
+    // Kill the servers before any other exit listener runs, because one of those removes their directory.
     process.prependOnceListener('exit', this.#killAll)
   }
 
   /**
-   * Starts them concurrently. Resolves when all respond; rejects if one exits first or takes more than three minutes.
+   * Starts the servers concurrently. Resolves when all accept connections. Rejects if one exits first or takes more
+   * than three minutes.
    */
   async start(servers: Readonly<Record<string, ServerOptions>>): Promise<void> {
     const starting = Object.entries(servers).map(async ([name, options]) => {

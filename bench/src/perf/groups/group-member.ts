@@ -1,7 +1,4 @@
-/**
- * A member of a group as the coordinator sees one: sends heartbeats at the requested interval, and commits; it reads
- * nothing.
- */
+/** A minimal group member that sends heartbeats at the requested interval and commits offsets, but reads no records. */
 import type { GroupsClient } from '@stratalog/broker/testing'
 import { GroupsService, isStratalogError, type stratalog } from '@stratalog/proto'
 
@@ -40,7 +37,7 @@ export class GroupMember {
     return this.#partitions().length === partitionCount
   }
 
-  /** Commits the next offset of all its partitions. @returns their number */
+  /** Commits the next offset for each assigned partition, and returns the number of partitions. */
   async commit(): Promise<number> {
     const { client, groupId, memberId, topic } = this.#options
     const offset = ++this.#offset
@@ -76,7 +73,7 @@ export class GroupMember {
     this.#epoch = response.memberEpoch
     const isChanged = response.assignment !== null && response.assignment !== undefined
     if (isChanged) this.#owned = response.assignment!
-    // A new assignment is acknowledged immediately, as by a client that is processing nothing.
+    // Acknowledge a new assignment immediately, as an idle client would.
     this.#plan(isChanged ? 0 : response.heartbeatIntervalMs)
   }
 

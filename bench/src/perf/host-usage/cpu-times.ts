@@ -4,14 +4,14 @@
  */
 import { readFileSync } from 'node:fs'
 
-/** In ticks since boot, of all CPUs together. */
+/** CPU times in ticks since boot, summed over all CPUs. */
 export interface CpuTimes {
   readonly total: number
   readonly steal: number
   readonly ioWait: number
 }
 
-/** Shares of CPU time, 0..1. */
+/** Fractions of the total CPU time, from 0 to 1. */
 export interface MachineNoise {
   readonly stealShare: number
   readonly ioWaitShare: number
@@ -31,14 +31,14 @@ export function readCpuTimes(): CpuTimes | null {
   }
 }
 
-/** The first line of /proc/stat, which has the sums. */
+/** Parses the first line of /proc/stat, which holds the totals of all CPUs. */
 export function parseCpuTimes(stat: string): CpuTimes {
   const fields = stat.slice(0, stat.indexOf('\n')).split(/\s+/).slice(1).map(Number).slice(0, FIELD_COUNT)
   const total = fields.reduce((sum, each) => sum + each, 0)
   return { total, steal: fields[STEAL_FIELD] ?? 0, ioWait: fields[IO_WAIT_FIELD] ?? 0 }
 }
 
-/** Shares of the time between two readings; null when one is missing or no tick lies between them. */
+/** Returns the steal and iowait fractions between two readings. Null if a reading is missing or no tick has passed. */
 export function noiseBetween(before: CpuTimes | null, after: CpuTimes | null): MachineNoise | null {
   if (before === null || after === null || after.total === before.total) return null
   const ticks = after.total - before.total

@@ -40,7 +40,9 @@ export function parseProcessStats(stat: string, status: string): ProcessStats {
   }
 }
 
-/** The second field is the command in brackets, which may contain spaces and brackets: fields are counted after it. */
+/**
+ * Returns the fields after the command name. The name is in parentheses and may itself contain spaces and parentheses.
+ */
 function fieldsOf(stat: string): readonly string[] {
   return stat.slice(stat.lastIndexOf(')') + 2).split(' ')
 }

@@ -1,6 +1,6 @@
 /**
- * Counts the TCP segments that processes have sent, from the kernel's counters (`ss` of iproute2). Without clients that
- * is what servers send each other.
+ * Counts the TCP segments that processes have sent, from the kernel's counters (`ss` of iproute2). When no clients are
+ * connected, this is the traffic between the servers.
  *
  * An idle connection carries one frame in one segment; under load a segment holds many.
  */
@@ -21,7 +21,7 @@ export async function readSentSegments(pids: readonly number[]): Promise<number 
   }
 }
 
-/** @param output of `ss -tinpHO state established`, where each end of a connection on this machine has a line */
+/** @param output the output of `ss -tinpHO state established`, with one line for each local end of a connection */
 export function countSentSegments(output: string, pids: readonly number[]): number {
   let segments = 0
   for (const line of output.split('\n')) {

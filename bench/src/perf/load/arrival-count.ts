@@ -7,7 +7,7 @@ export interface Audit {
 
 export class ArrivalCount {
   readonly #seen: Uint8Array
-  /** Including repeated ones. */
+  /** Number of records that arrived, including duplicates. */
   count = 0
 
   constructor(recordCount: number) {

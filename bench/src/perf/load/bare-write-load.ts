@@ -1,11 +1,11 @@
 /**
- * Writes the same bytes to plain files: the limit to which other figures are compared.
+ * Writes a load's bytes to plain files, as the baseline for other figures.
  *
  * Groups of at most GROUP_BYTES are written with one `writev` and one `fdatasync`, one after another. No network, no
  * checks, no index.
  *
- * Each replica is a file with its own loop of write and sync. The loops run at the same time, and none waits for
- * another: the most that the disk of one machine can do for as many replicas.
+ * Each replica is a file with its own write-and-sync loop. The loops run concurrently and independently, which gives
+ * the highest rate that one machine's disk can sustain for that many replicas.
  */
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -13,10 +13,12 @@ import type { LoadJob } from './job.ts'
 import { makePayloadPool } from './payload.ts'
 
 const BATCH_BYTES = 128 * 1024
-/** Not the full MiB: writes of exactly 1 MiB at a multiple of it were measured to take 6 times as long (ext4, Linux 6.18). */
+/**
+ * Less than 1 MiB, because aligned writes of exactly 1 MiB were measured to take 6 times as long (ext4, Linux 6.18).
+ */
 const GROUP_BYTES = 7 * BATCH_BYTES
 
-/** Returns when the last group of every file is on the disk. The files stay. */
+/** Returns when every file is completely written, and synced if the job requires it. The files are not deleted. */
 export async function bareWriteLoad(job: LoadJob): Promise<void> {
   const pool = await makePayloadPool(job.valueBytes, job.valueKind)
   const recordsPerBatch = Math.max(1, Math.floor(BATCH_BYTES / job.valueBytes))

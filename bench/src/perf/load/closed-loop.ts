@@ -1,9 +1,9 @@
-/** A closed loop: concurrent lanes that each start their next step as soon as the last one finishes. */
+/** A closed loop: concurrent workers that each start their next step as soon as the previous one finishes. */
 import { LatencyHistogram, type LatencySummary } from './latency-histogram.ts'
 import type { Measured, Meter } from './meter.ts'
 
 export interface ClosedLoopTimes {
-  /** Before the measurement, with the same lanes. */
+  /** How long the same workers run before the measurement starts. */
   readonly warmUpSeconds: number
   readonly measuredSeconds: number
 }

@@ -9,7 +9,7 @@ import { nowNs } from './pacer.ts'
 import { dueOf, sequenceOf } from './payload.ts'
 import { SequenceCheck } from './sequence-check.ts'
 
-/** A system that sends nothing for this time while records are missing has lost them. */
+/** If records are missing and none arrives for this long, they count as lost. */
 const STALL_MS = 60_000
 
 /** Throws when a record is missing, repeated, out of order or of another size. */
@@ -50,8 +50,8 @@ export async function timedConsumeLoad(
 }
 
 /**
- * Counts lost and repeated records of a topic that was written while servers failed. Ends with the last record of each
- * partition, which must have been written after all others, or when none has come for a minute.
+ * Counts the lost and repeated records of a topic that was written while servers failed. The last records written must
+ * be one per partition. Reading ends when all of those have arrived, or after a minute without a record.
  */
 export async function auditLoad(job: LoadJob, client: Client, target: ClientTarget): Promise<Audit> {
   const arrivals = new ArrivalCount(job.recordCount)

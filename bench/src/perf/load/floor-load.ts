@@ -1,7 +1,9 @@
 /**
- * The lowest latency that this machine allows: one record at a time goes to another thread over loopback TCP and back,
- * is appended to a file with `fdatasync` where the class requires it, and, with several replicas, makes the trip once
- * more: client to leader to follower and back. Leader and follower sync at the same time, so one sync is included.
+ * Measures the lowest latency that this machine allows, one record at a time.
+ *
+ * Each record makes a round trip to another thread over loopback TCP. It is then appended to a file, with `fdatasync`
+ * if the durability class requires it. With several replicas, a second round trip stands for the one between leader and
+ * follower. Only one sync is included, because leader and follower sync concurrently.
  */
 import { once } from 'node:events'
 import { open } from 'node:fs/promises'

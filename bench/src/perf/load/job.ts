@@ -35,17 +35,17 @@ export interface LoadJob {
   readonly valueBytes: number
   /** Default `half-random`. */
   readonly valueKind?: ValueKind
-  /** Including those of the warm-up. */
+  /** Number of records, including those of the warm-up. */
   readonly recordCount: number
   /** Records at the beginning that are written and read like all others but not measured; default 0. */
   readonly warmUpCount?: number
-  /** Produce: longest time of the warm-up, and of the measurement, even if fewer records are written; default: none. */
+  /** Produce: time limit for the warm-up and, separately, for the measurement. Default: no limit. */
   readonly secondsMax?: number
   /** Produce: number of the first record; default 0. */
   readonly firstRecord?: number
   /**
-   * Produce: clients in this process that take turns, each with its own connections; default 1. Consume: how many had
-   * written.
+   * Produce: number of clients in this process, each with its own connections. They take turns. Consume: number of
+   * clients that wrote the topic. Default 1.
    */
   readonly writerCount?: number
   /** Consume: readings of the whole topic before the one that is measured, while servers warm up; default 0. */
@@ -62,11 +62,15 @@ export interface LoadJob {
   readonly isSynced?: boolean
   /** Paced-produce and probe: records per second. */
   readonly ratePerSecond?: number
-  /** Probe and sweep: a file that is created when every partition has a record; the probe's schedule begins then. */
+  /**
+   * Probe and sweep: a file that the load creates once every partition has a record. The probe's schedule starts then.
+   */
   readonly readyPath?: string
-  /** Sweep: a file that it waits for then, with a JSON list of the partitions to write first. */
+  /**
+   * Sweep: a file that the load waits for after its first pass. It holds a JSON list of the partitions to write first.
+   */
   readonly orderPath?: string
-  /** For loads of a work queue. */
+  /** Settings of work queue loads. */
   readonly workQueue?: {
     /** Null if the system runs queue loads in its own program. */
     readonly name: QueueName | null
@@ -74,7 +78,7 @@ export interface LoadJob {
     readonly lanes: number
     readonly warmUpSeconds: number
   }
-  /** For commits of offsets. */
+  /** Settings of offset commit loads. */
   readonly commits?: {
     readonly groupCount: number
     /** Clients that share the groups, each with its own connections. */
@@ -99,7 +103,7 @@ export const DEFAULT_BATCHING: Batching = {
   compression: 'none',
 }
 
-/** From the end of the warm-up to the last acknowledgement or record. */
+/** The result of a load, measured from the end of the warm-up to the last acknowledgement or record. */
 export interface LoadResult {
   readonly records: number
   /** Bytes of values, without framing. */
@@ -121,7 +125,7 @@ export interface LoadResult {
 
 /** Times are nanoseconds of the machine's monotonic clock. */
 export interface SweepTimes {
-  /** Until every partition had its first record of the load. */
+  /** Time until every partition had acknowledged its first record. */
   readonly firstPassSeconds: number
   /** When the partitions listed in the order file had their second record. */
   readonly namedAtNs: number

@@ -1,7 +1,7 @@
 /** Latencies as a histogram with three significant figures, from 1 ns to a minute. */
 import { createHistogram } from 'node:perf_hooks'
 
-/** In microseconds, except for `count`. */
+/** Latency statistics. All fields except `count` are in microseconds. */
 export interface LatencySummary {
   readonly count: number
   readonly min: number
@@ -18,7 +18,7 @@ const NS_PER_US = 1000
 export class LatencyHistogram {
   readonly #histogram = createHistogram({ lowest: 1, highest: HIGHEST_NS, figures: 3 })
 
-  /** @param latencyNs below 1 counts as 1, above a minute as a minute */
+  /** @param latencyNs the latency, which is clamped to the range from 1 ns to one minute */
   record(latencyNs: number): void {
     this.#histogram.record(Math.min(Math.max(1, Math.round(latencyNs)), HIGHEST_NS))
   }

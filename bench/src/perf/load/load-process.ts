@@ -13,8 +13,8 @@ const OVERTIME_SECONDS = 120
 /**
  * Rejects if the load fails, so a run that lost a record reports no figures.
  *
- * @param nodeFlags of the process, such as `--cpu-prof`
- * @param signal ends the process, and the run fails
+ * @param nodeFlags Node flags for the load process, such as `--cpu-prof`
+ * @param signal kills the process, which fails the run
  */
 export async function runLoad(
   job: LoadJob,
@@ -28,7 +28,7 @@ export async function runLoad(
   })
   const end = (): void => void child.kill('SIGKILL')
   signal?.addEventListener('abort', end)
-  // Warm-up and measurement may take that long each.
+  // The time limit applies to the warm-up and to the measurement separately.
   const secondsMax = 2 * (job.secondsMax ?? Number.POSITIVE_INFINITY) + OVERTIME_SECONDS
   const overtime = Number.isFinite(secondsMax) ? setTimeout(end, secondsMax * 1000) : undefined
   let result: LoadResult | null = null

@@ -14,7 +14,7 @@ import { queueLoad } from './queue-load.ts'
 import { sweepLoad } from './sweep-load.ts'
 import { transactionLoad } from './transaction-load.ts'
 
-// A load process does nothing but move payloads, whatever the client.
+// The heap settings suit every client library, because a load process does nothing but move payloads.
 tuneHeapForPayloads()
 
 // Exit when the parent is gone, as the result is no longer needed.

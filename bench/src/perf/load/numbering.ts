@@ -1,15 +1,17 @@
 /**
- * Assigns each record its writer, partition and key. Writers and readers compute the same, so that a reader can prove
- * that every record came once and in order.
+ * Derives each record's writer, partition and key from its sequence number. Readers use the same functions, so they can
+ * verify that every record arrived once and in order.
  *
- * Without keys, partitions are used round robin, and a writer sends one record to each before the next writer does; or
- * the client chooses. Keys are chosen by a hash of the record's number, so that they look random and are repeatable.
+ * Records without keys are placed round robin or by the client. A writer sends one record per partition, and then the
+ * next writer takes its turn. Keys are chosen by a hash of the sequence number, so they look random but are repeatable.
  */
 
 /**
- * Selects the partition of a record without a key. A client stays with one partition until its batch is full. The first
- * record of each partition, for which brokers create files, is always assigned round robin, so that a warm-up reaches
- * all of them.
+ * How the partition of a record without a key is selected. `in-turn` is round robin. With `by-client`, the client stays
+ * with one partition until its batch is full.
+ *
+ * The first `partitionCount` records always go round robin. Brokers create a partition's files for its first record, so
+ * the warm-up must reach every partition.
  */
 export type Placement = 'in-turn' | 'by-client'
 

@@ -3,7 +3,7 @@
 export interface Outage {
   /** Longest time between two acknowledgements of a partition. */
   readonly longestNs: number
-  /** End of the longest gap of each partition; the last of them. */
+  /** The latest time at which any partition's longest gap ended. */
   readonly endedAtNs: number
 }
 

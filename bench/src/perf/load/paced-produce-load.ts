@@ -1,6 +1,6 @@
 /**
- * Sends records when they are due, not when earlier ones were acknowledged (an open loop), and measures each from that
- * moment to its acknowledgement. The value contains the moment for the reader.
+ * An open loop: sends each record when it is due, without waiting for earlier acknowledgements. Latency is measured
+ * from the due time to the acknowledgement. The value carries the due time, so that the reader can measure latency too.
  */
 import type { Client, ClientTarget, Writer } from '../clients/client.ts'
 import type { LoadJob } from './job.ts'
@@ -14,8 +14,8 @@ import { Schedule } from './schedule.ts'
 /** Time between the connection and the beginning of the schedule. */
 const LEAD_NS = 200e6
 /**
- * Most unacknowledged records. A system that falls so far behind gets the others later, and each is still measured from
- * when it was due: this bounds the memory of the process, not the measured latency.
+ * Limit on unacknowledged records, which bounds the memory of the process. At the limit, further records are sent late.
+ * Their latency is still measured from their due time.
  */
 const OUTSTANDING_MAX = 200_000
 
@@ -29,7 +29,7 @@ export async function pacedProduceLoad(
   return await new PacedSender(job, writer, await makePayloadPool(job.valueBytes, job.valueKind), meter).run()
 }
 
-/** Keeps nothing of acknowledged records: with millions of them the garbage collector would be measured. */
+/** Keeps no state for acknowledged records. With millions of them, garbage collection would distort the latencies. */
 class PacedSender {
   readonly #job: LoadJob
   readonly #writer: Writer

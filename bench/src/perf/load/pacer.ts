@@ -1,6 +1,6 @@
 /**
- * Calls back at fixed times, more precisely than timers, which know whole milliseconds only, and without keeping a core
- * busy: a thread sleeps until the next time and posts a message. After a late call the missed ones follow immediately.
+ * Calls back at fixed times. Timers have a resolution of 1 ms and polling would keep a core busy, so a thread sleeps
+ * until each due time and posts a message. After a late call, the missed calls follow immediately.
  */
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'

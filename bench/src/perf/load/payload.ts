@@ -31,7 +31,7 @@ export class PayloadPool {
     return Buffer.concat(this.#values)
   }
 
-  /** Valid for the next POOL_SIZE - 1 calls. */
+  /** Returns a pooled buffer, which is overwritten for sequence number `sequence + POOL_SIZE`. */
   value(sequence: number): Buffer {
     const value = this.#values[sequence % POOL_SIZE]
     if (value === undefined) throw new RangeError(`sequence ${sequence}`)
@@ -68,10 +68,10 @@ export function sequenceOf(value: Buffer): number {
   return value.readUInt32LE(0)
 }
 
-/** Smallest value with space for the moment at which it is due. */
+/** Size of the smallest value that has room for a due time. */
 export const STAMPED_VALUE_BYTES_MIN = DUE_AT + 8
 
-/** In ns of the machine's monotonic clock. */
+/** Writes the due time, in ns of the machine's monotonic clock, into the value. */
 export function stampDue(value: Buffer, dueNs: number): void {
   value.writeDoubleLE(dueNs, DUE_AT)
 }

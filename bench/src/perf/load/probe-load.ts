@@ -1,9 +1,9 @@
 /**
  * Writes records at a fixed rate while servers fail, and measures for how long no write was acknowledged.
  *
- * First each partition gets one record, with which the client connects and finds the leaders. A write that fails is
- * repeated until it is acknowledged, as by an application that needs it. The audit counts what is in the log twice
- * because of that.
+ * First, one record is written to each partition, so that the client connects and finds the leaders. A failed write is
+ * retried until it is acknowledged, as an application would do. The audit load counts the duplicates that these retries
+ * cause.
  */
 import { writeFile } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -25,7 +25,7 @@ export async function produceLoad(job: LoadJob, client: Client, target: ClientTa
   return { records: end - measuredFrom, writtenCount: end - first }
 }
 
-/** @returns the number after the last record written: `end`, or less when the time was over */
+/** @returns the sequence number after the last record written: `end`, or less if the time limit was reached */
 async function writeRange(job: LoadJob, writers: readonly FirstAlone[], first: number, end: number): Promise<number> {
   const pool = await makePayloadPool(job.valueBytes, job.valueKind)
   const keys = keysOf(job)
@@ -45,8 +45,8 @@ async function writeRange(job: LoadJob, writers: readonly FirstAlone[], first: n
 const CLOCK_INTERVAL = 256
 
 /**
- * Waits for the acknowledgement of a writer's first record before the second: with it the client connects and finds the
- * leaders.
+ * A writer that waits for the acknowledgement of its first record before sending more, so that the client has connected
+ * and found the leaders.
  */
 class FirstAlone implements AsyncDisposable {
   readonly #writer: Writer

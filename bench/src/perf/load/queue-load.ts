@@ -4,7 +4,7 @@ import type { LoadJob, LoadResult } from './job.ts'
 import type { Meter } from './meter.ts'
 import { makePayloadPool, sequenceOf } from './payload.ts'
 
-/** Fraction of the jobs after which the warm-up ends at the latest. */
+/** The warm-up ends after this fraction of the jobs, even if its time has not passed. */
 const WARM_UP_SHARE = 1 / 3
 
 /** Runs for `recordCount` jobs or `secondsMax` after the warm-up. Throws if a job is delivered twice. */

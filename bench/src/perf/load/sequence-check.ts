@@ -1,7 +1,7 @@
 /**
- * Proves that every record came once, and those of one writer in order within each partition.
+ * Verifies that every record arrived once, and that each writer's records arrived in order within a partition.
  *
- * Memory: a bit a record, and a number for each pair of partition and writer.
+ * Memory: one bit per record, and one number for each pair of partition and writer.
  */
 import { type Numbering, partitionOf, writerOf } from './numbering.ts'
 import { sequenceOf } from './payload.ts'

@@ -1,6 +1,7 @@
 /**
- * Writes one record to every partition, twice: first to connect and find the leaders, then on a signal, with some
- * partitions before all others. A write that fails is repeated until it is acknowledged.
+ * Writes one record to every partition, in two passes. The first pass connects and finds the leaders. The second starts
+ * when the order file appears, and writes the partitions listed in that file first. A failed write is retried until it
+ * is acknowledged.
  */
 import { existsSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'

@@ -1,4 +1,4 @@
-/** A TCP server on an event loop of its own, which sends back what it receives (`echo`) or keeps nothing of it (`sink`). */
+/** A TCP server in a worker thread, which either echoes what it receives (`echo`) or discards it (`sink`). */
 import { type AddressInfo, createServer } from 'node:net'
 import { parentPort, workerData } from 'node:worker_threads'
 

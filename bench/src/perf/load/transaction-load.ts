@@ -1,4 +1,4 @@
-/** Producers that each commit a transaction as soon as the last one is committed. Every record is read and counted at the end. */
+/** Runs producers that commit transactions back to back. Every record is read and counted at the end. */
 import { createProducer, type Producer } from '@stratalog/producer'
 import { stratalogClient } from '../clients/stratalog-client.ts'
 import { runClosedLoop } from './closed-loop.ts'
@@ -27,7 +27,7 @@ export async function transactionLoad(job: LoadJob, meter: Meter): Promise<Parti
   const times = { warmUpSeconds, measuredSeconds: secondsMax }
   const commitNext = (producer: Producer): Promise<void> => commit(producer, recordsEach)
   const { measured, summary } = await runClosedLoop(producers, commitNext, times, meter)
-  // The audit ends with the last record of each partition.
+  // Write a final record to each partition, so that the audit can detect the end.
   await commit(producers[0]!, partitionCount)
   await Promise.all(producers.map((producer) => producer.close()))
   const audited = { ...job, recordCount: written }

@@ -1,9 +1,9 @@
 /**
- * The null broker's responses: every topic exists, it leads all partitions, and every batch counts as written when it
- * was received.
+ * The null broker's request handlers. Every topic exists, and this broker leads all partitions. A batch is acknowledged
+ * as soon as it is received.
  *
- * It uses the gRPC server of a real broker with its windows and limits, and reads only the number of records of a
- * batch, to assign offsets.
+ * The gRPC server, with its windows and limits, is that of a real broker. Only the record count of each batch is read,
+ * to assign offsets.
  */
 import { createHash } from 'node:crypto'
 import { ClientPort, createLogger, GrpcServer, openLogins } from '@stratalog/broker/testing'

@@ -72,7 +72,7 @@ async function measureWay({ directory, scale }: ProbeContext, way: Way, parallel
       histogram.record(nowNs() - beforeNs)
     }
   }
-  // No file is written to by two appends concurrently: there are more files than appends.
+  // There are more files than concurrent appends, so no file gets two appends at once.
   await Promise.all(Array.from({ length: parallelism }, appendOnAndOn))
   const { seconds, cpuSeconds } = meter.read()
   for (const file of files) await file.close()

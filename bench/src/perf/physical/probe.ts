@@ -3,9 +3,9 @@ import { Meter } from '../load/meter.ts'
 import type { Sample } from '../results/samples.ts'
 
 export interface ProbeContext {
-  /** Empty, on the disk to be measured. */
+  /** An empty directory on the disk under test. */
   readonly directory: string
-  /** Share of the probe's usual work, above 0. */
+  /** Factor applied to the probe's usual amount of work; greater than 0. */
   readonly scale: number
 }
 
@@ -16,7 +16,7 @@ export type Probe = (context: ProbeContext) => Promise<readonly ProbeSample[]>
 const MEGABYTE = 1e6
 const GIGABYTE = 1e9
 
-/** @param work moves `bytes` bytes. CPU time is that of all threads of this process. */
+/** Measures the throughput and CPU time of `work`, which must process `bytes` bytes. CPU time includes all threads. */
 export async function measureBytes(
   cell: string,
   bytes: number,

@@ -1,4 +1,4 @@
-/** Appends to one file, each synced before the next, in sizes from one record to a group. */
+/** Measures synced appends to one file, one at a time, with sizes from 4 KiB to 896 KiB. */
 import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { LatencyHistogram } from '../load/latency-histogram.ts'

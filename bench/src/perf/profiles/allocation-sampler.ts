@@ -1,6 +1,7 @@
 /**
- * Loaded first into a profiled process: samples its allocations and writes them next to the CPU profile at exit. Unlike
- * Node's `--heap-prof` this includes objects that were collected since, which are what costs time.
+ * Preloaded into a profiled process. Samples its allocations, and writes them next to the CPU profile at exit. Unlike
+ * Node's `--heap-prof`, it includes objects that have been garbage collected, because those are the ones that cost
+ * time.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { type HeapProfiler, Session } from 'node:inspector'

@@ -1,6 +1,6 @@
 /**
- * Node flags with which a process writes its CPU profile and allocation samples into a directory that names it: each
- * level of a run (workload, contender, process) adds a subdirectory.
+ * Node flags that make a process write its CPU profile and allocation samples to a directory. The directory's path
+ * identifies the process: it has one level each for the workload, the contender and the process.
  */
 import { join } from 'node:path'
 
@@ -12,7 +12,7 @@ export function profileFlags(directory: string): string[] {
   return ['--cpu-prof', `${DIRECTORY_FLAG}${directory}`, `--import=${SAMPLER}`]
 }
 
-/** The same flags with one more subdirectory; flags without profiles stay as they are. */
+/** Appends a subdirectory to the profile directory in the flags. Has no effect if profiling is off. */
 export function profiledAs(nodeFlags: readonly string[], name: string): string[] {
   const directory = name.replaceAll(/[^\w.@-]+/g, '-')
   return nodeFlags.map((flag) => (flag.startsWith(DIRECTORY_FLAG) ? join(flag, directory) : flag))

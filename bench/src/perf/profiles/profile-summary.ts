@@ -5,7 +5,7 @@ import { type AllocationNode, type CpuProfile, type TopFrames, topByBytes, topBy
 
 const FRAME_COUNT = 10
 
-/** One process of a contender, or all of its kind that ran one after the other. */
+/** The profile of one of a contender's processes. Successive processes with the same name are combined. */
 export interface ProcessProfile {
   /** Such as `broker-1` or `client-produce`. */
   readonly process: string

@@ -37,7 +37,7 @@ export interface TopFrames {
 
 const MICROSECONDS = 1e6
 
-/** Over profiles of the same process or kind of process. Idle time does not count. */
+/** Combines profiles of the same process or kind of process. Idle time is excluded. */
 export function topByTime(profiles: readonly CpuProfile[], frameCount: number): TopFrames {
   const sums = new FrameSums()
   for (const { nodes, samples, timeDeltas } of profiles) {
@@ -91,7 +91,7 @@ class FrameSums {
 const PACKAGES = 'node_modules/'
 const ROOT = new URL('../../../../', import.meta.url).href
 
-/** Without the path of the repository on this machine. */
+/** Returns `file:line`, with the path relative to the repository or to `node_modules`. */
 function placeOf({ url, lineNumber }: CallFrame): string {
   if (url === '') return ''
   const packageAt = url.lastIndexOf(PACKAGES)

@@ -1,12 +1,12 @@
 /**
- * Progress of a workload on standard error: the present turn, contender and case, the elapsed time and an estimate of
- * the rest. One changing line on a terminal, otherwise a line for each step.
+ * Shows a workload's progress on standard error: the current turn, contender and case, the elapsed time and the
+ * estimated time left. A terminal gets one line that is updated; other outputs get a line for each step.
  */
 import ora, { type Ora } from 'ora'
 import type { TurnName, TurnRecord } from '../results/turn-record.ts'
 import { minutesAndSeconds, secondsLeft } from './time-left.ts'
 
-/** Rare, because drawing disturbs the measurement. */
+/** The interval is long because drawing disturbs the measurement. */
 const REDRAW_INTERVAL_MS = 1000
 const FRAMES = ['◐', '◓', '◑', '◒']
 const MS_PER_SECOND = 1000

@@ -1,4 +1,4 @@
-/** Estimates how long a run still takes: the turns of one contender take about the same time. */
+/** Estimates the remaining time of a run, assuming that all turns of a contender take about equally long. */
 
 export interface FinishedTurn {
   readonly contender: string

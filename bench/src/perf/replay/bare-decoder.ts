@@ -1,6 +1,6 @@
 /**
- * The limit for a replay from files: one loop that reads segment files in large pieces, checks each batch's CRC, and
- * reads key and value of each record. No plan, no index, no bounds.
+ * The baseline for replays from files: one loop that reads segment files in large chunks, checks each batch's CRC, and
+ * reads each record's key and value. It uses no manifest, index or offset range.
  */
 import { closeSync, openSync, readSync } from 'node:fs'
 import { decodeBatchSync, iterateBatches, verifyBatchCrc } from '@stratalog/proto/records'

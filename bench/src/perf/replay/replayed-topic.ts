@@ -28,7 +28,7 @@ const run = promisify(execFile)
 
 const MARKS_TIMEOUT_MS = 30_000
 const MARKS_INTERVAL_MS = 100
-/** Enough to keep four threads busy to the end. */
+/** Number of splits: enough to keep four threads busy until the end. */
 const SPLITS = 16
 
 export class ReplayedTopic {
@@ -48,8 +48,8 @@ export class ReplayedTopic {
   }
 
   /**
-   * Waits until the broker has noted all committed offsets for readers of its data directory, which it does once per
-   * second.
+   * Waits until all records are visible to readers of the data directory. The broker writes its committed offsets there
+   * once per second.
    */
   async waitForMarks(): Promise<void> {
     const { dataDir, topic, partitionCount, recordCount } = this.#options

@@ -1,4 +1,4 @@
-/** Horizontal bars, grouped by case: the median, its figure, and a whisker from the least to the most. */
+/** Horizontal bars, grouped by case. Each bar shows the median, with a label and a whisker from minimum to maximum. */
 import { FIGURES } from '../results/figures.ts'
 import { numberCell } from '../results/statistics.ts'
 import { type Markup, markup } from './markup.ts'
@@ -7,7 +7,7 @@ import type { PlotData, PlotPoint } from './plot-data.ts'
 import { linearScale, linearTicks, type Scale, tickText } from './scales.ts'
 
 const WIDTH = 560
-/** Where bars begin: after the names of contenders, and without names. */
+/** X coordinate at which the bars begin, with and without contender names. */
 const LABEL_END = 132
 const NO_LABEL_END = 4
 const BARS_END = 478

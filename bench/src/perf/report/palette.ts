@@ -1,4 +1,6 @@
-/** Colours of contenders: the same one in every plot of a report, readable on white and on black. */
+/**
+ * Colours of contenders. A contender keeps its colour in all plots of a report. All are readable on white and black.
+ */
 import { OURS } from '../results/figure-tables.ts'
 
 const OURS_COLOR = '#4c7dff'

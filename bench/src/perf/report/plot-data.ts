@@ -15,7 +15,7 @@ export interface PlotData {
   readonly points: readonly PlotPoint[]
 }
 
-/** @param samples of one workload and class */
+/** @param samples the samples of one workload and durability class */
 export function plotsOf(samples: readonly Sample[]): PlotData[] {
   return FIGURE_GROUPS.flatMap((group) =>
     measuredOf(samples, figuresOf(group))

@@ -1,4 +1,4 @@
-/** A plot in the form that fits its cases: lines over sizes, else bars. */
+/** Draws a line plot if the cases are record sizes, and a bar plot otherwise. */
 import { barPlot } from './bar-plot.ts'
 import type { Markup } from './markup.ts'
 import type { Palette } from './palette.ts'

@@ -21,7 +21,7 @@ export function linearTicks(max: number, count: number): number[] {
   return Array.from({ length: Math.floor(max / step + 1e-9) + 1 }, (_, index) => index * step)
 }
 
-/** Powers of ten between `min` and `max`; where there are fewer than three, also 2 and 5 times them. */
+/** Returns the powers of ten from `min` to `max`. If there are fewer than three, adds their multiples by 2 and 5. */
 export function logTicks(min: number, max: number): number[] {
   const first = Math.floor(Math.log10(min))
   const powers = Array.from({ length: Math.ceil(Math.log10(max)) - first + 1 }, (_, index) => 10 ** (first + index))

@@ -1,4 +1,4 @@
-/** Lines over the size of records, both axes logarithmic: medians with whiskers from the least to the most. */
+/** A line plot over record size, with logarithmic axes. Points are medians, with whiskers from minimum to maximum. */
 import { type Markup, markup } from './markup.ts'
 import type { Palette } from './palette.ts'
 import type { PlotData, PlotPoint } from './plot-data.ts'
@@ -84,7 +84,10 @@ function labels(lines: readonly Line[], y: Scale): Markup[] {
   )
 }
 
-/** Moves ascending positions down until each is `distance` after the one before, then those beyond `end` up again. */
+/**
+ * Separates ascending y coordinates by at least `distance`. They are first moved down, and then back up if they passed
+ * `end`.
+ */
 export function spreadApart(
   places: readonly number[],
   { distance, end }: { readonly distance: number; readonly end: number },

@@ -1,6 +1,7 @@
 /**
- * Samples as tables of text for the terminal, the report and bench/README.md: one for each group of figures, with
- * medians over the rounds and, for the first figure, the ratio of Stratalog to each contender of the same class.
+ * Formats samples as text tables for the terminal, the report and bench/README.md. Each group of figures gets one table
+ * of medians over the rounds. For the first figure, the table also shows the ratio of Stratalog to each contender of
+ * the same durability class.
  */
 import { FIGURE_GROUPS, FIGURES, type FigureName, figuresOf } from './figures.ts'
 import { ratiosOf, type Sample, type SampleKey, valuesOf } from './samples.ts'
@@ -56,7 +57,7 @@ export function measuredOf(samples: readonly Sample[], names: readonly FigureNam
   return names.filter((name) => samples.some(({ figures }) => figures[name] !== undefined))
 }
 
-/** Every case, class and contender: by case, then class, then in the order of their first turns. */
+/** Returns the distinct sample keys, sorted by case, then durability class, then first appearance. */
 export function keysOf(samples: readonly Sample[]): SampleKey[] {
   const keys = new Map<string, SampleKey>()
   for (const { contender, durabilityClass, cell } of samples) {
@@ -77,7 +78,10 @@ function medianCell(values: readonly number[], figure: FigureName): string {
   return values.length === 0 ? '' : numberCell(spreadOf(values).median, FIGURES[figure].digits)
 }
 
-/** The Stratalog row to compare with `over`: the nearest one before it, or else the first. Null if `over` is Stratalog. */
+/**
+ * Returns the Stratalog row to compare with `over`: the nearest one before it, or else the first. Null if `over` is
+ * itself Stratalog.
+ */
 function stratalogKeyFor(keys: readonly SampleKey[], over: SampleKey): SampleKey | null {
   if (isOurs(over)) return null
   const ours = (some: readonly SampleKey[]): SampleKey[] =>

@@ -85,7 +85,7 @@ export interface FigureGroup {
   readonly prefixes: readonly string[]
   /** How many of the first measured figures are plotted. */
   readonly plotCount: number
-  /** How many of them are shown in bench/README.md. */
+  /** How many of the first measured figures are shown in bench/README.md. */
   readonly briefCount: number
 }
 

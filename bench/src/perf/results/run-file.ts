@@ -1,6 +1,6 @@
 /**
- * The result file of a run: machine, versions, settings and the figures of every round as JSON, so that runs can be
- * compared later. Figures of different machines or hours are not comparable, ratios within a run are.
+ * The JSON result file of a run, kept for later comparison: machine, versions, settings and the figures of every round.
+ * Absolute figures are not comparable across machines or times of day. Ratios within a run are comparable.
  */
 import { execFile } from 'node:child_process'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
@@ -8,7 +8,7 @@ import { arch, cpus, platform, release, totalmem } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 
-/** Grows when the shape of the file changes. */
+/** Version of the file format. Increment it when the format changes. */
 export const RUN_SCHEMA = 3
 
 export interface Machine {
@@ -28,13 +28,13 @@ export interface RunHeader {
 
 export interface Versions {
   readonly stratalog: string
-  /** With `+` when files differed from it; null outside of a repository. */
+  /** Commit hash, followed by `+` if there were uncommitted changes. Null outside a repository. */
   readonly commit: string | null
   readonly node: string
   readonly v8: string
 }
 
-/** The file's name has `name` and the time. @returns its path */
+/** Writes a file named after `name` and the current time, and returns its path. */
 export async function writeRun(directory: string, name: string, content: object): Promise<string> {
   await mkdir(directory, { recursive: true })
   const at = new Date().toISOString()

@@ -3,8 +3,8 @@ import type { DurabilityClass } from '../systems/system.ts'
 import type { FigureName } from './figures.ts'
 
 /**
- * Figures of one contender in one case of a workload, measured in one round. Ratios are formed between samples of the same
- * round and case, and only within a class.
+ * The figures of one contender for one case of a workload in one round. Ratios are computed only between samples with
+ * the same round, case and durability class.
  */
 export interface Sample {
   /** Name in the workload file, without the durability class: `stratalog`, `kafka/java`. */

@@ -13,7 +13,7 @@ export function spreadOf(values: readonly number[]): Spread {
   return { min: at(0), median: (at(Math.floor(middle)) + at(Math.ceil(middle))) / 2, max: at(sorted.length - 1) }
 }
 
-/** The value that a share of the values does not exceed (nearest rank); NaN of none. */
+/** Returns the nearest-rank percentile, with `share` from 0 to 1. NaN if there are no values. */
 export function percentile(values: readonly number[], share: number): number {
   const sorted = [...values].sort((a, b) => a - b)
   return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? Number.NaN
@@ -24,7 +24,7 @@ export function numberCell(value: number, digits: number): string {
   return value.toLocaleString('en', { minimumFractionDigits: digits, maximumFractionDigits: digits })
 }
 
-/** Like `0.52 (0.48..0.55)`; only the figure when there is one. */
+/** Formats the median and range, like `0.52 (0.48..0.55)`. A single value is shown without a range. */
 export function spreadCell(values: readonly number[], digits: number): string {
   const { min, median, max } = spreadOf(values)
   const cell = numberCell(median, digits)

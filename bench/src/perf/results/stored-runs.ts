@@ -9,7 +9,7 @@ export interface StoredRun extends RunHeader, WorkloadRun {}
 
 const SIGNIFICANT_DIGITS = 5
 
-/** Identifies the result file of a workload; the rest is as this version of the bench wrote it. */
+/** Recognizes the result file of a workload. Other fields are not validated, because the schema version matches. */
 const envelopeSchema = z.looseObject({
   schema: z.literal(RUN_SCHEMA),
   at: z.string(),

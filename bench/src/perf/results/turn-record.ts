@@ -14,14 +14,14 @@ export interface TurnRecord extends TurnName {
   readonly noise: MachineNoise | null
 }
 
-/** Largest share of CPU time that other guests may take; with more, a turn's figures are unreliable. */
+/** Largest acceptable CPU steal, as a fraction of CPU time. Above it, a turn's figures are unreliable. */
 export const STEAL_SHARE_MAX = 0.05
 
 const PERCENT = 100
 
 export interface NoiseNotes {
   readonly summary: string
-  /** Names the turns in which other guests took too much of the machine; null when there were none. */
+  /** Lists the turns with too much CPU steal; null if there were none. */
   readonly warning: string | null
 }
 

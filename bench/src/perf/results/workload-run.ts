@@ -17,7 +17,7 @@ export interface ContenderInfo {
 
 export interface WorkloadRun {
   readonly workload: Workload
-  /** Share of the workload's data; below 1 for a reduced run. */
+  /** Fraction of the workload's data that was used; below 1 for a reduced run. */
   readonly scale: number
   readonly contenders: readonly ContenderInfo[]
   readonly turns: readonly TurnRecord[]

@@ -1,7 +1,7 @@
 /**
- * The scenario `append`: writes a log from empty to large in ten equal steps, to see whether the cost of a record
- * depends on the log's size. After each step a bare file is written, which shows changes of the disk itself. Nothing is
- * read back: that would take as long again.
+ * The scenario `append`: fills a large log in ten equal steps, to see whether the cost of a record depends on the log's
+ * size. After each step a plain file is written, to detect changes in the disk's own speed. Nothing is read back,
+ * because that would double the run time.
  */
 import { z } from 'zod'
 import { runLoad } from '../load/load-process.ts'
@@ -11,7 +11,7 @@ import { loadFigures } from './throughput.ts'
 import { inTurns, type Turn, type TurnSample } from './turns.ts'
 
 const parametersSchema = z.strictObject({
-  /** Values at the end, in 10^9 bytes. */
+  /** Total size of the values, in 10^9 bytes. */
   gigabytes: z.number().positive(),
   valueBytes: count.default(10_240),
   partitionCount: count.default(1),
@@ -23,7 +23,7 @@ type Load = Omit<SystemLoad, 'kind' | 'recordCount'>
 const STEPS = 10
 /** Written to another topic first, so that the slow start of a new server is not measured. */
 const WARM_UP_BYTES = 512e6
-/** Share of a step that is written to the bare file. */
+/** Size of the plain file, as a fraction of one step. */
 const BARE_SHARE = 0.2
 
 export const appendScenario = defineScenario(parametersSchema, ({ gigabytes, ...topic }, context) =>

@@ -1,4 +1,6 @@
-/** The scenario `commits`: groups without members that commit offsets one after another, as fast as these are acknowledged. */
+/**
+ * The scenario `commits`: groups without members commit offsets, each as soon as its previous commit is acknowledged.
+ */
 import { z } from 'zod'
 import { requestFigures } from './load-figures.ts'
 import { count, defineScenario } from './scenario.ts'

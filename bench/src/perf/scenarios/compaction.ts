@@ -99,8 +99,8 @@ class Run {
   }
 
   /**
-   * Kills brokers at even intervals of the writing, every other time the leader, and restarts them: a leader only after
-   * another one was elected.
+   * Kills and restarts brokers at even intervals during the writes. Every second kill hits the leader, which is
+   * restarted only after a new leader is elected.
    */
   async #disturb(writer: KeyWriter): Promise<void> {
     const { killCount, updateCount } = this.#parameters
@@ -169,7 +169,7 @@ class Run {
       const directory = await readCompactedReplica(this.#directoryOf(brokerId))
       const problems = [...directory.problems, ...differences(directory, last)]
       const other = replicas[0]?.batches ?? directory.batches
-      // After the common part come only control batches of leaders that were elected while the brokers stopped.
+      // Compare only the common prefix. Any later batches are control batches from elections during the shutdown.
       const common = Math.min(directory.batches.length, other.length)
       const differing = directory.batches.findIndex((batch, index) => index < common && batch !== other[index])
       if (differing !== -1) {
@@ -187,7 +187,7 @@ function differences({ lastRecords }: CompactedReplica, last: ReadonlyMap<string
   const sentences: string[] = []
   for (const [key, { value, offset }] of last) {
     const found = lastRecords.get(key)
-    // A tombstone may have been removed with all that it deleted.
+    // Compaction may have removed the tombstone along with all earlier records of its key.
     if (value === null && found === undefined) continue
     if (found === undefined) sentences.push(`${key} has no record, its last is at ${offset}`)
     else if (found.value !== value || (offset >= 0 && found.offset !== offset)) {

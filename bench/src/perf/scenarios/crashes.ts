@@ -14,11 +14,11 @@ import {
   type SystemLoad,
 } from '../systems/system.ts'
 
-/** For systems that do not report when a restarted server has caught up. */
+/** Time to wait after a restart, for systems that do not report when a server has caught up. */
 const CATCH_UP_MS = 10_000
-/** Time of writes before the crash, so that client and servers are busy. */
+/** How long the probe writes before the crash, so that client and servers are busy. */
 const LEAD_MS = 1000
-/** Time of the schedule after the crash; later acknowledgements are awaited. */
+/** How long the probe keeps sending after the crash. It then waits for the outstanding acknowledgements. */
 const TAIL_MS = 1500
 const POLL_MS = 20
 const MS_PER_SECOND = 1000
@@ -55,7 +55,7 @@ export class CrashedTopic {
     await this.system.load({ ...this.#load, kind: 'produce', firstRecord: this.#take(recordCount), recordCount })
   }
 
-  /** Runs a probe, and `crash` while it writes. Throws when the client cannot probe. */
+  /** Runs a probe load, and calls `crash` while the probe is writing. Throws if the client does not support probes. */
   async probe<Result>(
     ratePerSecond: number,
     crash: () => Promise<Result>,
@@ -70,7 +70,8 @@ export class CrashedTopic {
   }
 
   /**
-   * Runs a sweep. Throws when the client has none.
+   * Runs a sweep load. Throws if the client does not support sweeps.
+   *
    * @param between called when every partition has a record; returns the partitions to write first in the second pass.
    */
   async sweep(between: () => Promise<readonly number[]>): Promise<SweepTimes> {

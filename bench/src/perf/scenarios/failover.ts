@@ -1,8 +1,9 @@
 /**
- * The scenario `failover`: the leader of a partition is killed (SIGKILL), or stopped without closing its connections
- * (SIGSTOP), repeatedly, while a probe writes a record every millisecond. Measures the longest time without an
- * acknowledged write around each loss. Before the next one the server is back and all replicas have caught up. In the
- * end everything is read: no record may be lost or repeated.
+ * The scenario `failover`: a partition's leader fails repeatedly while a probe writes one record per millisecond. The
+ * leader is either killed (SIGKILL) or paused with its connections open (SIGSTOP).
+ *
+ * Measures the longest time without an acknowledged write around each failure. The server returns and all replicas
+ * catch up before the next failure. At the end, the topic is read back to count lost and repeated records.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'

@@ -1,8 +1,9 @@
 /**
- * The scenario `groups`: many consumer groups with one coordinator. Members join and send heartbeats to the end;
- * commits are measured in a closed loop. Then the coordinator is killed, and the time is measured until the next one
- * accepts a commit, and until it has responded for every group. Acknowledged offsets must not be lost. For Stratalog
- * only.
+ * The scenario `groups`: many consumer groups on one coordinator. For Stratalog only.
+ *
+ * Members join and keep sending heartbeats, and commits are measured in a closed loop. Then the coordinator is killed.
+ * The scenario measures the time until the new coordinator accepts a commit, and until it has responded for every
+ * group. No acknowledged offset may be lost.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { GroupsClient } from '@stratalog/broker/testing'
@@ -23,7 +24,7 @@ const parametersSchema = z.strictObject({
   /** Partitions of the topic that all groups subscribe to; a multiple of `memberCount`. */
   partitionCount: count.default(16),
   committerCount: count.default(64),
-  /** How long heartbeats alone are measured, and then commits. */
+  /** Duration of each measurement: first heartbeats alone, then commits. */
   measuredSeconds: z.number().positive().default(15),
 })
 
@@ -31,7 +32,7 @@ type Figures = TurnSample['figures']
 
 const TOPIC = 'grouped'
 const SECOND_MS = 1000
-/** Members that join, and groups that are checked, at a time. */
+/** Number of concurrent joins, and of concurrent offset checks. */
 const AT_ONCE = 64
 
 /** One partition of the offsets topic, so that one broker coordinates all groups. */

@@ -1,8 +1,8 @@
 /**
- * The scenario `latency`: records are due at a fixed rate, the same for every contender, and are sent regardless of
- * earlier ones (an open loop). One process writes and measures from when a record was due to its acknowledgement,
- * another one reads and measures to its delivery. The bare limit is the lowest possible latency: see
- * perf/systems/bare-system.ts.
+ * The scenario `latency`: records are due at a fixed rate that is the same for every contender, and are sent without
+ * waiting for acknowledgements (an open loop). The writer process measures from a record's due time to its
+ * acknowledgement. The reader process measures from the due time to delivery. The `bare` contender gives the lowest
+ * possible latency: see perf/systems/bare-system.ts.
  */
 import { z } from 'zod'
 import type { LoadResult } from '../load/job.ts'
@@ -29,8 +29,8 @@ const parametersSchema = z.strictObject({
   warmUpSeconds: z.number().min(0).default(10),
   measuredSeconds: z.number().positive().default(30),
   /**
-   * One follower is stopped and resumed in turn, for these times. Needs one partition, so that the follower leads
-   * none.
+   * Alternately pauses and resumes one follower for these durations. The topic must have one partition, so that the
+   * paused server leads no partition.
    */
   slowFollower: z.strictObject({ stoppedMs: z.number().positive(), runningMs: z.number().positive() }).optional(),
   cells: z.array(cellSchema).min(1),

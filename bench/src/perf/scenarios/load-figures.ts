@@ -14,7 +14,11 @@ export interface RequestFigures {
   readonly clientCpuMicroseconds: number
 }
 
-/** Figures of a load whose records are requests with one latency. */
+/**
+ * Figures of a load that counts requests as its records.
+ *
+ * @param latency name of the latency to report
+ */
 export function requestFigures(load: LoadResult, latency: string): RequestFigures {
   const { records, seconds, cpuSeconds, latencies } = load
   const { p50, p99 } = latencies[latency]!

@@ -1,8 +1,8 @@
 /**
- * The scenario `partitions`: the cost of very many partitions. They are created, left idle, lose one server and then
- * all, and are deleted.
+ * The scenario `partitions`: the cost of very many partitions. The partitions are created and left idle. Then one
+ * server is killed, then all servers, and finally the topic is deleted.
  *
- * A few of them are in use; after each loss, the time until all of these accept records again is measured.
+ * A few of the partitions are in use. After each kill, the scenario measures the time until those accept records again.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'
@@ -53,7 +53,7 @@ export const partitionsScenario = defineScenario(parametersSchema, (parameters, 
       valueBytes: VALUE_BYTES,
     })
     await used.write(usedCount)
-    /** @returns ms from the time that `lose` returns until every partition in use was written */
+    /** @returns ms from the timestamp returned by `lose` until every partition in use has acknowledged a write */
     const untilWritten = async (what: string, lose: () => Promise<number>): Promise<number> => {
       const { outage, crashed: atNs } = await used.probe(USED_RECORDS_PER_SECOND, lose)
       const tookMs = (outage.endedAtNs - atNs) / NS_PER_MS

@@ -23,7 +23,9 @@ const parametersSchema = z.strictObject({
 
 /** More jobs than any system can process within the time limit. */
 const JOBS_MAX = 10_000_000
-/** Fraction of the put jobs that may be taken one by one. Half of the rest is left over, so that no worker waits. */
+/**
+ * Fraction of the jobs that may be taken one by one. The handler gets only half of the rest, so that no worker waits.
+ */
 const TAKEN_SHARE = 0.3
 
 export const queuesScenario = defineScenario(parametersSchema, (parameters, context) =>

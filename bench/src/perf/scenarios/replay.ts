@@ -1,8 +1,8 @@
 /**
- * The scenario `replay`: a topic of small records is read as a whole, from the cluster and from the broker's files,
- * with several numbers of threads; then into files of each format. For comparison: `cat` of the same files and a bare
- * decoder in one thread. Last, the effect of a replay on the latency of a writer. Every replay must return every
- * record. For Stratalog only.
+ * The scenario `replay`, for Stratalog only. A topic of small records is replayed from the cluster and from the
+ * broker's files, with different thread counts. It is then exported to each file format. The baselines are `cat` of the
+ * same files and a single-threaded minimal decoder. Finally, a writer's latency is measured during a replay. Every
+ * replay must return every record.
  */
 import { statSync } from 'node:fs'
 import { join } from 'node:path'

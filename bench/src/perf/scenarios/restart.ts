@@ -1,7 +1,7 @@
 /**
- * The scenario `restart`: every server is killed (SIGKILL) right after a load and started again on its data. Measures
- * the time from the start of the processes to the first acknowledged write on every partition, with a probe that was
- * connected before, and the memory of idle servers before and after the data was written.
+ * The scenario `restart`: all servers are killed (SIGKILL) right after a load and restarted on their data. An already
+ * connected probe measures the time from the restart until every partition has acknowledged a write. The scenario also
+ * measures the memory of idle servers before and after the data is written.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'

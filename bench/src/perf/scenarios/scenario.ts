@@ -16,9 +16,9 @@ export interface ScenarioContext {
   /** Contenders of the workload that are installed and selected. */
   readonly contenders: readonly Contender[]
   readonly rounds: number
-  /** Share of the workload's data or time, above 0. */
+  /** Factor applied to the workload's data size or duration; greater than 0. */
   readonly scale: number
-  /** On the disk to be measured. */
+  /** Directory for data, on the disk under test. */
   readonly outDirectory: string
   /** Settings of docs/config.md for Stratalog's brokers. */
   readonly brokerSettings: Readonly<Record<string, string>>

@@ -1,6 +1,7 @@
 /**
- * The scenario `take-over`: very many partitions, all with records and now idle, lose a server. Measures the time until
- * every partition that it led has accepted a record again. The same writes without a fault give the baseline.
+ * The scenario `take-over`: a server is killed in a cluster with very many idle partitions, all of which hold records.
+ * Measures the time until every partition that the server led has accepted a record again. The same writes without a
+ * fault are the baseline.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { z } from 'zod'

@@ -1,6 +1,6 @@
 /**
- * The scenario `throughput`: records are written as fast as client and system allow, then read back and checked: each
- * once and in order, or the run is void.
+ * The scenario `throughput`: records are written as fast as client and system allow, and then read back. The run fails
+ * unless every record arrives once and in order.
  */
 import { z } from 'zod'
 import type { LoadResult } from '../load/job.ts'
@@ -20,15 +20,20 @@ const cellSchema = z.strictObject({
   writerCount: count.default(1),
   /** 0 = no keys. */
   keyCount: z.int().min(0).default(0),
-  /** Without keys: round robin, which makes the smallest batches, or as the client chooses. */
+  /** Placement of records without keys: round robin, which gives the smallest batches, or chosen by the client. */
   placement: z.enum(['in-turn', 'by-client']).default('in-turn'),
-  /** Measured values. */
+  /** Total size of the values written during the measurement. */
   mebibytes: z.number().positive(),
-  /** Values written before, over the same connections. */
+  /** Total size of the values written during the warm-up, over the same connections. */
   warmUpMebibytes: z.number().min(0).default(64),
-  /** Readings before the one that is measured: a JVM that has just started reads at a fraction of its later rate. */
+  /**
+   * Unmeasured reads of the whole topic before the measured one. A newly started JVM reads far below its later rate.
+   */
   uncountedReadings: z.int().min(0).default(0),
-  /** Longest time of the warm-up, and of the measurement, even if less is written: contenders differ widely. */
+  /**
+   * Time limit for the warm-up and, separately, for the measurement. It is needed because contenders differ widely in
+   * speed.
+   */
   secondsMax: z.number().positive().default(60),
 })
 

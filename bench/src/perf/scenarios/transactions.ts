@@ -1,4 +1,4 @@
-/** The scenario `transactions`: producers that commit one transaction after another, each with records in several partitions. */
+/** The scenario `transactions`: producers commit transactions back to back, each with records in several partitions. */
 import { z } from 'zod'
 import { requestFigures } from './load-figures.ts'
 import { count, defineScenario } from './scenario.ts'

@@ -1,6 +1,6 @@
 /**
- * Runs contenders in turn, round by round, each with new servers and an idle disk: A B, then B A, so that drifts of the
- * machine affect all alike.
+ * Runs the contenders round by round. A turn is one contender's run in one round, with new servers and an idle disk.
+ * The order alternates (A B, then B A), so that drift in the machine's speed affects all contenders alike.
  */
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
@@ -73,7 +73,7 @@ export function turnDirectory({ name, durabilityClass }: Pick<Contender, 'name' 
   return `${name}@${durabilityClass}`
 }
 
-/** Data of one turn must not be written to the disk during the next. */
+/** Flushes the page cache, so that one turn's data is not written back during the next turn. */
 async function settleDisk(): Promise<void> {
   await promisify(execFile)('sync')
 }

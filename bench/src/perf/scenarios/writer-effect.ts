@@ -17,10 +17,10 @@ export interface WriterEffect<Result> {
 }
 
 const TOPIC = 'live'
-/** Share of records that is not measured. */
+/** Fraction of the records that are sent as an unmeasured warm-up. */
 const WARM_UP_SHARE = 0.25
 
-/** @param work repeated until the writer has ended. Its first run always finishes; the signal may end later ones. */
+/** @param work repeated until the writer finishes. The first run always completes; the signal may abort later runs. */
 export async function measureWriterEffect<Result>(
   { system, directory }: Turn,
   { valueBytes, ratePerSecond, seconds }: LiveWriter,

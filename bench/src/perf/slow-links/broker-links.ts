@@ -12,7 +12,7 @@ import { percentile } from '../results/statistics.ts'
 
 export interface BrokerLinkResult {
   readonly bytesPerSecond: number
-  /** One record at a time: median and longest. */
+  /** Median and maximum acknowledgement latency of records sent one at a time. */
   readonly ackMs: number
   readonly slowestAckMs: number
   readonly gapMs: number

@@ -11,7 +11,7 @@ export interface LineKind {
   readonly roundTripMs: number
 }
 
-/** Shares of the link's rate, 0..1. */
+/** The link utilization of writes and reads, each from 0 to 1, and the write latency. */
 export interface ClientLinkResult {
   readonly writeShare: number
   readonly readShare: number
@@ -22,7 +22,10 @@ export interface ClientLinkResult {
 const TOPIC = 'far'
 const PARTITION_COUNT = 4
 const VALUE_BYTES = 1_000
-/** Time in which the producer connects and measures the link: WARM_UP_MS and WARM_UP_ROUND_TRIPS together. */
+/**
+ * The warm-up lasts WARM_UP_MS plus WARM_UP_ROUND_TRIPS round trips. In it, the producer connects and measures the
+ * link.
+ */
 const WARM_UP_MS = 3_000
 const WARM_UP_ROUND_TRIPS = 10
 /** Random, so that they do not compress. */

@@ -2,7 +2,8 @@
  * `npm run bench -- lines`: throughput over slow and distant links, for clients and between brokers, as Markdown
  * tables.
  *
- * The relay, the client and the broker at its other end share this process; brokers far from each other are processes.
+ * Client measurements run the client, the relay and the broker in this process. Measurements between brokers run each
+ * broker as a separate process.
  */
 import { join } from 'node:path'
 import { Command, InvalidArgumentError } from 'commander'

@@ -2,7 +2,8 @@
  * The bare limit: one process that writes the same bytes to a file for each replica, with the syncs that the class
  * requires (perf/load/bare-write-load.ts). No network, no checks, no index, nothing to read back.
  *
- * For latencies it is the lowest possible one (perf/load/floor-load.ts), one record at a time whatever the rate.
+ * Latency loads measure the lowest possible latency (perf/load/floor-load.ts). They send one record at a time and
+ * ignore the requested rate.
  */
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -1,6 +1,6 @@
 /**
- * Starts the brokers of a checkout like those of the installed package: their modules are bundled into a few files,
- * which load in a third of the CPU time.
+ * Makes the brokers of a checkout start from bundles, as those of the installed package do. Bundled modules load in a
+ * third of the CPU time.
  */
 import { execFile } from 'node:child_process'
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises'

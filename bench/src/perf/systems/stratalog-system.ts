@@ -70,7 +70,8 @@ class StratalogSystem implements CrashableSystem {
     this.#options = options
     const tls = usesTls(options.client) ? TLS_MODES : {}
     this.settings = { 'flush.policy': flushPolicyOf(options), ...tls, ...options.brokerSettings }
-    // Before all other listeners: while brokers write, removing their directory at exit would never finish.
+    // Kill the brokers before any other exit listener runs. Removing their directory never finishes while they write to
+    // it.
     process.prependOnceListener('exit', this.#killAtExit)
   }
 
@@ -120,7 +121,7 @@ class StratalogSystem implements CrashableSystem {
   }
 }
 
-/** Loads use TLS. Topics are created without it. */
+/** TLS is optional for clients, because loads use it but topics are created without it. */
 const TLS_MODES = { tls: 'optional', 'peer.tls': 'required' }
 
 async function securedBy(directory: string): Promise<Record<string, string>> {
@@ -135,7 +136,7 @@ async function securedBy(directory: string): Promise<Record<string, string>> {
   }
 }
 
-/** Always installed, unless it is used through a Kafka client. */
+/** Stratalog is always installed. A Kafka client that is used with it must be installed separately. */
 async function ownInstallation(client = ''): Promise<Installation> {
   const needed = isKafkaClient(client) ? await kafkaInstallation() : null
   return needed?.kind === 'missing' ? needed : { kind: 'installed', version: await ownVersion() }

@@ -8,7 +8,7 @@
 import type { Recipe } from '../competitors/install.ts'
 import type { LoadJob, LoadResult } from '../load/job.ts'
 
-/** The guarantee of an acknowledgement, see {@link CLASS_MEANINGS}. Figures are compared only within a class. */
+/** What an acknowledgement guarantees; see {@link CLASS_MEANINGS}. Figures are compared only within a class. */
 export type DurabilityClass = (typeof DURABILITY_CLASSES)[number]
 export const DURABILITY_CLASSES = ['D0', 'D1', 'D2', 'D3', 'D4'] as const
 
@@ -34,9 +34,9 @@ export type Installation =
 
 export interface StartOptions {
   readonly durabilityClass: DurabilityClass
-  /** Server processes, and replicas of each topic. 1 in the classes with one replica. */
+  /** Number of server processes, which is also the replication factor. It is 1 in the unreplicated classes. */
   readonly brokerCount: number
-  /** Empty, on the disk to be measured. */
+  /** An empty directory on the disk under test. */
   readonly directory: string
   readonly client: string
   /** Settings of docs/config.md for Stratalog's brokers. */
@@ -76,7 +76,7 @@ export interface RunningSystem extends AsyncDisposable {
   /** Process ids of the servers by name, such as `broker 1`. */
   pids(): Readonly<Record<string, number>>
   createTopic(topic: SystemTopic): Promise<void>
-  /** Runs in processes of its own. Null when this client does not support the load. */
+  /** Runs a load in a separate process. Returns null if the client does not support the load. */
   load(load: SystemLoad, signal?: AbortSignal): Promise<LoadResult | null>
 }
 
@@ -89,13 +89,16 @@ export interface CrashableSystem extends RunningSystem {
   restart(process: string): Promise<void>
   /** Absent where topics have no partitions with leaders. */
   readonly partitions?: PartitionAdmin
-  /** Resolves when all replicas of the topic are live and caught up. Without this method the caller waits for a fixed time. */
+  /**
+   * Resolves when all replicas of the topic are live and caught up. If this method is absent, the caller waits for a
+   * fixed time.
+   */
   untilReplicated?(topic: string): Promise<void>
 }
 
 export interface PartitionAdmin {
   deleteTopic(name: string): Promise<void>
-  /** Names of the servers that lead the topic's partitions, in their order; null = none does. */
+  /** Returns the name of each partition's leader, or null for a partition without a leader. */
   leadersOf(topic: string): Promise<readonly (string | null)[]>
 }
 

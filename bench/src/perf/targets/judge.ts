@@ -1,5 +1,5 @@
 /**
- * Judges whether samples reach a target: round by round against the other contenders, then by the median of the rounds.
+ * Judges whether samples meet a target. Ratios are computed per round, and their median is compared with the target.
  */
 import { FIGURES, type FigureName } from '../results/figures.ts'
 import { type Sample, type SampleKey, valuesOf } from '../results/samples.ts'
@@ -12,7 +12,7 @@ export type Verdict =
       readonly target: Target
       readonly status: 'met' | 'missed'
       readonly isAimReached: boolean
-      /** The case that was judged: the worst one when the target covers all. */
+      /** The case that was judged. If the target names no case, this is the worst one. */
       readonly case: string
       /** Ratios, or figures, of every round. */
       readonly values: readonly number[]

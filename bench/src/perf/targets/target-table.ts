@@ -11,7 +11,7 @@ export function targetTable(verdicts: readonly Verdict[]): FigureTable {
   return { title: 'Targets', head, rows: verdicts.map(targetRow) }
 }
 
-/** `met, aim reached`, `missed`, ... */
+/** Returns the verdict as text, such as `met, aim reached` or `missed`. */
 export function verdictText(verdict: Verdict): string {
   return verdict.status === 'met' && verdict.isAimReached ? 'met, aim reached' : verdict.status
 }

@@ -10,14 +10,14 @@ const targetSchema = z.strictObject({
   /** A description of the target. */
   says: z.string().min(1),
   workload: z.string().min(1),
-  /** Default: the worst case of the workload. */
+  /** The case to judge. Default: the worst case of the workload. */
   case: z.string().optional(),
   class: z.enum(DURABILITY_CLASSES),
   figure: z.enum(Object.keys(FIGURES) as [FigureName, ...FigureName[]]),
   of: z.string().default(OURS),
   /**
-   * Divisor of the figure: a constant, or the same figure in the same round, of the best of some contenders (default:
-   * `of`) in some case (default: the same). Default: none.
+   * What the figure is divided by, if anything. A number is a constant divisor. An object selects the same figure in
+   * the same round: the best value among `contenders` (default: `of`) in `case` (default: the case being judged).
    */
   over: z
     .union([

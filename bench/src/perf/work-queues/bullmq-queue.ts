@@ -1,4 +1,4 @@
-/** BullMQ on Redis. Its jobs are JSON, so a value goes as a string. Jobs are removed when they are done, as everywhere here. */
+/** BullMQ on Redis. Its jobs are JSON, so values are sent as strings. Finished jobs are removed. */
 
 import { withResolvers } from '@stratalog/proto'
 import { importCompetitorPackage } from '../competitors/install-directory.ts'

@@ -1,6 +1,7 @@
 /**
- * RabbitMQ's quorum queues, with confirms. Both modes consume with a prefetch limit, because `basic.get` is slower, and its
- * manual advises against it. RabbitMQ does not confirm acknowledgements, so it is unknown when they are stored.
+ * RabbitMQ's quorum queues, with publisher confirms. Both `takeOne` and `work` consume with a prefetch limit, because
+ * `basic.get` is slower and RabbitMQ's manual advises against it. RabbitMQ does not confirm consumer acknowledgements,
+ * so the client cannot tell when they are stored.
  */
 
 import { withResolvers } from '@stratalog/proto'

@@ -1,6 +1,6 @@
 /**
- * Redis as a work queue, in the two ways that keep a job when its worker dies: a list of jobs in flight in addition to
- * the queue (`LMOVE`, `LREM`), and a stream with a group (`XREADGROUP`, `XACK`).
+ * Redis as a work queue, in two variants that keep a job when its worker dies. One moves jobs to a second list while
+ * they are in flight (`LMOVE`, `LREM`). The other uses a stream with a consumer group (`XREADGROUP`, `XACK`).
  */
 import { importCompetitorPackage } from '../competitors/install-directory.ts'
 import { type OpenWorkQueue, workInLanes } from './work-queue.ts'

@@ -14,7 +14,7 @@ export interface WorkQueue extends AsyncDisposable {
 }
 
 export interface QueueTarget {
-  /** `host:port`, several with commas. */
+  /** `host:port`, or several separated by commas. */
   readonly address: string
   readonly queue: string
   /** Number of concurrent calls. */
@@ -23,7 +23,7 @@ export interface QueueTarget {
 
 export type OpenWorkQueue = (target: QueueTarget) => Promise<WorkQueue>
 
-/** For systems without push delivery: runs concurrent calls of `takeOne`. */
+/** Runs `count` concurrent loops of `takeOne`, for systems without push delivery. */
 export async function workInLanes(
   count: number,
   takeOne: () => Promise<Buffer>,

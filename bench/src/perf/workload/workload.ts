@@ -7,8 +7,8 @@ import { basename, join } from 'node:path'
 import { z } from 'zod'
 
 /**
- * `smoke` takes less than two minutes, `core` covers the write path, `all` has every workload except long ones, which
- * run by name only.
+ * Named sets of workloads. `smoke` takes less than two minutes, and `core` covers the write path. `all` has every
+ * workload except the long ones, which run only when named.
  */
 export const WORKLOAD_SETS = ['smoke', 'core', 'all'] as const
 export type WorkloadSet = (typeof WORKLOAD_SETS)[number]
@@ -19,7 +19,7 @@ const workloadSchema = z.strictObject({
   /** A description of the workload in a sentence or two. */
   description: z.string().min(1),
   scenario: z.string(),
-  /** Besides `all`, in which every workload is unless it is long. */
+  /** The sets that include this workload. It is also in `all`, unless `isLong` is set. */
   sets: z.array(z.enum(['smoke', 'core'])).default([]),
   isLong: z.boolean().default(false),
   rounds: z.int().min(1).default(5),

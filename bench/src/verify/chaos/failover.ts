@@ -11,7 +11,7 @@ import { renderGaps } from './gap-histogram.ts'
 import { Probe } from './workload/probe.ts'
 
 export interface FailoverOptions {
-  /** Number of kills, and of transfers. */
+  /** Number of leader kills. The same number of leadership transfers is made. */
   readonly rounds: number
   readonly brokerCount: number
   readonly directory: string
@@ -21,7 +21,7 @@ export interface FailoverOptions {
 const TOPIC = 'probe'
 const PARTITION = { topic: TOPIC, partition: 0 }
 const HEALTH_TIMEOUT_MS = 60_000
-/** How long each event is watched, ms. */
+/** How long writes are observed after a kill and after a transfer, ms. */
 const KILL_WINDOW_MS = 4000
 const TRANSFER_WINDOW_MS = 1000
 /** Highest allowed p99 of the write gap after a leader failure and after a planned transfer, ms. */

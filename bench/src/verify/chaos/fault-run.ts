@@ -52,7 +52,11 @@ export interface FaultPlan<Context> {
   readonly names: readonly string[]
   readonly kinds: Readonly<Record<string, FaultKind<Context>>>
   readonly contextOf: (context: FaultContext) => Context
-  /** Waits until the cluster has recovered. @param after name of the fault */
+  /**
+   * Waits until the cluster has recovered.
+   *
+   * @param after name of the preceding fault
+   */
   readonly recovered: (after: string) => Promise<unknown>
   /** Receives an event at the beginning and at the end of each fault. */
   readonly history: { append(event: Untimed<FaultEvent>): number; flush(): void }
@@ -78,7 +82,11 @@ export class FaultRun implements AsyncDisposable {
     this.cluster = cluster
   }
 
-  /** Starts the brokers in an empty directory. `partitions` must be available again after each fault. */
+  /**
+   * Starts the brokers in an empty directory.
+   *
+   * @param partitions the partitions that must be available again after each fault
+   */
   static async start(
     options: FaultRunOptions,
     partitions: readonly WatchedPartition[],

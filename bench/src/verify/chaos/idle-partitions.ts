@@ -1,8 +1,9 @@
 /**
- * Mostly idle partitions, in addition to the loaded ones. Every second one gets a record before the faults begin;
- * during the faults they are written one after another; at the end each gets a record and everything is read back.
+ * Mostly idle partitions, in addition to the loaded ones. Every second partition gets a record before the faults begin.
+ * During the faults, records go to random partitions. At the end, each partition gets a record and everything is read
+ * back.
  *
- * Each write is awaited for two minutes, so every record must be present, once and in order.
+ * Each write is retried for up to two minutes and must succeed, so every record must be present, once and in order.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createConsumer } from '@stratalog/consumer'
@@ -14,7 +15,7 @@ export interface IdleReport {
   readonly createMs: number
   /** Records written during the faults. */
   readonly wokenCount: number
-  /** How long it took to write a record to each, and to read all records. */
+  /** How long it took to write a record to each partition, and to read all records. */
   readonly writeMs: number
   readonly readMs: number
 }

@@ -57,9 +57,9 @@ const SCENARIOS = [
   'transactions',
   'services',
 ] as const
-/** Default for the scenario `partitions`. */
+/** Default number of idle partitions in the scenario `partitions`. */
 const IDLE_PARTITION_COUNT = 10_000
-/** Without lossy disks, a power loss is the same as killing all brokers. */
+/** The process faults except `power-loss`, which is the same as killing all brokers unless disks lose unsynced data. */
 const RESTARTS = Object.keys(PROCESS_FAULTS).filter((name) => name !== 'power-loss')
 const POWER_LOSS_ROUNDS = 50
 const FAILOVER_ROUNDS = 30

@@ -37,7 +37,8 @@ const RECORD_BYTES_MAX = 64 * 1024
 /** The consumer numbers in the history. */
 const READERS = [1, 2, 3]
 /**
- * With faults that destroy data, segments are scrubbed continuously: a flipped bit must be found before the next fault.
+ * Settings for runs with faults that destroy data. They scrub segments continuously, because a flipped bit must be
+ * found before the next fault.
  */
 const SCRUB_SETTINGS = { 'log.scrub.interval.ms': '2000', 'log.scrub.bytes.per.second': String(20 * 1024 * 1024) }
 const TOPICS = [

@@ -66,8 +66,8 @@ export class FuzzThread {
         resolve(tally)
       }
       /**
-       * Handles a thread failure at the input that it recorded last. Its counts are lost, except for the number of
-       * inputs.
+       * Handles a thread failure, and attributes it to the last input that the thread started. The thread's counts are
+       * lost, except for the number of inputs.
        */
       const end = ({ kind, text }: Pick<FuzzFinding, 'kind' | 'text'>): void => {
         const inputIndex = Math.max(range.fromIndex, this.#current[0]!)

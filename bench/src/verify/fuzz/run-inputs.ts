@@ -1,9 +1,10 @@
 /**
  * Runs a parser on its inputs, one after another, and separates expected rejections from findings.
  *
- * A finding is any outcome other than a parse or the parser's own typed error, and any input for which it allocates
- * more than {@link BUFFER_BYTES_MAX}. That is counted where Buffers are created: a gigabyte that is allocated and never
- * written to shows nowhere else. Hangs and a full heap end the thread: see fuzz-thread.ts.
+ * A finding is any outcome other than a successful parse or the parser's own typed error. Allocating more than {@link
+ * BUFFER_BYTES_MAX} for one input is also a finding. Allocations are counted where Buffers are created, because memory
+ * that is never written does not appear in the process's memory use. Hangs and a full heap end the thread: see
+ * fuzz-thread.ts.
  */
 import type { FuzzTarget } from '@stratalog/proto/fuzzing'
 import { mutated } from './mutate.ts'

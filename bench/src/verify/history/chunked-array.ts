@@ -3,7 +3,7 @@ import { invariant } from '@stratalog/proto'
 
 const CHUNK_LENGTH = 1 << 16
 const CHUNK_MASK = CHUNK_LENGTH - 1
-/** Initial length of a chunk: with many partitions, most have few records. */
+/** Initial length of a chunk. It is small because in a run with many partitions, most of them have few records. */
 const CHUNK_LENGTH_MIN = 64
 
 /** Unsigned 32-bit numbers, indexed from 0 to 2^32 - 1. Unset indexes return the fill value. */

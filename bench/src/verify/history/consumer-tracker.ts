@@ -8,7 +8,7 @@ interface Gap {
   readonly isInternal: boolean
 }
 
-/** Keeps all gaps in memory. There are few: one or two control batches for each leader change. */
+/** Keeps all offset gaps in memory. They are rare: control batches cause one or two for each leader change. */
 export class ConsumerTracker {
   readonly #consumer: number
   readonly #partition: PartitionLedger
@@ -28,7 +28,7 @@ export class ConsumerTracker {
     this.#last = offset < 0 ? null : offset - 1
   }
 
-  /** @param isInternal whether the offset before was in the same batch */
+  /** @param isInternal whether the previous offset was in the same batch */
   read(offset: number, isInternal: boolean): void {
     const last = this.#last
     if (last !== null && offset <= last) {

@@ -37,7 +37,8 @@ export class HistoryChecker {
   readonly #transactions = new TransactionLedger()
   readonly #groupOffsets: GroupOffset[] = []
   /**
-   * By client and partition: the highest known offset when the client requested the end offset, and its leader epoch.
+   * The highest known offset, and the epoch of the leader that reported it, at the time of each end offset request.
+   * Keyed by client and partition.
    */
   readonly #endOffsetRequests = new Map<string, { readonly offset: number; readonly leader: number }>()
   #lastAt = Number.NEGATIVE_INFINITY

@@ -1,9 +1,9 @@
 /**
  * The history of a run: what clients did and saw, one event per line (NDJSON), each client's in the order of its clock.
  *
- * A value is (producer, partition, sequence): producers number their values by partition from 0, so that consecutive
- * sends, acknowledgements and reads are one event with a count. `at` is milliseconds of the host's monotonic clock, the
- * same for all processes.
+ * A value is identified by (producer, partition, sequence). Producers number their values per partition from 0, so
+ * consecutive sends, acknowledgements and reads can be one event with a count. `at` is in milliseconds of the host's
+ * monotonic clock, which all processes share.
  *
  * Invariant: an invocation is written before its call, and an outcome after it. An operation's interval in the history
  * therefore contains the real one, so any order violation in the history is real.
@@ -35,7 +35,7 @@ export interface InvokeEvent extends Values {
 export interface OkEvent extends Values {
   readonly kind: 'ok'
   readonly offset: number
-  /** Only `all` gives a guarantee here. */
+  /** Only values acknowledged with `all` are guaranteed to survive. */
   readonly acks: 'all' | 'leader'
   /** Unset where the protocol does not report it. */
   readonly durability?: string

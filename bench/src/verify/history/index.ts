@@ -1,4 +1,4 @@
-/** Histories of failure runs and their checker: pure, used by the chaos suite on real processes. */
+/** The history format of failure runs, and its checker. The chaos suite and the broker simulation both use them. */
 export { ANOMALIES, type AnomalyCount, type AnomalyKind } from './anomaly.ts'
 export { HistoryChecker, type HistoryTotals, type Verdict } from './history-checker.ts'
 export {

@@ -1,7 +1,7 @@
 /** Merges the histories of several clients by time. Each input must be sorted by `at`; ties keep the input order. */
 import type { HistoryEvent } from './history-event.ts'
 
-/** Holds one event of each input. */
+/** Keeps only one event of each input in memory. */
 export async function* mergeEvents(inputs: readonly AsyncIterable<HistoryEvent>[]): AsyncGenerator<HistoryEvent> {
   const heads: { readonly iterator: AsyncIterator<HistoryEvent>; event: HistoryEvent }[] = []
   for (const input of inputs) {

@@ -1,5 +1,5 @@
 /**
- * One partition as the history shows it: which value each offset holds, by acknowledgements and reads together.
+ * The content of one partition according to the history: the value at each offset, from acknowledgements and reads.
  *
  * Invariant: the first value seen at an offset is kept. A different one is reported as an anomaly.
  */
@@ -15,7 +15,7 @@ export class PartitionLedger {
   readonly #sequences = new ChunkedNumbers(0)
   /** Leader epoch plus one; 0 = not read yet. */
   readonly #epochs = new ChunkedNumbers(0)
-  /** Highest offset that is acknowledged (by all) or read; -1 = none. */
+  /** Highest offset that was read or acknowledged with `acks=all`; -1 if there is none. */
   #highest = -1
   #highestLeader = 0
   #highestRead = -1
@@ -33,8 +33,9 @@ export class PartitionLedger {
   }
 
   /**
-   * Lowest epoch of a leader that reported {@link highest}; infinite if none reported its epoch. A leader of a lower
-   * epoch may not know that the offset is committed, whatever the batch's epoch, because a later leader committed it.
+   * Lowest epoch of a leader that reported {@link highest}, or infinity if no leader reported its epoch. A leader with
+   * a lower epoch may not know that the offset is committed. That holds even if it wrote the batch, because a later
+   * leader may have committed it.
    */
   get highestLeader(): number {
     return this.#highestLeader

@@ -1,7 +1,7 @@
 /**
  * Checks that consumer groups process each value exactly once in their transactions.
  *
- * A group begins at offset 0. A value after the last one that it processed counts as skipped only if the group's
+ * A group begins at offset 0. A value beyond the group's last processed value counts as skipped only if the group's
  * committed offset is known and has passed it.
  */
 import type { AnomalyLedger } from './anomaly.ts'

@@ -39,11 +39,11 @@ export function stronglyConnected(graph: Graph): number[][] {
   const { nodeCount } = graph
   /** When a node was first visited, from 1; 0 = not yet. */
   const visits = new Uint32Array(nodeCount)
-  /** The earliest visited node that is known to be reachable from this one and to reach it. */
+  /** Tarjan's low link: the lowest visit number of a node that is known to be in the same component. */
   const roots = new Uint32Array(nodeCount)
   const nextTargets = new Uint32Array(nodeCount)
   const components: number[][] = []
-  /** Visited nodes without a component. */
+  /** Visited nodes that are not yet assigned to a component. */
   const pending: number[] = []
   const isPending = new Uint8Array(nodeCount)
   const path: number[] = []

@@ -82,7 +82,9 @@ export class TransactionChecker {
     return `${this.#transactions.nameOf(torn)}: ${values.read} was read, and ${values.missing} was not`
   }
 
-  /** A transaction reads only committed values, so no two may have read from one another. */
+  /**
+   * Checks for read cycles. A transaction reads only committed values, so it cannot read from itself, even indirectly.
+   */
   #checkReads(): void {
     const graph = new Graph()
     let reader: number | null = null

@@ -26,7 +26,7 @@ export interface TransactionRead {
 }
 
 export class TransactionLedger {
-  /** Index + 1, by producer and number of the transaction. */
+  /** Each transaction's index plus 1 (0 = unknown), by producer and transaction number. */
   readonly #indexes = new Map<number, ChunkedNumbers>()
   readonly #producers = new ChunkedNumbers(0)
   readonly #numbers = new ChunkedNumbers(0)

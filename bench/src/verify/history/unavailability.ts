@@ -14,7 +14,7 @@ export interface FaultGaps {
   readonly detail: string
   readonly beginMs: number
   readonly endMs: number | null
-  /** Longest time without an acknowledgement on any partition, ms. */
+  /** Longest time in which no partition acknowledged a write, ms. */
   readonly overallMs: number
   /** Longest gap on a single partition, ms. `partition` identifies it. */
   readonly partitionMs: number

@@ -1,6 +1,6 @@
 /**
- * One producer's values on one partition: the outcome and the offset of each. A value that a transaction has sent has
- * the outcome of the transaction.
+ * The outcome and offset of each value that one producer sent to one partition. A value sent in a transaction takes the
+ * outcome of that transaction.
  *
  * Invariant: values are invoked in order of sequence without gaps. Memory: 8 bytes a value, and one entry for each
  * pending invocation.
@@ -12,7 +12,7 @@ import { HistoryFormatError } from './history-event.ts'
 import type { PartitionLedger } from './partition-ledger.ts'
 import type { TransactionLedger } from './transaction-ledger.ts'
 
-/** Offset + 1; 0 = unknown. */
+/** `#offsets` stores each offset plus 1, so that 0 means unknown. */
 const UNKNOWN = 0
 
 const OK = 1
@@ -22,7 +22,7 @@ const READ = 8
 const INVOKED = 16
 /** The value was read before its transaction's commit was requested. */
 const EARLY = 32
-/** The bits above these hold the index of the value's transaction + 1; 0 = not transactional. */
+/** Number of bits used by the flags above. The higher bits hold the value's transaction index plus 1, or 0 for none. */
 const STATE_BITS = 6
 const TRANSACTIONS_MAX = 2 ** (32 - STATE_BITS) - 1
 const OUTCOMES = { ok: OK, failed: FAIL, unknown: INFO } as const
@@ -45,7 +45,7 @@ export interface TransactionalValue {
 interface Invocation {
   readonly end: number
   readonly atMs: number
-  /** Highest offset that was known when it was invoked. */
+  /** Highest known offset at the time of the invocation. The values must be written above it. */
   readonly floor: number
 }
 
@@ -56,7 +56,7 @@ export class WriterLedger {
   readonly #transactions: TransactionLedger
   readonly #states = new ChunkedNumbers(0)
   readonly #offsets = new ChunkedNumbers(UNKNOWN)
-  /** Sorted by `end`; invocations before `#head` are settled. */
+  /** Invocations, sorted by `end`. Those before `#head` are settled: all their values have an outcome. */
   #invocations: Invocation[] = []
   #head = 0
   #invokedEnd = 0

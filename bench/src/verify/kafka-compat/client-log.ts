@@ -33,7 +33,7 @@ export async function writeClientLog(bootstrap: string, topic: string): Promise<
     for (const key of KEYS) await send(key, `${key}${round}`)
   }
   await elect()
-  // A segment rolls when a record arrives after `segment.ms`. These records have unique keys, so they survive.
+  // A segment rolls only when a record arrives after `segment.ms`, so keep sending. Unique keys survive compaction.
   let number = 0
   await retried(async () => {
     await send(`last-${++number}`, 'last')

@@ -24,7 +24,7 @@ export interface ClientProgram {
 interface KnownClient {
   readonly name: string
   readonly version: string
-  /** Rejects where the machine lacks what the client needs. */
+  /** Installs the client. Rejects if the machine lacks the required toolchain. */
   readonly prepare: (version: string) => Promise<Omit<ClientProgram, 'name'>>
 }
 

@@ -1,4 +1,4 @@
-/** The programs of bench/drivers: how each is started. Java ones are compiled when they are first needed. */
+/** Builds the command lines of the programs in bench/drivers. The Java programs are compiled on first use. */
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
@@ -19,7 +19,11 @@ export interface ProgramCommand {
 
 const SOURCES_DIRECTORY = join(import.meta.dirname, '../../../../drivers')
 
-/** Command without the program's own arguments. @param name of the program: `load` is KafkaLoad.java and kafka_load.py */
+/**
+ * Returns the command line without the program's own arguments.
+ *
+ * @param name the program's name: `load` selects KafkaLoad.java or kafka_load.py
+ */
 export async function programCommand(program: ClientProgram, name: string): Promise<ProgramCommand> {
   if (program === 'librdkafka') {
     const env = { PYTHONPATH: PYTHON_PACKAGES_DIRECTORY, PYTHONDONTWRITEBYTECODE: '1' }
@@ -42,7 +46,7 @@ async function compiledClasses(): Promise<string> {
   const sources = names.map((name) => join(SOURCES_DIRECTORY, name))
   await promisify(execFile)('javac', ['-proc:none', '-cp', KAFKA_CLASS_PATH, '-d', unfinished, ...sources])
   await writeLogConfiguration(unfinished)
-  // Another process may have been faster.
+  // The rename fails if another process has compiled the same sources first.
   await rename(unfinished, directory).catch(() => rm(unfinished, { recursive: true }))
   return directory
 }

@@ -43,8 +43,8 @@ logger.sender.level=error
 /**
  * Arguments of `java` that run a class of Kafka, or one that uses it.
  *
- * @param directory has the file of {@link writeLogConfiguration}
- * @param classes directory of further classes
+ * @param directory the directory that was passed to {@link writeLogConfiguration}
+ * @param classes an additional directory for the class path
  */
 export function javaArgs(
   directory: string,

@@ -33,10 +33,10 @@ export interface KafkaTopic {
 }
 
 const NO_LEADER = -1
-/** Kafka's controller refuses to create 10,000 in one request. */
+/** Partitions created per request. Kafka's controller rejects a request that creates 10,000. */
 const CREATED_COUNT_MAX = 5000
 
-/** Each call has a connection of its own, because brokers come and go. */
+/** Each call opens a new connection, because brokers are killed and restarted during a run. */
 export class KafkaAdmin {
   readonly #address: string
   readonly #caPath: string | null
@@ -76,7 +76,7 @@ export class KafkaAdmin {
     return firstLeader(topic, () => this.leadersOf(topic))
   }
 
-  /** By partition; null = it has none. */
+  /** Returns the leader of each partition, or null for a partition without a leader. */
   async leadersOf(topic: string): Promise<readonly (number | null)[]> {
     return (await this.#partitionsOf(topic)).map(({ leader }) => (leader === NO_LEADER ? null : leader))
   }

@@ -6,7 +6,7 @@ import type { SystemLoad } from '../../systems/system.ts'
 import type { ClientProgram } from './client-programs.ts'
 import { type ProgramLoadOptions, runProgramLoad } from './program-load.ts'
 
-/** By the names that workload files use: programs of their own, or libraries for Node in our load process. */
+/** Clients by the names used in workload files. A `program` runs separately; a `library` runs in the load process. */
 const CLIENTS = {
   java: { program: 'java' },
   'java-tls': { program: 'java', usesTls: true },
@@ -17,7 +17,7 @@ const CLIENTS = {
 
 interface ProgramClient {
   readonly program: ClientProgram
-  /** The servers then have the files of `writeTlsFiles`, and use TLS with each other, too. */
+  /** If set, the servers use the files of `writeTlsFiles` for both client and inter-broker connections. */
   readonly usesTls?: true
 }
 
@@ -32,7 +32,7 @@ export function usesTls(name: string): boolean {
   return isKafkaClient(name) && 'usesTls' in CLIENTS[name]
 }
 
-/** `kafkajs` sets timers that are due already, of which Node 24 warns each time it is started. */
+/** `kafkajs` sets timers with negative delays, and Node 24 warns about them in every process. */
 const NODE_FLAGS = ['--disable-warning=TimeoutNegativeWarning']
 
 /** Null for a load that the client does not support. Rejects when a record is missing, repeated or out of order. */

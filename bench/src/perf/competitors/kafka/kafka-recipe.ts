@@ -15,13 +15,13 @@ const PYTHON_PACKAGE = 'confluent-kafka==2.16.0'
 /** Kafka's jars and all that they need; for `java -cp`. */
 export const KAFKA_CLASS_PATH = join(COMPETITORS_DIRECTORY, 'kafka/libs/*')
 
-/** For PYTHONPATH. */
+/** Directory of the Python packages, used as PYTHONPATH. */
 export const PYTHON_PACKAGES_DIRECTORY = join(COMPETITORS_DIRECTORY, 'python')
 
-/** Archive of Kafka's classes for the JVM: with it a node starts with 4 s of CPU time instead of 6.5. */
+/** The JVM's class data sharing archive for Kafka. It cuts a node's startup from 6.5 s to 4 s of CPU time. */
 export const KAFKA_CLASS_ARCHIVE = join(COMPETITORS_DIRECTORY, 'kafka/classes.jsa')
 
-/** A node that runs only to have the JVM write the archive when it ends. */
+/** A node that runs only so that the JVM writes the class archive on exit. */
 const ARCHIVED_NODE: KafkaNode = {
   id: 1,
   brokerPort: 39091,
@@ -32,7 +32,7 @@ const ARCHIVE_SECONDS = 30
 const JAVA = `java -cp '${KAFKA_CLASS_PATH}'`
 const CONFIGURATION = 'kafka/archive.properties'
 
-/** Kafka's published artifacts lack the logging that its distribution adds. */
+/** Adds Log4j, which is part of Kafka's distribution but not of its Maven artifacts. */
 const POM = `<project>
   <modelVersion>4.0.0</modelVersion>
   <groupId>peers</groupId>
@@ -71,7 +71,7 @@ export const kafkaRecipe: Recipe = {
   ],
 }
 
-/** Whether the broker, Kafka's own client, those for Node, and librdkafka are there. */
+/** Checks that the broker, the Java client, the Node clients and librdkafka are installed. */
 export async function kafkaInstallation(): Promise<Installation> {
   const hasBroker = existsSync(join(COMPETITORS_DIRECTORY, `kafka/libs/kafka_2.13-${KAFKA_VERSION}.jar`))
   const hasClients = Object.keys(CLIENT_PACKAGES).every((name) => installedPackageVersion(name) !== null)

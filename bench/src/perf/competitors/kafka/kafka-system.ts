@@ -13,7 +13,7 @@ import { isKafkaClient, KAFKA_CLIENTS, runKafkaLoad, usesTls } from './kafka-cli
 import { kafkaInstallation, kafkaRecipe } from './kafka-recipe.ts'
 import { type KafkaNode, majorityOf, nodeProperties, renderProperties } from './node-properties.ts'
 
-/** Directory with the first snapshot of the metadata: the features that a new cluster begins with. */
+/** Directory of the initial metadata snapshot, which holds the feature levels of a new cluster. */
 const METADATA_DIRECTORY = '__cluster_metadata-0'
 const ID_BYTES = 16
 
@@ -70,8 +70,8 @@ async function startKafka(servers: ServerGroup, options: StartOptions): Promise<
 }
 
 /**
- * Writes each node's configuration, and into its data directory what Kafka's own tool writes there: by that tool for
- * the first node, and copied with other ids for the rest, as each of its runs takes two seconds of CPU time.
+ * Writes each node's configuration and formats its data directory. Kafka's storage tool takes two seconds of CPU time
+ * per run, so it formats only the first node. The other nodes get a copy with their own ids.
  */
 async function format(
   directory: string,
@@ -96,14 +96,14 @@ async function format(
   }
 }
 
-/** In Kafka's notation of UUIDs. */
+/** Returns a random id in Kafka's UUID notation. */
 function randomId(): string {
   return randomBytes(ID_BYTES).toString('base64url')
 }
 
 /**
- * With several replicas Kafka acknowledges what all in-sync replicas have, a majority at the least. Without
- * `flush.messages` Kafka never calls fsync.
+ * With several replicas, Kafka acknowledges a write once all in-sync replicas have it. `min.insync.replicas` makes that
+ * at least a majority. Without `flush.messages`, Kafka never calls fsync.
  */
 function topicConfigs({ durabilityClass, brokerCount }: StartOptions): Record<string, string> {
   const isFlushed = isFsynced(durabilityClass)

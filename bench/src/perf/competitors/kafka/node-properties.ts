@@ -12,15 +12,17 @@ const HOST = '127.0.0.1'
 const REPLICAS_MAX = 3
 
 /**
- * Largest batch that brokers take. Clients count values towards a batch of 1 MiB and Kafka counts the framing too, which
- * its default of 1 MiB would refuse.
+ * Largest batch that brokers accept. Clients fill a batch with 1 MiB of values. With framing, that exceeds Kafka's
+ * default limit of 1 MiB.
  */
 const BATCH_BYTES_MAX = 8 * 1024 * 1024
 
 /**
- * Kafka's defaults, except for replicas, addresses and what would delay a first reader.
+ * Returns a node's settings. Apart from addresses, they differ from Kafka's defaults in replication, the batch size
+ * limit and automatic topic creation. The offsets topic is smaller and the initial rebalance delay is 0, so that the
+ * first consumer starts promptly.
  *
- * @param tls for clients and between nodes; null = without
+ * @param tls the certificate files for client and inter-broker connections, or null for plaintext
  */
 export function nodeProperties(
   node: KafkaNode,

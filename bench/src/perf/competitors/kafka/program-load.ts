@@ -1,6 +1,5 @@
 /**
- * Loads through client libraries that are not for Node: Kafka's own, for Java, and librdkafka, by way of its Python package.
- * The programs are in bench/drivers.
+ * Runs loads through Kafka's Java client and through librdkafka's Python package. The programs are in bench/drivers.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -24,11 +23,11 @@ export interface ProgramLoadOptions {
   readonly directory: string
   readonly serverPids: Readonly<Record<string, number>>
   readonly signal: AbortSignal | undefined
-  /** The CA certificate is in `directory`. */
+  /** Whether to connect with TLS. The CA certificate is then read from `directory`. */
   readonly usesTls: boolean
 }
 
-/** Loads of each client, with the latencies that each measures. */
+/** The kinds of load that each client supports, and the latencies that each kind measures. */
 const LATENCIES: Readonly<Record<ClientProgram, Readonly<Partial<Record<SystemLoad['kind'], readonly string[]>>>>> = {
   java: {
     produce: [],
@@ -47,7 +46,7 @@ const CLIENT = 'client'
 /** Uses Kafka's default linger. Without it, every second job is synced separately. */
 const QUEUE_BATCHING: Batching = { ...DEFAULT_BATCHING, lingerMs: 5 }
 
-/** Null for a load that the program does not have. Rejects when a record is missing, repeated or out of order. */
+/** Returns null for an unsupported load. Rejects if a record is missing, repeated or out of order. */
 export async function runProgramLoad(
   program: ClientProgram,
   load: SystemLoad,
@@ -82,7 +81,7 @@ export async function runProgramLoad(
     if (line === 'measuring') meter.start()
     else if (line.startsWith('done ')) {
       result = resultOf(line, load.valueBytes, meter.read(), child.pid)
-      // The program waits for this, so that it is still running when its CPU time is read.
+      // The program exits when its input is closed. It must still be running when its CPU time is read above.
       child.stdin.end()
     }
   }
@@ -149,7 +148,7 @@ export function producerSettings(
   }
 }
 
-/** Both fetch at most 1 MiB of a partition per request, by default. */
+/** Consumer settings. By default, both libraries fetch at most 1 MiB per partition and request. */
 function consumerSettings(program: ClientProgram): Record<string, string | boolean> {
   const common = { 'client.enable.auto.commit': false, 'client.auto.offset.reset': 'earliest' }
   if (program === 'java') return common

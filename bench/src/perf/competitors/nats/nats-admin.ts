@@ -13,12 +13,12 @@ interface StreamManager {
 }
 
 interface StreamCluster {
-  /** Name of its server; absent while there is none. */
+  /** Name of the leading server; absent while the stream has no leader. */
   readonly leader?: string
   readonly replicas?: readonly { readonly current: boolean; readonly offline?: boolean }[]
 }
 
-/** Each call has a connection of its own, because servers come and go. */
+/** Each call opens a new connection, because servers are killed and restarted during a run. */
 export class NatsAdmin {
   readonly #address: string
   readonly #copyCount: number

@@ -3,12 +3,16 @@
 export interface NatsNode {
   readonly name: string
   readonly port: number
-  /** For the other servers; unused when there are none. */
+  /** Port for connections from the other servers; unused with a single server. */
   readonly clusterPort: number
   readonly dataDirectory: string
 }
 
-/** Defaults, except for addresses and syncs. @param isSynced whether each write is synced before its acknowledgement */
+/**
+ * Renders a configuration with default settings, except for addresses and syncing.
+ *
+ * @param isSynced whether each write is synced before it is acknowledged
+ */
 export function renderNatsConfig(node: NatsNode, cluster: readonly NatsNode[], isSynced: boolean): string {
   const { name, port, clusterPort, dataDirectory } = node
   const jetstream = { store_dir: dataDirectory, ...(isSynced && { sync_interval: 'always' }) }

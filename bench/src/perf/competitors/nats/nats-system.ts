@@ -1,5 +1,5 @@
 /**
- * NATS JetStream: one server or a cluster, with a stream in files for each partition.
+ * NATS JetStream: one server or a cluster, with one file-backed stream per partition.
  *
  * Durability (configuration reference, `jetstream.sync_interval`): by default files are synced every two minutes, so an
  * acknowledgement means one replica in memory (D1) or a majority of them (D3). With `always` each write is synced

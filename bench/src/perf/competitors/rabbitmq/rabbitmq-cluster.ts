@@ -1,4 +1,4 @@
-/** RabbitMQ nodes in a cluster, with a port mapper of their own that ends with them. */
+/** Starts a cluster of RabbitMQ nodes with a dedicated Erlang port mapper (epmd), which is stopped with them. */
 import { execFile } from 'node:child_process'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -16,7 +16,11 @@ export async function installedVersion(): Promise<string | null> {
   return folders.find((directory) => directory.startsWith(VERSION_PREFIX))?.slice(VERSION_PREFIX.length) ?? null
 }
 
-/** Resolves when every node accepts requests. @param directory empty */
+/**
+ * Resolves when every node accepts requests.
+ *
+ * @param directory an empty directory for the nodes' files
+ */
 export async function startRabbitmqCluster(
   servers: ServerGroup,
   directory: string,
@@ -27,10 +31,10 @@ export async function startRabbitmqCluster(
     const [amqpPort, distributionPort] = ports.slice(PORTS_PER_NODE * index) as [number, number]
     return { name: `rabbit${index + 1}@localhost`, amqpPort, distributionPort }
   })
-  // Otherwise nodes start one in the background and leave it running.
+  // Start the port mapper first. Otherwise the nodes start one in the background and leave it running.
   const mapper = { command: 'epmd', args: ['-port', String(epmdPort), '-address', '127.0.0.1'], directory }
   await servers.start({ 'port mapper': { ...mapper, logPath: `${directory}/epmd.log`, port: epmdPort } })
-  // RabbitMQ's own scripts: those on the path would run everything as the service's user, in its directories.
+  // Use RabbitMQ's own scripts. The wrappers on the PATH run everything as the service user, in its directories.
   const scriptsDirectory = `${VERSIONS_DIRECTORY}/${VERSION_PREFIX}${await installedVersion()}/sbin`
   const place = { scriptsDirectory, directory, epmdPort }
   const [first, ...others] = await Promise.all(
@@ -38,7 +42,8 @@ export async function startRabbitmqCluster(
   )
   await servers.start(Object.fromEntries([first!]))
   await servers.start(Object.fromEntries(others))
-  // A node that does not find the others runs alone, and queues have fewer replicas than they should.
+  // Wait until the cluster has formed. A node that has not found the others runs alone, and its queues get too few
+  // replicas.
   const [, { env }] = first!
   const args = ['--node', nodes[0]!.name, 'await_online_nodes', String(nodeCount), '--timeout', '60']
   await promisify(execFile)(join(scriptsDirectory, 'rabbitmqctl'), args, { env: { ...process.env, ...env } })

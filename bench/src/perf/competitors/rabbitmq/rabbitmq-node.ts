@@ -1,5 +1,5 @@
 /**
- * Runs one RabbitMQ node among others on a machine, with its own name, ports and directories, and nothing of
+ * Configures one of several RabbitMQ nodes on a machine. Each has its own name, ports and directories, and ignores
  * /etc/rabbitmq.
  */
 import { mkdir, writeFile } from 'node:fs/promises'
@@ -15,7 +15,7 @@ export interface RabbitmqNode {
 
 export interface RabbitmqNodeOptions {
   readonly scriptsDirectory: string
-  /** Shared by all nodes, which find their common secret there. */
+  /** Home directory of all nodes, where they find their shared Erlang cookie. */
   readonly directory: string
   /** Port of Erlang's port mapper. */
   readonly epmdPort: number
@@ -52,7 +52,7 @@ export async function prepareRabbitmqNode(
 
 /** Defaults, except for addresses and members of the cluster. */
 export function renderRabbitmqConfig(node: RabbitmqNode, cluster: readonly RabbitmqNode[]): string {
-  // With the others in its list the first node would wait for them, and they for it.
+  // The first node lists only itself. Otherwise it would wait for the other nodes while they wait for it.
   const known = node === cluster[0] ? [node] : cluster
   const members = known.map(({ name }, index) => `cluster_formation.classic_config.nodes.${index + 1} = ${name}`)
   return [

@@ -1,6 +1,6 @@
 /**
- * RabbitMQ, as Debian packages it, with a queue for each partition that has a replica on every node: one kind of system
- * with quorum queues, one with streams.
+ * RabbitMQ, as packaged by Debian. Each partition is a queue with a replica on every node. Quorum queues and streams
+ * are measured as two separate systems.
  *
  * The guarantee of a confirm (RabbitMQ's documentation, "Quorum Queues" and "Streams"): a majority of the replicas has
  * written the record. Quorum queues have synced it too (D4); streams leave that to the operating system (D3).
@@ -35,7 +35,7 @@ export const rabbitmqStreamSystem: SystemKind = {
   classes: ['D3'],
 }
 
-/** @param name of the kind of system and of its client */
+/** @param name the name of both the system and its client */
 function kindWith(queueKind: 'quorum' | 'stream', name: ClientName): Omit<SystemKind, 'title' | 'classes'> {
   return {
     name,

@@ -43,7 +43,7 @@ async function startRedis(
   const settings = {
     appendonly: 'yes',
     appendfsync: durabilityClass === 'D2' ? 'always' : 'everysec',
-    // Rewriting the file does not shrink it where streams only grow.
+    // Disable rewrites of the append-only file. The streams only grow, so a rewrite would not shrink it.
     'auto-aof-rewrite-percentage': 0,
     save: '',
   }

@@ -54,7 +54,7 @@ function stopRequested(): Promise<void> {
   })
 }
 
-/** Sends the report before the process exits. */
+/** Simulates a power loss: drops unsynced data, reports what was lost, and kills this process. */
 async function losePower(seed: number): Promise<void> {
   const report = lossy === null ? NO_LOSS : await lossy.powerLoss(seededRandom(seed))
   process.send?.({ kind: 'power-lost', report } satisfies BrokerMessage, () => process.kill(process.pid, 'SIGKILL'))

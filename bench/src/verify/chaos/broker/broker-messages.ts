@@ -5,7 +5,10 @@ import type { DiskFaults, PowerLossReport } from '@stratalog/broker/testing'
 export interface BrokerSpec {
   /** Settings of docs/config.md. */
   readonly settings: Readonly<Record<string, string>>
-  /** Directory for removed files. If set, the disk loses unsynced data at a power cut; if null, it loses nothing. */
+  /**
+   * Directory that keeps deleted files, so that a power cut can undo unsynced deletions. If it is set, the disk loses
+   * unsynced data at a power cut. If it is null, the disk loses nothing.
+   */
   readonly atticDir: string | null
   readonly diskFaults: DiskFaults
 }

@@ -136,7 +136,8 @@ export class ChaosCluster implements AsyncDisposable {
   }
 
   /**
-   * Copies the content of the small disks to their mount point directories, because the disks are gone after the run.
+   * Replaces each mounted test disk with a plain directory that holds a copy of its content. The disks themselves
+   * disappear when the run ends.
    */
   async keepDisks(): Promise<void> {
     for (const dataDir of this.#disks.splice(0)) {

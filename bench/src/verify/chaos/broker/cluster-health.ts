@@ -68,7 +68,7 @@ function partitionProblems(found: PartitionDescription, replicaCount: number): s
 export interface Recovery {
   readonly isHealthy: boolean
   readonly tookMs: number
-  /** The remaining problems; for a healthy cluster, those of the previous check. */
+  /** The remaining problems. If the cluster is healthy, the problems of the last failed check. */
   readonly problems: readonly string[]
 }
 

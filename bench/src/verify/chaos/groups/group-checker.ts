@@ -1,8 +1,9 @@
 /**
- * Checks the history of a group run. Events of one source must be in order; sources may come in any order.
+ * Checks the history of a group run. A source is one process's history file. The events of a source must be added in
+ * order, but the sources may be added in any order.
  *
- * Owners of a partition are ordered by member epoch, not by time, because a paused member may report a partition long
- * after others have owned it. Within an epoch (a restarted static member) they are ordered by time.
+ * The owners of a partition are ordered by member epoch, not by time, because a paused member may report a partition
+ * long after others have owned it. Owners with the same epoch, such as a restarted static member, are ordered by time.
  */
 import type { GroupEvent, ProcessChange, SeenEvent } from './group-event.ts'
 import { type HandOver, handOversOf } from './hand-overs.ts'

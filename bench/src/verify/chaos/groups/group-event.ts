@@ -1,6 +1,6 @@
 /**
- * Events of a group run: one NDJSON file for each member process, one for the feed, one for the run itself. Times come
- * from the host's monotonic clock, ms, the same for all processes.
+ * Events of a group run. Each member process, the feed (the producer) and the run itself write one NDJSON file. Times
+ * are milliseconds of the host's monotonic clock, which all processes share.
  */
 import type { FaultEvent } from '../../history/index.ts'
 
@@ -18,11 +18,11 @@ export type MemberEvent = Timed &
     | { readonly kind: 'assigned'; readonly partitions: readonly number[]; readonly memberEpoch: number }
     /** Written after the last record of these partitions, before another member can get them. */
     | { readonly kind: 'revoked'; readonly partitions: readonly number[] }
-    /** Another member may have had these partitions already. */
+    /** The member lost these partitions. Another member may already own them. */
     | { readonly kind: 'lost'; readonly partitions: readonly number[]; readonly code: string }
     /** `isLate`: the partition was lost while the record was being processed. */
     | { readonly kind: 'processed'; readonly partition: number; readonly offset: number; readonly isLate?: true }
-    /** Acknowledged by the coordinator. */
+    /** A commit that the coordinator acknowledged. */
     | { readonly kind: 'committed'; readonly offsets: readonly PartitionOffset[] }
     /** The coordinator has refused a commit: the member was no longer in the group. */
     | { readonly kind: 'fenced'; readonly code: string }

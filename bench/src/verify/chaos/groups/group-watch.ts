@@ -1,8 +1,8 @@
 /**
- * Polls the coordinator for the group's state, for the history and to see whether the group has settled.
+ * Polls the coordinator for the group's state, records it in the history, and detects when the group has settled.
  *
- * Settled: the group is stable, every member is in it, every partition has an owner, and the lag of every partition is
- * 0 or its committed offset has grown since the wait began.
+ * A group has settled when it is stable, every member is in it, and every partition has an owner. In addition, each
+ * partition must have no lag, or its committed offset must have grown since the wait began.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Client, type GroupDescription, isStratalogError } from '@stratalog/client'
@@ -23,7 +23,7 @@ export interface GroupWatchOptions {
 export interface SettleResult {
   readonly isSettled: boolean
   readonly tookMs: number
-  /** The remaining problems; for a settled group, those of the previous check. */
+  /** The remaining problems. If the group has settled, the problems of the last failed check. */
   readonly problems: readonly string[]
 }
 

@@ -2,9 +2,11 @@
 import type { Ownership } from './ownership.ts'
 
 /**
- * `released`: from `revoked` at one member to `assigned` at another. `returned`: likewise, to the same member after its
- * restart. `taken-over`: from the last record of a member that died, was silent or was fenced to `assigned` at the
- * next.
+ * How a partition changed owner, and the interval that is measured:
+ *
+ * - `released`: from `revoked` at one member to `assigned` at another.
+ * - `returned`: from `revoked` to `assigned` at the same member, after its restart.
+ * - `taken-over`: from the last record of a dead, silent or fenced member to `assigned` at the next owner.
  */
 export type HandOverKind = 'released' | 'returned' | 'taken-over'
 
@@ -16,7 +18,7 @@ export interface HandOver {
 /**
  * Hand-overs of one partition.
  *
- * @param owners in order of time
+ * @param owners the partition's successive owners
  * @param pausesOf returns the intervals in which a member process was paused, ms
  */
 export function handOversOf(
@@ -38,7 +40,7 @@ export function handOversOf(
   })
 }
 
-/** The part of a source's name before the number of the process. */
+/** Returns the member's name from a source name such as `member-1.3`, whose suffix counts the process starts. */
 function memberOf(source: string): string {
   return source.slice(0, source.lastIndexOf('.'))
 }

@@ -1,5 +1,6 @@
 /**
- * A member of a group run: the real consumer library, offsets committed after processing, every event in the history.
+ * A member of a group run. It uses the real consumer library, commits offsets after processing, and records every event
+ * in the history.
  *
  * Like an application under a supervisor: when its subscription fails with a transient error, it subscribes again.
  */

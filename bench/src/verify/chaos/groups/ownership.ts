@@ -1,6 +1,6 @@
 /**
- * Derives partition ownership from the events of one member process: one `Ownership` from `assigned` to its end, with
- * the records processed and committed during it.
+ * Derives partition ownership from the events of one member process. An `Ownership` covers one partition from its
+ * assignment until the member no longer owns it, and records the offsets processed and committed in that time.
  */
 import type { MemberEvent } from './group-event.ts'
 

@@ -38,7 +38,7 @@ export interface GroupReport extends FaultRunReport {
   readonly verdict: GroupVerdict
   /** How long the group took to settle, by fault. */
   readonly settleTimes: readonly { readonly fault: string; readonly tookMs: number }[]
-  /** After the last fault; null = it did not settle. */
+  /** How long the group took to settle after the last fault; null if it did not settle. */
   readonly lastSettleMs: number | null
   /** How long each member took to close at the end. */
   readonly closesMs: readonly number[]
@@ -128,7 +128,7 @@ class GroupRun implements AsyncDisposable {
       history: this.#history,
       job: {
         kind: 'group-member',
-        // Static and dynamic members of each library.
+        // Assign libraries in pairs, so that each library has both a static and a dynamic member.
         library: libraries[Math.floor(index / 2) % libraries.length]!,
         bootstrap: this.#run.cluster.bootstrap,
         name,
@@ -162,7 +162,7 @@ class GroupRun implements AsyncDisposable {
         await this.#settled(watch, after)
       },
       history: this.#history,
-      // By then the session of every affected member has expired, so the group need not wait for any of them.
+      // Hold the last fault until the affected members' sessions have expired, so the group need not wait for them.
       lastHoldMsMin: sessionTimeoutMs,
     })
   }

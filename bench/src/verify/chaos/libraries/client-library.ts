@@ -24,13 +24,13 @@ export type Outcome =
       /** The send was a retry of a value that the broker had already written. */
       readonly isDuplicate: boolean
     }
-  /** `fail`: rejected and in no log. `info`: outcome unknown. The sender is unusable after a fatal error. */
+  /** `fail`: the value was rejected and is in no log. `info`: the outcome is unknown. A fatal error ends the sender. */
   | { readonly kind: 'fail' | 'info'; readonly error: string; readonly isFatal: boolean }
 
 export interface SenderOptions {
   readonly bootstrap: string
   readonly clientId: string
-  /** Kafka's libraries are idempotent with `all` only. */
+  /** Kafka's libraries are idempotent only with `all`. */
   readonly acks: 'all' | 'leader'
   readonly deliveryTimeoutMs: number
 }

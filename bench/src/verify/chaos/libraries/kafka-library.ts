@@ -23,7 +23,7 @@ import { ClientPipe } from './client-pipe.ts'
 import { PolledBatch, recordOf } from './polled-batch.ts'
 
 const REQUEST_TIMEOUT_MS = 10_000
-/** Below the topics' record size limit, so that an oversized value does not make others in its batch fail. */
+/** Kept below the topics' size limit, so that an oversized value is sent alone and does not fail other values. */
 const BATCH_BYTES_MAX = 16 * 1024
 const CLIENT_CLOSED: Outcome = { kind: 'info', error: 'CLIENT_CLOSED', isFatal: true }
 

@@ -54,7 +54,7 @@ class OwnSender implements Sender {
   async send(record: SentRecord): Promise<Outcome> {
     try {
       const { offset, durability, duplicate: isDuplicate, leaderEpoch } = await this.#producer.send(record)
-      // The epoch of a duplicate is that of its first write, perhaps by an earlier leader.
+      // A duplicate reports the epoch of its first write, which may be that of an earlier leader, so it is omitted.
       return { kind: 'ok', offset, durability, isDuplicate, ...(isDuplicate ? {} : { leader: leaderEpoch }) }
     } catch (error) {
       const code = isStratalogError(error) ? error.code : String(error)

@@ -1,4 +1,4 @@
-/** Records that a client program has polled, as it prints them. */
+/** Groups the records that a client program has polled and printed into batches. */
 import type { ReadBatch, TopicPartition } from './client-library.ts'
 
 interface PolledRecord extends TopicPartition {

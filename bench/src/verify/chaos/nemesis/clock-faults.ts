@@ -1,4 +1,4 @@
-/** Clock faults: the clocks of brokers and clients jump, while the others run normally. */
+/** Clock faults: the wall clocks of brokers and clients jump by an hour, each independently of the others. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { FakeClocks } from './fake-clocks.ts'
 import { type FaultKind, pick } from './fault.ts'

@@ -52,7 +52,7 @@ export const DISK_FAULTS = {
   'disk-hangs': {
     text: 'the disk of one broker, or of all, hangs, then loses what was not synced, and reports the error once',
     destroysData: true,
-    // Longer than the timeout of a shared sync and the pause that follows it.
+    // The hang outlasts a broker's sync timeout and the pause that follows that timeout.
     holdMsMin: 6000,
     holdMsMax: 10_000,
     begin: async (context) => {
@@ -214,7 +214,7 @@ function describeFlip(flipped: FlippedBit | null): string {
   return flipped === null ? 'nothing to flip' : `bit ${flipped.bit} of byte ${flipped.position} of ${flipped.path}`
 }
 
-/** Waits until the flipped byte is gone: the corruption was found and the replica replaced, or the log truncated. */
+/** Waits until the flipped byte is gone, because the corrupt replica was replaced or its log was truncated. */
 async function waitUntilRepaired(flipped: FlippedBit | null): Promise<void> {
   if (flipped === null) return
   const deadlineMs = performance.now() + DETECTION_TIMEOUT_MS

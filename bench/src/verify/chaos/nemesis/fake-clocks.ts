@@ -9,7 +9,7 @@ const LIBRARY = 'faketime/libfaketimeMT.so.1'
 const LIBRARY_DIRECTORIES = ['/usr/lib', '/usr/local/lib']
 
 export interface FakeClockOptions {
-  /** For programs that hang when their clock is set back: an offset below the last one is ignored. */
+  /** Ignores any offset below the current one. Needed for programs that hang when their clock is set back. */
   readonly neverGoesBack?: boolean
 }
 
@@ -24,7 +24,11 @@ export class FakeClocks {
     this.#directory = directory
   }
 
-  /** Returns null if libfaketime is not installed. @param directory directory for the offset files */
+  /**
+   * Returns null if libfaketime is not installed.
+   *
+   * @param directory directory for the offset files
+   */
   static find(directory: string): FakeClocks | null {
     const candidates = LIBRARY_DIRECTORIES.filter((path) => existsSync(path)).flatMap((path) => {
       return [path, ...readdirSync(path).map((name) => join(path, name))]

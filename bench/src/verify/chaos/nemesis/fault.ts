@@ -24,8 +24,8 @@ export interface FaultKind<Context = FaultContext> {
   /** Minimum cluster size for this fault. Default: 1. */
   readonly brokersMin?: number
   /**
-   * Whether it destroys data of one replica: all others must be caught up when it begins, and the replica must have
-   * been rebuilt before the next such fault.
+   * Whether the fault destroys data of one replica. If so, all other replicas must be caught up when it begins, and the
+   * damaged replica must be rebuilt before the next such fault.
    */
   readonly destroysData?: boolean
   readonly holdMsMin: number

@@ -7,7 +7,7 @@ import { MEMBERSHIP_FAULTS } from './membership-faults.ts'
 import { NETWORK_FAULTS } from './network-faults.ts'
 import { FATAL_FAULTS, PROCESS_FAULTS } from './process-faults.ts'
 
-/** Faults that a plan draws unless others are named. */
+/** The faults that a run uses by default. */
 export const FAULTS: Readonly<Record<string, FaultKind>> = {
   ...PROCESS_FAULTS,
   ...NETWORK_FAULTS,
@@ -15,7 +15,7 @@ export const FAULTS: Readonly<Record<string, FaultKind>> = {
   ...MEMBERSHIP_FAULTS,
 }
 
-/** All faults, including those that must be named. */
+/** All faults, including those that run only when requested by name. */
 export const FAULTS_BY_NAME: Readonly<Record<string, FaultKind>> = {
   ...FAULTS,
   ...FATAL_FAULTS,
@@ -55,8 +55,8 @@ export function checkFaultNames(
 }
 
 /**
- * An endless plan, the same for the same seed and kinds. Each kind comes once per round, in a new order (or in the
- * order given), so that even a short run has all of them.
+ * Generates an endless plan that depends only on its arguments. Each kind of fault occurs once per round, so that even
+ * a short run covers all of them. The order is shuffled in each round unless `isFixedOrder` is set.
  */
 export function* planFaults(
   seed: number,

@@ -6,7 +6,7 @@ import type { ChaosBroker } from '../broker/chaos-broker.ts'
 import type { ChaosCluster } from '../broker/chaos-cluster.ts'
 import { type FaultKind, pick, shuffled } from './fault.ts'
 
-/** Space that a broker frees meanwhile is refilled immediately. */
+/** Interval at which the filler file grows again, to take any space that the broker has freed. */
 const REFILL_MS = 50
 /** Write sizes: large chunks first for speed, then small ones to fill the remainder. */
 const CHUNK_BYTES = [1024 * 1024, 4096] as const
@@ -40,7 +40,7 @@ async function fill({ hasSmallDisks }: ChaosCluster, broker: ChaosBroker): Promi
     await broker.setDisk({ isFull: true })
     return () => broker.setDisk({})
   }
-  // A directory that file systems create for themselves and that brokers ignore.
+  // Brokers ignore `lost+found`, because file systems create that directory for their own use.
   const directory = join(broker.options.dataDir, 'lost+found')
   await mkdir(directory, { recursive: true })
   const path = join(directory, 'filler')

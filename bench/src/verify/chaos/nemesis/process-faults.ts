@@ -16,7 +16,7 @@ import {
 } from './fault.ts'
 
 const HOLD = { holdMsMin: 500, holdMsMax: 6000 } as const
-/** Maximum recovery time between two brokers of a rolling restart. */
+/** Maximum wait for the cluster to recover after each broker of a rolling restart. */
 const RECOVERY_TIMEOUT_MS = 30_000
 
 export const PROCESS_FAULTS = {
@@ -113,7 +113,7 @@ async function powerLoss({ cluster, random }: FaultContext): Promise<ActiveFault
   return { detail: lost.join('; '), end }
 }
 
-/** Faults that must lead to data loss: they show that the suite detects it, and are never drawn. */
+/** Faults that must cause data loss, to show that the suite detects it. They run only when requested by name. */
 export const FATAL_FAULTS = {
   'lying-power-loss': {
     text: 'as power-loss, after a period in which syncs had no effect',

@@ -48,8 +48,8 @@ export function oneWay(broker: number, all: readonly number[], direction: 'in' |
 }
 
 /**
- * Each broker reaches a majority, but each a different one: its neighbours on a ring. With three brokers one link is
- * cut: two brokers do not reach each other, and the third reaches both.
+ * Cuts links so that each broker reaches a different majority, made up of its neighbours on a ring. With three brokers,
+ * one link is cut: two brokers cannot reach each other, and the third reaches both.
  */
 export function majoritiesRing(ring: readonly number[], rule: LinkRule): LinkFault[] {
   const count = ring.length

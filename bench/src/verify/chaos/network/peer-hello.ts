@@ -1,9 +1,9 @@
 /**
  * Reads which broker opened a connection: its id in the hello, which is the first frame.
  *
- * A frame is two big-endian uint32 (bytes that follow the first of them, bytes of the header), then the header: a
- * protobuf PeerFrame whose field 1 is a PeerHello, whose field 4 is the broker's id (proto/schema, peer.proto). Only
- * those two fields are read, so that the proxy depends on as little as possible.
+ * A frame begins with two big-endian uint32 values: the length of the rest of the frame, and the length of the header.
+ * The header is a protobuf PeerFrame. Its field 1 is a PeerHello, in which field 4 is the broker id (proto/schema,
+ * peer.proto). Only those two fields are decoded, to keep the proxy's dependencies minimal.
  */
 
 const PREFIX_BYTES = 8

@@ -1,8 +1,8 @@
 /**
- * Events of a queue run: one NDJSON file for each process. Times come from the host's monotonic clock, ms, the same for
- * all processes.
+ * Events of a queue run, in one NDJSON file per process. Times are milliseconds of the host's monotonic clock, which
+ * all processes share.
  *
- * Jobs have numbers, which are in their values. An id (partition and offset) tells two records of the same job apart.
+ * Each job carries its number in its value. Its id (partition and offset) distinguishes two records of the same job.
  */
 import type { FaultEvent } from '../../history/index.ts'
 import type { ProcessChange } from '../groups/group-event.ts'
@@ -31,13 +31,13 @@ export type JobEvent = Timed &
     | ({ readonly kind: 'begun' } & SeenDelivery)
     /** The worker's outcome for the job; written before it is sent. */
     | ({ readonly kind: 'ending'; readonly how: JobEnd } & SeenDelivery)
-    /** The broker has responded; `refusal` is null if it accepted the outcome. */
+    /** The broker has responded. `refusal` is its error code, or null if it accepted the outcome. */
     | ({ readonly kind: 'ended'; readonly how: JobEnd; readonly refusal: string | null } & SeenDelivery)
     /** The worker was notified that the job goes to another worker. */
     | ({ readonly kind: 'lost' } & SeenDelivery)
-    /** Found among the dead letters at the end of the run. */
+    /** The job was found among the dead letters at the end of the run. */
     | { readonly kind: 'dead'; readonly job: number; readonly attempt: number }
-    /** All faults are healed, until the next one begins: jobs that are put now must begin soon. */
+    /** The cluster has recovered. Until the next fault begins, new jobs must be delivered promptly. */
     | { readonly kind: 'calm' }
     | { readonly kind: 'process'; readonly source: string; readonly what: ProcessChange }
   )

@@ -1,6 +1,6 @@
 /**
- * Checks the history of a queue run, whose queue is empty at its end. Events of one source must be in order; sources
- * may come in any order.
+ * Checks the history of a queue run that ended with an empty queue. A source is one process's history file. The events
+ * of a source must be added in order, but the sources may be added in any order.
  */
 import type { QueueEvent, SeenDelivery } from './job-event.ts'
 import { FIRST_PROBE } from './job-plan.ts'

@@ -3,7 +3,7 @@
  * end the histories are checked.
  *
  * ```
- *  fault ─> heal ─> the queue is calm: nothing waits, a new job begins promptly ─> next fault ... ─> the queue is empty ─> check
+ * fault ─> heal ─> no backlog, and new jobs start promptly ─> next fault ... ─> the queue is empty ─> check
  * ```
  */
 import { readdir } from 'node:fs/promises'
@@ -24,7 +24,7 @@ import { QueueChecker, type QueueVerdict } from './queue-checker.ts'
 import { queueFaults } from './queue-faults.ts'
 
 export interface QueueRunOptions extends FaultRunOptions {
-  /** Every second worker takes jobs manually instead of using a handler. */
+  /** Number of workers. Every second worker takes jobs manually instead of using a handler. */
   readonly workerCount: number
   readonly partitionCount: number
   /** Jobs per second. */
@@ -46,9 +46,9 @@ const PRODUCER_COUNT = 2
 const POLL_INTERVAL_MS = 200
 /** Time without progress that counts as stuck, even on a slow machine. */
 const STUCK_MS = 30_000
-/** The longest back-off may have to pass before the last jobs are done. */
+/** Longer than STUCK_MS, because the last jobs may have to wait for the longest retry backoff. */
 const DRAIN_STUCK_MS = 60_000
-/** Consecutive checks in which workers must be waiting, with no more jobs than are being delivered to them. */
+/** Number of consecutive checks that must find waiting workers and at most half a second's worth of ready jobs. */
 const IDLE_POLLS_MIN = 10
 const PROBE_COUNT = 10
 const PROBE_PAUSE_MS = 50

@@ -3,7 +3,7 @@
  * begun to work. Each order must have its results exactly once.
  *
  * ```
- *  orders are written all the time ─> a process works ─> kill -9 ─> the next one ... ─> the last ones finish everything ─> results are read
+ * orders flow ─> a process works ─> kill -9 ─> restart ... ─> all orders are processed ─> results are read
  * ```
  */
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -173,8 +173,8 @@ class ServiceRun {
   }
 
   /**
-   * Reads up to a record after all results, not to the current readable end: a killed process may have left uncommitted
-   * records, which block readers until the cluster aborts its transaction.
+   * Writes an end marker to each partition, and reads up to it. The current readable end is not enough: a killed
+   * process may have left uncommitted records, which block readers until the cluster aborts its transaction.
    */
   async #readResults(checker: ResultChecker): Promise<void> {
     const { cluster } = this.#run

@@ -72,7 +72,7 @@ async function run(
     sessionTimeoutMs,
     concurrency: CONCURRENCY,
     onError: { retry: { attempts: ATTEMPTS, initialBackoffMs: 5 }, otherwise: 'fail' },
-    // No record crashes these processes, but some are killed repeatedly at the same record.
+    // No delivery limit. No record crashes a process, but the run may kill it repeatedly at the same record.
     maxDeliveries: null,
     transactions,
     handler: async ({ key, value }, { tx }) => {

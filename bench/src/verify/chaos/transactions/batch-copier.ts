@@ -1,4 +1,6 @@
-/** Copies batches from one topic to another with any client library, each in one transaction with its end offset. */
+/**
+ * Copies batches between topics with any client library. Each batch and its consumed offset commit in one transaction.
+ */
 import type { ReadBatch, TopicPartition } from '../libraries/client-library.ts'
 import type { HistoryFile } from '../workload/history-file.ts'
 import type { CopyRecordsJob, RunPartition } from '../workload/job.ts'
@@ -10,7 +12,7 @@ const FAIL_CHANCE = 0.02
 
 export interface BatchCopierOptions<Tx extends SendingTransaction> {
   readonly job: CopyRecordsJob
-  /** Its consumer number in the history. */
+  /** The copier's consumer number in the history. */
   readonly number: number
   readonly history: HistoryFile
   readonly lane: TransactionLane<Tx>

@@ -1,10 +1,12 @@
 /**
- * Pauses this process during a transaction commit when the run requests it. This is where the response to the client,
- * its retry and the cluster's own abort race.
+ * Pauses this process during a transaction commit when the run requests it. The pause provokes races between the commit
+ * response, the client's retry and the cluster's abort on timeout.
  */
 import type { ClientMessage } from '../workload/job.ts'
 
-/** A request expires after this time. The run waits much longer, so no process pauses unexpectedly. */
+/**
+ * A pause request expires after this time. The run waits much longer, so no process pauses after the run has given up.
+ */
 const REQUEST_EXPIRY_MS = 30_000
 /** Probability of pausing before anything is sent. Otherwise the pause comes during the commit or soon after it. */
 const IMMEDIATE_CHANCE = 0.2

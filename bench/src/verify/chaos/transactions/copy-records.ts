@@ -44,7 +44,7 @@ class OwnMember {
   constructor(job: CopyRecordsJob) {
     const { bootstrap, historyPath, name, client, startCount } = job
     this.#job = job
-    // Its producer and consumer number in the history.
+    // The member's producer and consumer number in the history.
     const number = laneNumber(client, startCount, 0)
     this.#history = new HistoryFile(historyPath, 0)
     this.#producer = createProducer({ bootstrap, clientId: name }, { requestTimeoutMs: REQUEST_TIMEOUT_MS })

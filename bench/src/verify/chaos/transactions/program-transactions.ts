@@ -1,6 +1,6 @@
 /**
- * Transactions of Kafka's Java client or librdkafka, each in a program of its own; bench/drivers/KafkaTransactions.java
- * describes the protocol.
+ * Runs transactions through Kafka's Java client or librdkafka, each in a separate program. A lane is a sequence of
+ * transactions that runs concurrently with other lanes. bench/drivers/KafkaTransactions.java describes the protocol.
  */
 import { StratalogError } from '@stratalog/client'
 import { type ClientProgram, programCommand } from '../../../perf/competitors/kafka/client-programs.ts'
@@ -54,7 +54,7 @@ export class ProgramTransactions {
     return new ProgramTransactions(new ClientPipe(await programCommand(program, 'transactions'), args))
   }
 
-  /** A lane runs one transaction after another, concurrently with other lanes. */
+  /** Returns the transaction API of one lane. */
   lane(number: number): TransactionSource<ProgramTransaction> {
     const lane = String(number)
     return {

@@ -1,7 +1,7 @@
 /**
- * The scenario `transactions`: clients write to several partitions atomically, and copy records together with their
- * offsets, while clients and brokers are killed, paused and cut off; at the end everything is read and the histories
- * are checked.
+ * The scenario `transactions`. Writers write to several partitions atomically. Copiers copy records between topics and
+ * commit their offsets in the same transaction. Meanwhile clients and brokers are killed, paused and cut off. At the
+ * end, everything is read and the histories are checked.
  *
  * ```
  *  fault ─> heal ─> a transaction over all partitions is committed, none is left over ─> next fault ...
@@ -38,7 +38,7 @@ export interface TransactionRunOptions extends FaultRunOptions {
   readonly writerCount: number
   /** Number of concurrent transactions per writer. */
   readonly laneCount: number
-  /** Mean time between two transactions of a lane, ms. */
+  /** Mean pause between the transactions of each concurrent loop, ms. */
   readonly pauseMs: number
   /** Members of each of the two groups. */
   readonly copierCount: number
@@ -63,7 +63,7 @@ const PARTITION_COUNT = 3
 const PARTITIONS: readonly RunPartition[] = TOPICS.flatMap((topic) => partitionsOf(topic, PARTITION_COUNT)).map(
   (each, number) => ({ number, ...each }),
 )
-/** Each group copies what the other has written. One drops most of it, so that no value circulates indefinitely. */
+/** Each group copies what the other has written. The second copies only a quarter, so that the copying dies out. */
 const COPIES = [
   { group: 'alpha-to-beta', from: 'alpha', to: 'beta', share: 1 },
   { group: 'beta-to-alpha', from: 'beta', to: 'alpha', share: 0.25 },
@@ -216,7 +216,7 @@ class TransactionRun implements AsyncDisposable {
 
   #client(name: string, client: number, job: ClientSpec): GroupMember {
     const { bootstrap } = this.#run.cluster
-    // Java waits by the system clock, so it would hang for an hour when the clock is set back by one.
+    // Java's timed waits use the system clock, so setting that clock back by an hour would hang them for an hour.
     const clock = { neverGoesBack: job.library === 'java' }
     return new GroupMember({
       directory: this.#options.directory,
@@ -240,7 +240,7 @@ class TransactionRun implements AsyncDisposable {
     })!
   }
 
-  /** Retries as a producer does: leadership returns to the preferred brokers even in a healthy cluster. */
+  /** Retries like a producer, because even a healthy cluster moves leadership back to the preferred brokers. */
   async #transactionCoordinatorId(): Promise<number> {
     const untilMs = performance.now() + STUCK_MS
     for (;;) {
@@ -332,8 +332,8 @@ class TransactionRun implements AsyncDisposable {
   }
 
   /**
-   * Commits a transaction and waits until readers can see it. A killed client's transaction may block them although it
-   * is not listed: a new coordinator learns of it only when its partitions query it again.
+   * Commits a transaction and waits until readers can see it. A killed client's transaction may block readers without
+   * being listed, because a new coordinator learns of it only when its partitions next ask for its outcome.
    */
   async #commitAndAwaitVisible(): Promise<void> {
     const before = await this.#ends()

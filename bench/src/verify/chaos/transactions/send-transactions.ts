@@ -1,6 +1,6 @@
 /**
- * Runs concurrent transactions that write to several partitions. Some throw after their last send, some are empty, and
- * some exceed the client's buffer, so their records are sent before the commit.
+ * Runs concurrent sequences of transactions (lanes) that write to several partitions. Some transactions throw after
+ * their last send, and some are empty. Others exceed the client's buffer, so their records are sent before the commit.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createProducer } from '@stratalog/producer'

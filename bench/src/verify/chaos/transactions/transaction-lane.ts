@@ -1,8 +1,9 @@
 /**
- * Runs one transaction after another, and writes into the history what each of them sends and reads, and its outcome.
+ * A lane is a sequence of transactions, run one after another. It records each transaction's sends, reads and outcome
+ * in the history.
  *
- * Several lanes may share a producer: their transactions then run at the same time. In the history each lane is a
- * producer of its own, with values of its own.
+ * Several lanes may share a producer, and their transactions then run concurrently. The history treats each lane as a
+ * separate producer with its own values.
  */
 import { isStratalogError, TransactionOutcomeError } from '@stratalog/producer'
 import { encodeValue, type OffsetRange, type TransactionOutcome } from '../../history/index.ts'
@@ -43,7 +44,7 @@ export interface LaneOptions<Tx extends SendingTransaction> {
   readonly number: number
   readonly history: HistoryFile
   readonly pause: CommitPause | null
-  /** Once aborted, an outcome that no broker has reported stays unknown. */
+  /** Stops the queries for an unknown outcome, which then stays unknown. */
   readonly signal: AbortSignal
 }
 

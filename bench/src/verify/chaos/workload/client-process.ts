@@ -52,7 +52,7 @@ export class ClientProcess {
       execArgv: process.execArgv,
       env: { ...process.env, ...environment },
       stdio: ['ignore', log, log, 'ipc'],
-      // Its own process group, so that pausing the client also pauses its child programs.
+      // Use a separate process group, so that pausing the client also pauses its child programs.
       detached: true,
     })
     closeSync(log)

@@ -1,5 +1,6 @@
 /**
- * Consumers of a failure run: a real library, every partition, batch by batch into the history.
+ * Consumers of a failure run. Each reads all partitions with a real client library and records every batch in the
+ * history.
  *
  * Each seeks back now and then, and sometimes replaces its subscription by a new one. Meanwhile another client polls
  * the leaders for the end offsets.
@@ -130,7 +131,9 @@ class ConsumerLoad {
     this.#history.append({ kind: 'place', consumer: this.#consumer, partition, offset })
   }
 
-  /** A transient error is not a violation; a missing offset that was reached by reading is. */
+  /**
+   * Records an error as a violation if it is an out-of-range offset or a corrupt message. Other errors are transient.
+   */
   #onError(error: unknown): void {
     this.#counts.interruptions++
     if (!isStratalogError(error)) throw error

@@ -24,7 +24,11 @@ export class HistoryFile<Event extends Timed = HistoryEvent> {
   #buffer = ''
   #lastMs = 0
 
-  /** Creates the file and its directory. @param bufferCharacters 0 = every event is written immediately */
+  /**
+   * Creates the file and its directory.
+   *
+   * @param bufferCharacters buffer size; with 0, every event is written immediately
+   */
   constructor(path: string, bufferCharacters = BUFFER_CHARACTERS) {
     mkdirSync(dirname(path), { recursive: true })
     this.#descriptor = openSync(path, 'w')

@@ -67,7 +67,7 @@ export interface GroupMemberJob {
   readonly name: string
   readonly group: string
   readonly topic: string
-  /** null = a dynamic member. */
+  /** The static member's instance id, or null for a dynamic member. */
   readonly instanceId: string | null
   readonly sessionTimeoutMs: number
   readonly autoCommitIntervalMs: number
@@ -108,7 +108,7 @@ interface TransactionJob extends Job {
 export interface SendTransactionsJob extends TransactionJob {
   readonly kind: 'send-transactions'
   readonly library: LibraryName
-  /** Number of concurrent transactions. */
+  /** Number of lanes: concurrent loops that each run one transaction after another. */
   readonly laneCount: number
   /** Mean time between two transactions of a lane, ms. */
   readonly pauseMs: number

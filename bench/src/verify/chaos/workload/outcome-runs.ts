@@ -1,7 +1,8 @@
 /**
  * Joins outcomes of single values into events: consecutive values at consecutive offsets are one line.
  *
- * Outcomes wait for one turn of the event loop at most, so an event is later than its outcomes, never earlier.
+ * An outcome is written at most one turn of the event loop after it occurs. An event's timestamp is therefore never
+ * earlier than its outcomes.
  */
 import type { HistoryEvent } from '../../history/index.ts'
 import type { HistoryFile, Untimed } from './history-file.ts'

@@ -1,9 +1,10 @@
 /**
- * Producers of a failure run: a real library, idempotent, at a steady rate, each value unique.
+ * Producers of a failure run. Each is an idempotent producer of a real client library, and sends unique values at a
+ * steady rate.
  *
- * Values are sent when they are due, whether or not earlier ones were acknowledged, up to a bound. Bursts of a few
- * values go to one partition. Now and then a value is larger than the topic accepts: it must be refused and never be
- * read.
+ * Values are sent when they are due, without waiting for acknowledgements, while at most OUTSTANDING_MAX are in flight.
+ * Each burst of a few values goes to one partition. An occasional value exceeds the topic's size limit, and must be
+ * rejected and never read.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { encodeValue } from '../../history/index.ts'
@@ -18,9 +19,12 @@ const OUTSTANDING_MAX = 20_000
 /** How long `close` waits for acknowledgements, ms. Values without one then have an unknown outcome. */
 const CLOSE_TIMEOUT_MS = 30_000
 const OVERSIZED_CHANCE = 0.001
-/** For libraries that cannot tolerate failures: long enough that no value times out. */
+/** Minimum delivery timeout for libraries that do not tolerate failures: long enough that no value times out. */
 const DELIVERY_TIMEOUT_MS_MIN = 120_000
-/** Producer numbers reserved for each producer of the job. Its replacement after a fatal error takes the next one. */
+/**
+ * Size of the range of producer numbers that each producer of the job gets. After a fatal error, its replacement takes
+ * the next number.
+ */
 const SERIES_LENGTH = 1000
 
 type ProducerSpec = ProduceJob['producers'][number]

@@ -22,7 +22,7 @@ export function appendBatch(history: HistoryFile, consumer: number, partition: n
   return runs.reduce((sum, run) => sum + run[3], 0)
 }
 
-/** @param partition its number in the history */
+/** @param partition the partition's number in the history */
 export function batchContent(
   partition: number,
   records: Iterable<{ readonly offset: number; readonly rawValue: Uint8Array | null }>,

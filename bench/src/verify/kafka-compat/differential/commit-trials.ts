@@ -20,7 +20,7 @@ const COORDINATOR_NOT_READY = [14, 15, 16]
 const OFFSETS = [-1, -2, -3, -1000, 2 ** 31, Number.MAX_SAFE_INTEGER, Number.POSITIVE_INFINITY]
 const METADATA = [null, 'note', 'ü'.repeat(4096), 'x'.repeat(4096), 'x'.repeat(4097)]
 
-/** The member that the trial's group has on each broker, by the broker's address. */
+/** The trial group's member on each broker, by the broker's address. */
 type Members = Map<string, Pick<GroupMember, 'memberId' | 'generationId'>>
 
 export async function createCommitTopics(target: RequestTarget): Promise<void> {

@@ -68,7 +68,7 @@ async function prepareTrials(addresses: Addresses): Promise<Record<string, Trial
   }
 }
 
-/** The trial ends at a difference, because the two states may differ from there on. */
+/** Runs the steps on both brokers. Stops at the first difference, because the brokers' states may diverge after it. */
 async function firstDifference(addresses: Addresses, steps: readonly Step[]): Promise<Difference | null> {
   using toKafka = await RawConnection.open(addresses[0])
   using toStratalog = await RawConnection.open(addresses[1])
@@ -77,7 +77,7 @@ async function firstDifference(addresses: Addresses, steps: readonly Step[]): Pr
       outcomeOf(step, { address: addresses[0], connection: toKafka }),
       outcomeOf(step, { address: addresses[1], connection: toStratalog }),
     ])
-    // A step that fails on both brokers has compared nothing.
+    // An error on Kafka counts as a difference even if Stratalog fails in the same way, because nothing was compared.
     if (kafka instanceof Error || !isDeepStrictEqual(kafka, stratalog)) {
       return { step, earlier: steps.slice(0, index), kafka, stratalog }
     }

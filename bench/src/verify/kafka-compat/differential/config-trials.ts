@@ -34,7 +34,7 @@ export function groupConfigTrial(known: readonly KnownSetting[]): Trial {
   return (choices) => changes(choices, known, { resourceType: RESOURCE_TYPES.group, resourceName: choices.name })
 }
 
-/** Only validates, because a value such as `max.connections=0` would end the test. */
+/** Uses `validateOnly`, because applying a value such as `max.connections=0` would break the test. */
 export function brokerConfigTrial(known: readonly KnownSetting[]): Trial {
   return (choices) => {
     const resource = { resourceType: RESOURCE_TYPES.broker, resourceName: choices.oneOf(['', '1']) }

@@ -45,7 +45,7 @@ const LISTS = [
   '0:1,1:2',
 ]
 
-/** By the type codes of DescribeConfigs. */
+/** Candidate values, by the setting's type code in DescribeConfigs. */
 const VALUES: Readonly<Record<number, readonly string[]>> = {
   1: ['true', 'false', 'TRUE', ' False ', 'yes', '1'],
   2: WORDS,
