@@ -7,7 +7,7 @@ test('a new dynamic member receives its id first; static members and old clients
   const group = new ClassicFixture()
   const first = group.join('', { requiresMemberId: true })
   assert.equal(codeOf(first), 'MEMBER_ID_REQUIRED')
-  const { metadata } = first.answer as unknown as { metadata: Record<string, string> }
+  const { metadata } = first.response as unknown as { metadata: Record<string, string> }
   const joined = joinedOf(group.join(metadata['memberId'], { requiresMemberId: true }))
   assert.deepEqual([joined.memberId, joined.generation, joined.leaderId], ['m-1', 1, 'm-1'])
   assert.equal(codeOf(group.join('nobody')), 'UNKNOWN_MEMBER_ID')
@@ -30,7 +30,7 @@ test('all members join, the leader assigns, and each member receives its assignm
   const alone = joinedOf(group.join())
   assert.equal(group.state, 'completing')
   const second = group.join()
-  assert.equal(second.answer, null, 'it waits for the first')
+  assert.equal(second.response, null, 'it waits for the first')
   assert.equal(group.beat(alone.memberId, 1), 'REBALANCE_IN_PROGRESS')
   const leader = joinedOf(group.join(alone.memberId))
   const { memberId, generation, members } = joinedOf(second)
@@ -44,7 +44,7 @@ test('all members join, the leader assigns, and each member receives its assignm
   )
   assert.equal(members.length, 0, 'only the leader receives the member list')
   const waiting = group.sync(memberId, 2)
-  assert.equal(waiting.answer, null, 'it waits for the leader')
+  assert.equal(waiting.response, null, 'it waits for the leader')
   assert.equal(assignedOf(group.sync('m-1', 2, { 'm-1': 'one', 'm-2': 'two' })), 'one')
   assert.equal(assignedOf(waiting), 'two')
   assert.equal(assignedOf(group.sync(memberId, 2)), 'two', 'asked again')
@@ -57,7 +57,7 @@ test('the initial rebalance delay is extended while new members keep joining', (
   group.pass(2000)
   const second = group.join()
   group.pass(1000)
-  assert.equal(first.answer, null, 'a member came, so it waits once more')
+  assert.equal(first.response, null, 'a member came, so it waits once more')
   group.pass(3000)
   assert.equal(joinedOf(first).generation, 1)
   assert.equal(joinedOf(second).generation, 1)
@@ -90,7 +90,7 @@ test('members that do not rejoin are removed after the rebalance timeout', () =>
   const joining = group.join('', { rebalanceTimeoutMs: 20_000 })
   group.join(ids[1])
   for (let ms = 0; ms < 60_000; ms += 5000) {
-    assert.equal(joining.answer, null)
+    assert.equal(joining.response, null)
     group.beat(ids[0]!, generation)
     group.pass(5000)
   }
@@ -118,7 +118,7 @@ test('a member without heartbeats is removed, unless it is waiting for a respons
   group.pass(9000)
   group.beat(leader.memberId, joinedOf(second).generation)
   group.pass(9000)
-  assert.equal(waiting.answer, null)
+  assert.equal(waiting.response, null)
   assert.equal(group.describe().members.length, 2)
 })
 
@@ -286,5 +286,5 @@ test('a new member that disconnects before it receives its id is removed', () =>
   const requestId = 1
   group.shard.classic.abandon('g', requestId, group.nowMs)
   assert.equal(group.state, 'gone')
-  assert.equal(first.answer, null)
+  assert.equal(first.response, null)
 })

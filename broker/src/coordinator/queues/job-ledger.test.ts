@@ -35,7 +35,7 @@ test('a released job keeps its attempts and due time, and becomes ready once', (
   ledger.release(ledger.takeNew(3, LOCK_MS), 50_000)
   for (const record of ledger.takeChanges()) log.apply(record)
   const next = reopened(log)
-  assert.deepEqual(next.takeDue(49_999), { lapsed: [], ready: [] })
+  assert.deepEqual(next.takeDue(49_999), { expired: [], ready: [] })
   const [job] = next.takeDue(50_000).ready
   assert.equal(job?.attempts, 1)
   assert.deepEqual(next.takeDue(60_000).ready, [])

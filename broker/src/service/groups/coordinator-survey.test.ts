@@ -20,7 +20,7 @@ const FIRST: Broker = { terms: () => [[0, 1]], partitions: [0] }
 /** Brokers 1 and 2 are presumed to coordinate partitions 0 and 1. */
 async function survey(first: Broker, second: Broker, leaders: readonly (number | null)[] = [1, 2]): Promise<unknown> {
   const brokers = [first, second].map((broker) => ({ ...broker, callCount: 0 }))
-  const ask = async (brokerId: number): Promise<readonly Term[]> => {
+  const send = async (brokerId: number): Promise<readonly Term[]> => {
     const broker = brokers[brokerId - 1]!
     const terms = broker.terms(broker.callCount++)
     if (terms instanceof StratalogError) throw terms
@@ -28,7 +28,7 @@ async function survey(first: Broker, second: Broker, leaders: readonly (number |
   }
   const options = {
     leaders: () => leaders,
-    requests: { serve: () => undefined, ask },
+    requests: { serve: () => undefined, send },
     clock: { schedule: (_: number, task: () => void) => task() },
   }
   const { groups, errors } = await new CoordinatorSurvey(options as unknown as CoordinatorSurveyOptions).groups(

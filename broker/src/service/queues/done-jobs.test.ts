@@ -16,7 +16,7 @@ async function deletions(second: object): Promise<number[]> {
     cluster: { deleteRecords: async ({ beforeOffset }: { beforeOffset: number }) => deleted.push(beforeOffset) },
     requests: {
       serve: () => undefined,
-      ask: async (brokerId: number) => (brokerId === 1 ? FIRST : { hasOwn: false, isComplete: true, ...second }),
+      send: async (brokerId: number) => (brokerId === 1 ? FIRST : { hasOwn: false, isComplete: true, ...second }),
     },
   }
   await new DoneJobs(options as unknown as DoneJobsOptions).delete(TOPIC, [0])

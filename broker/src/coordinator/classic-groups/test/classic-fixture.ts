@@ -21,7 +21,7 @@ import { readAssignment, writeSubscription } from '../consumer-protocol.ts'
 
 /** Holds the response to a request once it arrives. */
 export interface Reply<Answer> {
-  readonly answer: Answer | StratalogError | null
+  readonly response: Answer | StratalogError | null
 }
 
 export const TOPICS: TopicCatalog = topicsOf(1, [topic('orders', 1, 4)])
@@ -35,7 +35,7 @@ export class ClassicFixture {
   readonly log: GroupRecord[] = []
   #requestId = FIRST_REQUEST_ID
   #memberCount = 0
-  #replies = new Map<number, { answer: ClassicResponse['response'] | null }>()
+  #replies = new Map<number, { response: ClassicResponse['response'] | null }>()
 
   constructor(config: Partial<GroupConfig> = {}) {
     this.config = { ...CONFIG, initialRebalanceDelayMs: 0, ...config }
@@ -149,8 +149,8 @@ export class ClassicFixture {
     const first = Array.from({ length: count }, (_, i) => this.join('', more(i)))
     // Members that completed a join on their own rejoin with the others.
     const replies = first.map((reply, i) => {
-      if (reply.answer === null || reply.answer instanceof StratalogError) return reply
-      return count === 1 ? reply : this.join(reply.answer.memberId, more(i))
+      if (reply.response === null || reply.response instanceof StratalogError) return reply
+      return count === 1 ? reply : this.join(reply.response.memberId, more(i))
     })
     const joined = replies.map((reply) => joinedOf(reply))
     const { generation, leaderId, members } = joined.find((each) => each.memberId === each.leaderId)!
@@ -178,10 +178,10 @@ export class ClassicFixture {
 
   #exchange<Answer>(command: (requestId: number) => Result<null>): Reply<Answer> {
     const requestId = this.#requestId++
-    const reply: { answer: ClassicResponse['response'] | null } = { answer: null }
+    const reply: { response: ClassicResponse['response'] | null } = { response: null }
     this.#replies.set(requestId, reply)
     const result = this.#note(command(requestId))
-    if (result instanceof StratalogError) reply.answer = result
+    if (result instanceof StratalogError) reply.response = result
     return reply as Reply<Answer>
   }
 
@@ -196,8 +196,8 @@ export class ClassicFixture {
     for (const { requestId, response } of classicResponses) {
       const reply = this.#replies.get(requestId)
       if (reply === undefined) continue
-      assert.equal(reply.answer, null, 'a request is answered once')
-      reply.answer = response
+      assert.equal(reply.response, null, 'a request gets one response')
+      reply.response = response
     }
   }
 }
@@ -213,7 +213,7 @@ export function consumer(owned: Assignment = EMPTY_ASSIGNMENT, ...names: readonl
 }
 
 /** The partitions of `orders` in a SyncGroup response. */
-export function partitionsOf({ answer: response }: Reply<SyncResponse>): readonly number[] {
+export function partitionsOf({ response }: Reply<SyncResponse>): readonly number[] {
   if (response === null || response instanceof StratalogError)
     assert.fail(`not assigned: ${response?.message ?? 'it waits'}`)
   return [...readAssignment(response.assignment, TOPICS).values()].flat()
@@ -225,13 +225,13 @@ export function codeOf(outcome: unknown): ErrorName | null {
   return response instanceof StratalogError ? response.code : null
 }
 
-export function joinedOf({ answer: response }: Reply<JoinResponse>): JoinResponse {
+export function joinedOf({ response }: Reply<JoinResponse>): JoinResponse {
   if (response === null || response instanceof StratalogError)
     assert.fail(`not joined: ${response?.message ?? 'it waits'}`)
   return response
 }
 
-export function assignedOf({ answer: response }: Reply<SyncResponse>): string {
+export function assignedOf({ response }: Reply<SyncResponse>): string {
   if (response === null || response instanceof StratalogError)
     assert.fail(`not assigned: ${response?.message ?? 'it waits'}`)
   return response.assignment.toString()
