@@ -8,7 +8,7 @@ import { invariant } from '@stratalog/proto'
 import type { CheckpointMark, CoordinatorRecord } from './consumer-groups/group-records.ts'
 
 export interface AppliedPosition {
-  /** The offset up to which the log is applied (exclusive). The name matches the stored key. */
+  /** The offset up to which the log is applied (exclusive). The property name is part of the stored JSON. */
   readonly foldedEnd: number
   /** Bytes of log applied since the last complete checkpoint, or since the start of the log. */
   readonly bytesSinceCheckpoint: number
@@ -28,7 +28,7 @@ export function isMark(record: CoordinatorRecord): record is CheckpointMark {
   return record.type === 'checkpoint-begin' || record.type === 'checkpoint-end'
 }
 
-/** @param offset a batch boundary at or below the mark. */
+/** Returns the position after a checkpoint mark. @param offset a batch boundary at or below the mark. */
 export function markSeen(
   position: AppliedPosition,
   { type, checkpointId }: CheckpointMark,

@@ -1,10 +1,12 @@
 /**
  * Writes checkpoints: appends all live records again, so that the log before them can be trimmed.
  *
- * Groups are written one at a time while requests continue. Any change between the two marks is in the log after the
- * begin mark, so replaying from there yields the whole state (applied-position.ts). Each chunk commits before the next
- * is written, which keeps request latency low. Delayed jobs are not in memory: they are read from the store, except
- * those changed since the checkpoint began.
+ * A checkpoint is enclosed by a begin mark and an end mark (applied-position.ts). Groups are written one at a time
+ * while requests continue. Changes made in the meantime also follow the begin mark, so replaying from that mark yields
+ * the whole state. Each chunk commits before the next is written, which keeps request latency low.
+ *
+ * Delayed jobs are not in memory, so they are read from the store. A job that has changed since the checkpoint began is
+ * skipped, because its latest record already follows the begin mark.
  *
  * Owner: the shard's leader, for one term. A checkpoint interrupted by the end of the term is ignored.
  */
@@ -29,7 +31,7 @@ export interface CheckpointWriterOptions {
   readonly bytesMin: number
 }
 
-/** Maximum log size, as a multiple of the live state. */
+/** A checkpoint begins when the log has grown by this multiple of the size of the live state. */
 const GROWTH_MAX = 4
 /** Chunks are limited by record count, as an approximation of their size. */
 const CHUNK_RECORDS_MAX = 2000
@@ -38,7 +40,7 @@ const JOB_BYTES = 100
 
 export class CheckpointWriter {
   readonly #options: CheckpointWriterOptions
-  /** The end offset of the last checkpoint, which must be applied before the next begins. Null during a write. */
+  /** The end offset of the last checkpoint; null during a write. The next one waits until this offset is applied. */
   #writtenEnd: number | null = 0
   #lastId = 0
   /** The delayed jobs that changed since the current checkpoint began; null while none is being written. */

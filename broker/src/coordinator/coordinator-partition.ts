@@ -35,7 +35,10 @@ export interface TermCoordinator {
 /** One attempt to load the state. It is cancelled when the leader epoch changes or the partition is closed. */
 export interface Load<Active> {
   readonly epoch: number
-  /** Whether no earlier load has completed. If so, all stored in-process clients belong to an earlier broker run. */
+  /**
+   * Whether this is the first load to complete since the broker started. If so, any in-process client in the stored
+   * state belongs to an earlier run of the broker, and no longer exists.
+   */
   readonly isFirst: boolean
   /** False once the load is cancelled or completed. */
   isCurrent(): boolean

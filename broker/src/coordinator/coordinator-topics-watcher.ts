@@ -85,7 +85,10 @@ export class CoordinatorTopicsWatcher {
     return { topic: name, topicId, partitionCount: partitions.length, open, assigned }
   }
 
-  /** On the active controller, requests more replicas of a topic that was created while too few brokers were up. */
+  /**
+   * Requests more replicas of a coordinator topic that was created while too few brokers were up. Only the active
+   * controller does this.
+   */
   #requestReplicas(): void {
     const { controller, cluster, clock, logger } = this.#options
     if (!controller.isLeader || this.#cancelPause !== null) return

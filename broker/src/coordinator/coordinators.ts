@@ -9,7 +9,7 @@ import { TransactionCoordinator } from './transaction-host/transaction-coordinat
 import type { TransactionConfig } from './transactions/transaction-requests.ts'
 
 export interface CoordinatorsOptions extends Omit<GroupCoordinatorOptions, 'catchUpMetadata'> {
-  /** Available once the broker has its metadata replica. */
+  /** Returns the controller client, which exists once the broker has opened its metadata replica. */
   readonly controller: () => ControllerClient
   readonly transactionTimeoutMaxMs: Live<number>
   readonly transactionalIdExpirationMs: Live<number>

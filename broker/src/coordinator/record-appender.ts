@@ -1,9 +1,10 @@
 /**
  * Appends records to the log of a coordinator partition and reports when they are committed, for one term.
  *
- * A batch has a fixed cost on every replica, so requests accumulate for at most {@link LINGER_MS_MAX} while one is
- * being committed. Clients that have just received a response are likely to send again, so the next batch lingers for
- * half of the last commit's duration to include their requests. With a single caller there is no linger.
+ * A batch has a fixed cost on every replica. So while one batch is being committed, further requests accumulate in the
+ * next, for at most {@link LINGER_MS_MAX}. Clients that have just received a response are likely to send again. To
+ * include their requests, the next batch lingers for half the duration of the last commit. With a single caller there
+ * is no linger.
  *
  * After a batch fails, nothing more is appended and all waiting requests fail with its error. The owner limits
  * {@link pendingBytes}.
@@ -69,7 +70,7 @@ export class RecordAppender<Record> {
   /**
    * Appends records. They are committed atomically unless they exceed the batch size.
    * @param records may be empty.
-   * @param isIndivisible whether to keep them in one batch even then, up to {@link INDIVISIBLE_BYTES_MAX}.
+   * @param isIndivisible whether to keep them in one batch above that size too, up to {@link INDIVISIBLE_BYTES_MAX}.
    * @returns a promise that resolves when they and all earlier records are committed, and rejects if the commit fails
    * or its outcome is unknown.
    */

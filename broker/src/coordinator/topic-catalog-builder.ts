@@ -11,7 +11,7 @@ export class TopicCatalogBuilder {
   #known = new Map<string, CachedTopic>()
   #racks: ReadonlyMap<number, string> = new Map()
 
-  /** Must be called with the images in order. */
+  /** Returns the catalog for a metadata image. Images must be passed from oldest to newest. */
   of({ topicsById, brokers, metadataOffset }: MetadataImage): TopicCatalog {
     const racks = racksOf(brokers)
     const sameRacks = isSame(racks, this.#racks)

@@ -18,7 +18,7 @@ export class WaitingRequests {
   answer(requestId: number, answer: Promise<Response>): void {
     const resolve = this.#waiting.get(requestId)
     this.#waiting.delete(requestId)
-    // The request is no longer waiting.
+    // If the request is no longer waiting, only prevent an unhandled rejection.
     if (resolve === undefined) answer.catch(() => undefined)
     else resolve(answer)
   }

@@ -18,7 +18,7 @@ import { type Principal, principalText } from './principal.ts'
 export interface AccessCaller extends Revocable {
   readonly principal: Principal
   readonly clientId: string
-  /** `clientAddress` includes the port. */
+  /** The caller's connection. `clientAddress` includes the port. */
   readonly connection: { readonly clientAddress: string }
 }
 
@@ -88,7 +88,7 @@ export class AccessControl {
     return this.#options.rights.mode !== 'off'
   }
 
-  /** A new object after each ACL change. Long-lived callers compare it to know when to authorize again. */
+  /** An object that is replaced on every ACL change. Long-lived calls compare it to know when to authorize again. */
   get version(): object {
     return this.#options.image().security.acls
   }
@@ -143,7 +143,8 @@ export class AccessControl {
    * Explains how the ACLs apply to any principal, whether or not they are enforced. Requires permission to see the
    * ACLs.
    *
-   * @param caller with `principal` in ACL notation. Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST.
+   * Errors: CLUSTER_AUTHORIZATION_FAILED, INVALID_REQUEST.
+   * @param caller the client to explain the decision for. Its `principal` has the form `User:NAME`.
    */
   explain(
     requester: AccessCaller,

@@ -1,9 +1,9 @@
 /**
  * Evaluates ACLs with the semantics of Kafka's StandardAuthorizer.
  *
- * A matching deny rule wins regardless of its pattern; otherwise a matching allow rule applies; otherwise access is
- * denied. Allowing an operation implies weaker ones, but denying implies nothing. Immutable: changing the rules creates
- * a new object.
+ * A matching deny rule wins regardless of its pattern. Otherwise a matching allow rule applies, and without one access
+ * is denied. Allowing an operation also allows weaker ones (read implies describe), but a deny rule covers only its own
+ * operation. Immutable: changing the rules creates a new object.
  */
 import type { Acl, Operation, ResourceType } from '../metadata/security-image.ts'
 import type { AddressPattern } from './address-pattern.ts'
@@ -13,9 +13,9 @@ export interface AccessRule extends Omit<Acl, 'id' | 'host'> {
 }
 
 export interface Caller {
-  /** `User:NAME`. */
+  /** The principal, as `User:NAME`. */
   readonly principal: string
-  /** Without a port. */
+  /** The client's IP address, without a port. */
   readonly address: string
 }
 
@@ -24,7 +24,7 @@ export interface Resource {
   readonly name: string
 }
 
-/** @param by the deciding rule, for the audit log; null = no rule matched. */
+/** The result of an ACL check. `by` is the deciding rule, for the audit log; null = no rule matched. */
 export interface Decision {
   readonly isAllowed: boolean
   readonly by: AccessRule | 'super user' | 'everyone' | null
@@ -69,7 +69,7 @@ class RulesOfType {
     }
   }
 
-  /** Yields the rules of all principals whose pattern matches the name. */
+  /** Yields the rules whose pattern matches the name, regardless of their principal. */
   *matching(name: string): Generator<AccessRule> {
     yield* this.everyName
     yield* this.byName.get(name) ?? []

@@ -1,8 +1,9 @@
 /**
  * Authentication with access tokens (OAUTHBEARER, RFC 7628): the client's message, and the cache of the issuer's keys.
  *
- * Keys are read at startup, periodically, and when no cached key verifies a token; all connections together cause that at most once in ten
- * seconds. Cached keys stay in use while a read is in flight or fails, so only tokens with an unknown key wait for the key server.
+ * Keys are read at startup, periodically, and when no cached key verifies a token. Tokens trigger at most one read in
+ * ten seconds, across all connections. Cached keys stay in use while a read is in flight and after a read fails, so
+ * only tokens with an unknown key wait for the key server.
  */
 import { messageOf } from '@stratalog/proto'
 import type { Clock } from '../runtime/clock.ts'
@@ -36,7 +37,7 @@ export class AccessTokens {
     void this.#readKeys()
   }
 
-  /** Changes when the issuer's keys do. */
+  /** An object that is replaced whenever the issuer's keys change. */
   get version(): object | null {
     return this.#keys
   }

@@ -1,4 +1,4 @@
-/** Warns operators about ACLs that exist but are not enforced by a broker's settings. */
+/** Warns operators when ACLs exist but this broker is not configured to enforce them. */
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import type { AuthorizerSettings } from './access-control.ts'
 

@@ -8,7 +8,7 @@ export const EVERY_ADDRESS = '*'
 export class AddressPattern {
   /** The original text. */
   readonly text: string
-  /** Null: every address. */
+  /** The matching addresses; null = every address. */
   readonly #range: BlockList | null
 
   private constructor(text: string, range: BlockList | null) {

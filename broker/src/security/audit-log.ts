@@ -1,6 +1,6 @@
 /**
- * The audit log of authentications and denials. Identical events within a minute become one line with a count, because
- * clients retry failures.
+ * The audit log of authentications and denials. Clients retry failures, so an event is logged only the first time that
+ * it occurs in a minute. Its repeats are then summarized in one line with a count.
  *
  * Names are untrusted input, so they are truncated; the logger escapes them.
  */
@@ -10,7 +10,7 @@ import type { EventLog } from '../runtime/event-log.ts'
 export interface AuditEvent {
   readonly event: 'login' | 'refused' | 'would be refused' | 'changed' | 'exported'
   readonly principal: string
-  /** Without the port. */
+  /** The client's IP address, without the port. */
   readonly address: string
   readonly clientId: string
   /** Further fields: mechanism, reason, operation, resource, the deciding ACL. */

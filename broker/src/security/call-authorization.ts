@@ -3,14 +3,19 @@
  * was granted.
  *
  * `AccessControl.assert` records each permission here, so handlers do not list them again. `Reauthorizer` re-checks
- * them. Invariant: a revocation is final, and every listener is notified exactly once.
+ * the permissions, and revokes the call if one is lost.
+ *
+ * Invariant: a revocation is final, and every listener is notified exactly once.
  */
 import { type StratalogError, withResolvers } from '@stratalog/proto'
 
 /** Returns the reason for a denial, or null. */
 export type Check = () => StratalogError | null
 
-/** Subscribes to an event that happens at most once; calls `listener` immediately if it has happened. Returns the unsubscribe function. */
+/**
+ * An event that cuts a wait short because the call has lost access. It fires at most once. Calling this function
+ * subscribes `listener`, and calls it immediately if the event has already fired. Returns the unsubscribe function.
+ */
 export type Interruption = (listener: () => void) => () => void
 
 type RevocationListener = (error: StratalogError) => void
@@ -20,7 +25,7 @@ const NOTHING = (): void => undefined
 export class CallAuthorization {
   readonly #checkIdentity: Check
   readonly #onRelease: (authorization: CallAuthorization) => void
-  /** By permission. Null until the first one. */
+  /** The check for each recorded permission; null until the first is recorded. */
   #permissions: Map<string, Check> | null = null
   #listeners: Set<RevocationListener> | null = null
   #recheckListeners: Set<() => void> | null = null
@@ -43,8 +48,9 @@ export class CallAuthorization {
   }
 
   /**
-   * Calls `listener` synchronously on revocation, or immediately after one. The last listener is called first, so a handler cleans up
-   * before its protocol ends the call. @returns the unsubscribe function.
+   * Calls `listener` synchronously on revocation, or immediately if the call is already revoked. Listeners run in
+   * reverse order of registration, so a handler cleans up before its protocol ends the call.
+   * @returns the unsubscribe function.
    */
   onRevoked(listener: RevocationListener): () => void {
     if (this.#revocation !== null) {
@@ -56,7 +62,10 @@ export class CallAuthorization {
     return () => void listeners.delete(listener)
   }
 
-  /** Calls `listener` after each re-check that the call survives, for parts that are authorized separately. @returns the unsubscribe function. */
+  /**
+   * Calls `listener` after each re-check that does not revoke the call. Handlers use this to re-check resources that
+   * they authorize individually. @returns the unsubscribe function.
+   */
   onRecheck(listener: () => void): () => void {
     this.#recheckListeners ??= new Set()
     const listeners = this.#recheckListeners.add(listener)
@@ -106,8 +115,8 @@ export function assertAuthorized(context: Revocable): void {
 }
 
 /**
- * Settles as `wait` does, but rejects as soon as the call is revoked. `wait` is not cancelled; it ends with the signal
- * of the call.
+ * Settles as `wait` does, but rejects as soon as the call is revoked. This does not cancel `wait`, which ends when the
+ * call's abort signal fires.
  *
  * @param onUndelivered receives a result that is not delivered to the caller, to release its resources.
  */

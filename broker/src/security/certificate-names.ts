@@ -49,7 +49,7 @@ export function subjectName(certificate: Buffer): string {
   const [outer] = readElements(certificate)
   const [content] = readElements(outer?.content ?? Buffer.alloc(0))
   const fields = readElements(content?.content ?? Buffer.alloc(0))
-  // Version, serial number, algorithm, issuer, validity, subject; the first may be missing.
+  // The fields are version (optional), serial number, algorithm, issuer, validity and subject.
   const subject = fields[fields[0]?.tag === VERSION_TAG ? 5 : 4]
   if (subject?.tag !== TAG.sequence) throw new RangeError('the certificate has no subject')
   return readElements(subject.content)

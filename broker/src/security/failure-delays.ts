@@ -1,20 +1,22 @@
 /**
  * Computes the delay of the response to a failed authentication. Pure.
  *
- * An address with more than ten failures per second gets increasing delays. Users are never locked out, because an
- * attacker could then lock out any user, and a correct password is never delayed.
+ * Each failure adds 100 ms to a debt of the client's address, and the debt drains in real time. Debt above one second
+ * is added to the delay, so an address with more than ten failures per second gets increasing delays.
+ *
+ * A correct password is never delayed. Users are never locked out, because an attacker could then lock out any user.
  */
 
-/** Time charged to an address for each failure. */
+/** The debt that each failure adds. */
 const FAILURE_MS = 100
-/** Time that an address can accumulate before it adds to the delay. */
+/** The debt that an address can accumulate before its responses are delayed further. */
 const FREE_MS = 1_000
 const DELAY_MS_MAX = 5_000
 const ADDRESSES_MAX = 10_000
 
 export class FailureDelays {
   readonly #delayMs: number
-  /** End of the time charged to each address, ordered by most recent failure. */
+  /** The time at which each address's debt has drained. Ordered by the time of the last failure, oldest first. */
   readonly #chargedUntilMs = new Map<string, number>()
 
   /** @param delayMs the base delay, for an address that rarely fails. */

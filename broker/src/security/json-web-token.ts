@@ -1,5 +1,6 @@
 /**
- * Verifies access tokens (JSON Web Tokens, RFC 7519) against a key set (JWKS, RFC 7517) with `jose`. Loaded on first use.
+ * Verifies access tokens (JSON Web Tokens, RFC 7519) against a key set (JWKS, RFC 7517) with `jose`. This module is
+ * loaded on first use.
  *
  * Invariant: only public-key signatures are accepted; there are no shared secrets and no `none`.
  */
@@ -22,14 +23,14 @@ export const TOKEN_ALGORITHMS: readonly string[] = [
 
 export interface TokenRules {
   readonly issuer: string
-  /** A token must name at least one of them. */
+  /** The accepted audiences. A token must name at least one of them. */
   readonly audiences: readonly string[]
   readonly userClaim: string
   /** How far the issuer's clock may be ahead. */
   readonly clockSkewMs: number
 }
 
-/** `refusal` is sent to the client. `isKeyUnknown` means that a newer key set might verify the token. */
+/** `refusal` is the error message for the client. `isKeyUnknown` means that a newer key set might verify the token. */
 export type TokenResult =
   | { readonly user: string; readonly expiresAtMs: number }
   | { readonly refusal: string; readonly isKeyUnknown?: boolean }
@@ -82,7 +83,7 @@ export class TokenKeySet {
   }
 }
 
-/** Key files often hold the issuer's whole key pair, which `jose` does not accept for verification. */
+/** Keeps only a key's public fields. Key files often hold the private key too, which `jose` rejects for verifying. */
 function publicPart(key: Readonly<Record<string, unknown>> | null): JWK {
   const members = PUBLIC_KEY_MEMBERS.map((name) => [name, key?.[name]])
   return Object.fromEntries(members.filter(([, value]) => typeof value === 'string'))

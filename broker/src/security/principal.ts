@@ -4,7 +4,7 @@ import { IN_PROCESS_USER } from '../runtime/in-process-client.ts'
 export interface Principal {
   readonly kind: 'User'
   readonly name: string
-  /** Set if it authenticated with a password. The cluster stores no user for a token or a certificate. */
+  /** Set if the client authenticated with a password. Token and certificate users are not stored in the cluster. */
   readonly isStoredUser?: true
 }
 

@@ -5,7 +5,8 @@
  * user and client id, default user and default client id, default user, client id, default client id. All connections
  * of an entity share its quota; a default quota is metered separately for each user or client id.
  *
- * Memory is bounded: idle meters are evicted, which has no effect, and if too many remain, so are the oldest.
+ * Memory is bounded. At the limit, idle meters are evicted first, which does not affect throttling. If too many meters
+ * remain, the oldest are evicted too.
  */
 import { isIPv6, SocketAddress } from 'node:net'
 import type { Quota } from '../metadata/security-image.ts'
@@ -27,7 +28,7 @@ export interface QuotaMetersOptions {
 }
 
 type Name = string | null | undefined
-/** By user, then by client id. Null is the default entity; undefined means that the quota ignores that dimension. */
+/** Limits by user, then by client id. A null name is the default entity; undefined means that the quota omits it. */
 type Limits = ReadonlyMap<Name, ReadonlyMap<Name, number>>
 
 /** Maximum number of meters. */
@@ -41,7 +42,7 @@ export class QuotaMeters {
   readonly #options: QuotaMetersOptions
   #quotas: ReadonlyMap<string, Quota> | null = null
   #limits: Limits = new Map()
-  /** By metered entity. */
+  /** The meters, by metered user and client id. */
   readonly #meters = new Map<string, RateQuota>()
   /** Number of times that a client was throttled. */
   excessCount = 0

@@ -10,9 +10,9 @@
 const BURST_WINDOW_MS = 10_000
 
 export class RateQuota {
-  /** May change at any time. */
+  /** The allowed rate, which may change at any time. */
   limitPerSecond: number
-  /** Negative while burst allowance remains. */
+  /** Usage that has not been repaid yet. Negative while burst allowance remains. */
   #debt: number
   #countedMs = Number.NEGATIVE_INFINITY
 

@@ -11,13 +11,13 @@ export type Mechanism = ScramMechanism | 'OAUTHBEARER' | 'PLAIN'
 export interface Login {
   readonly user: string
   readonly mechanism: Mechanism
-  /** In ms since 1970; null for a password, which does not expire. */
+  /** The expiry time in ms since 1970; null for a password, which does not expire. */
   readonly expiresAtMs: number | null
   /** The credential that the password was checked against; null for a token. */
   readonly credential: Credential | null
 }
 
-/** @param login null until the exchange is complete. */
+/** The server's reply to one message. `login` is null until the exchange is complete. */
 export interface SaslStep {
   readonly response: Buffer
   readonly login: Login | null
@@ -102,7 +102,8 @@ class ScramExchange implements SaslExchange {
 }
 
 /**
- * RFC 7628: a rejected token gets a response without an error, and authentication fails on the client's next message.
+ * The OAUTHBEARER exchange. As RFC 7628 requires, a rejected token first gets a challenge with an error status.
+ * Authentication then fails on the client's next message.
  */
 class TokenExchange implements SaslExchange {
   readonly #tokens: AccessTokens

@@ -49,11 +49,11 @@ export interface ScramOptions {
 interface ExchangeState {
   readonly user: string
   readonly verifier: ScramVerifier
-  /** The header as the client must repeat it. */
+  /** The GS2 header of the client's first message, which its final message must repeat. */
   readonly header: string
-  /** The nonce that the client must repeat, and the form that librdkafka before 2.6.1 sends, with its own part twice. */
+  /** The accepted nonces: the standard one, and that of librdkafka before 2.6.1, which has the client's part twice. */
   readonly nonces: readonly string[]
-  /** Both first messages, as they are signed. */
+  /** The client's and the server's first messages, which form the start of the signed text. */
   readonly signed: string
 }
 

@@ -1,9 +1,11 @@
 /**
  * Checks passwords against the users' stored verifiers.
  *
- * To prevent user enumeration, an unknown user gets a fake verifier that looks real, is the same on all brokers and
- * matches no password. Key derivation takes milliseconds on the thread pool that `fdatasync` also needs, so its
- * concurrency is limited.
+ * To prevent user enumeration, an unknown user gets a fake verifier. It looks real, is the same on all brokers and
+ * matches no password.
+ *
+ * The number of concurrent key derivations is limited, because each takes milliseconds on the thread pool that
+ * `fdatasync` also needs.
  */
 import { createHmac } from 'node:crypto'
 import type { ScramVerifier } from '@stratalog/proto'
@@ -35,7 +37,7 @@ export class UserPasswords {
     this.#image = image
   }
 
-  /** A new object after any user changes. */
+  /** An object that is replaced whenever any user changes. */
   get version(): object {
     return this.#image().security.credentials
   }
@@ -60,8 +62,8 @@ export class UserPasswords {
   }
 
   /**
-   * @returns the matching credential. A user can have one per mechanism; both are always tried, so that timing reveals
-   * nothing.
+   * Returns the credential that matches the password, or null. A user can have one credential per SCRAM mechanism. Both
+   * mechanisms are always tried, so that the timing reveals nothing.
    */
   async check(user: string, password: string): Promise<Credential | null> {
     const tries = SCRAM_MECHANISMS.map(async (mechanism) => {

@@ -18,7 +18,7 @@ export interface ProtocolServer {
 
 /** Access for in-process clients. */
 export interface LocalAccess {
-  /** The address advertised to them. */
+  /** The broker address that is advertised to in-process clients. */
   readonly address: HostPort
   readonly grpc: Pick<GrpcServer, 'openLocalChannel'>
 }

@@ -9,12 +9,13 @@ export interface OutboundStream<Out> {
   /**
    * Queues a message. It never blocks, so the caller must watch `unflushedBytes`. Does nothing once the call has ended.
    *
-   * @param bytes its size, or a close upper bound. @param memories the buffers from {@link newMemory} that hold it.
+   * @param bytes the message's size, or a close upper bound.
+   * @param memories the buffers from {@link newMemory} that hold the message.
    */
   write(message: Out, bytes: number, memories?: readonly PooledMemory[]): void
   /**
-   * Returns a buffer to read a message into, which is reused once it is flushed. If null or absent, each message
-   * allocates its own.
+   * Returns a pooled buffer to read a message into. The buffer is reused once the message is flushed. If this method is
+   * absent or returns null, each message allocates its own buffer.
    */
   newMemory?(): PooledMemory | null
   /** The most efficient read size, if it exceeds the usual message size; otherwise 0 or absent. */
@@ -42,6 +43,6 @@ export interface StreamCall<In, Out> extends OutboundStream<Out> {
 
 /** A call whose messages can also arrive on a data connection. */
 export interface EncodedStreamCall<In, Out> extends StreamCall<In, Out> {
-  /** Passes an encoded message to the listener, within the same limits and with the same errors as one of the call itself. */
+  /** Passes an encoded message to the listener. The same limits and errors apply as for the call's own messages. */
   receive(bytes: Buffer): void
 }

@@ -30,8 +30,9 @@ export function checkGeneration(
 }
 
 /**
- * The error for a request that uses another member's instance id. A process without a member id is about to rejoin and
- * is not fenced: librdkafka commits this way after a session timeout, and treats FENCED_INSTANCE_ID as fatal.
+ * The error for a request that uses another member's instance id. A request without a member id gets
+ * UNKNOWN_MEMBER_ID instead of FENCED_INSTANCE_ID. librdkafka sends such commits after a session timeout, just before
+ * it rejoins, and it treats FENCED_INSTANCE_ID as fatal.
  */
 export function instanceMismatch(groupId: string, memberId: string, instanceId: string | null): StratalogError {
   return memberId === '' ? unknownClassicMember(groupId, memberId) : fencedInstance(groupId, memberId, instanceId)

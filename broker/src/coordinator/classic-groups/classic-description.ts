@@ -1,6 +1,6 @@
 /**
- * Describes classic groups for operators, in two forms: the common member description, and the members' raw protocol
- * metadata.
+ * Describes classic groups for operators, in two forms. One has the members' raw protocol metadata. The other is the
+ * member description that all kinds of group share.
  */
 import { type Assignment, EMPTY_ASSIGNMENT } from '../consumer-groups/assignment.ts'
 import type { MemberDescription } from '../consumer-groups/group-types.ts'
@@ -14,7 +14,7 @@ export interface ClassicDescription {
   readonly groupId: string
   readonly state: ClassicState
   readonly protocolType: string
-  /** Empty while the members have not chosen one. */
+  /** The protocol that the members chose; empty unless the group is stable. */
   readonly protocol: string
   readonly members: readonly DescribedClassicMember[]
 }

@@ -96,14 +96,14 @@ export class ClassicGroup {
     return this.joining.size === this.members.size && this.pendingMembers.size === 0
   }
 
-  /** The longest of the members' timeouts. */
+  /** The longest rebalance timeout of any member. */
   get rebalanceTimeoutMs(): number {
     let longest = 0
     for (const { value } of this.members.values()) longest = Math.max(longest, value.rebalanceTimeoutMs)
     return longest
   }
 
-  /** O(members). */
+  /** The earliest deadline of the group or of any member. O(members). */
   get deadlineMs(): number {
     let next = Math.min(this.joinDeadlineMs, this.syncDeadlineMs)
     for (const deadlineMs of this.pendingMembers.values()) next = Math.min(next, deadlineMs)

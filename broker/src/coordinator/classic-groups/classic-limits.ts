@@ -5,7 +5,7 @@ import type { ClassicGroup } from './classic-group.ts'
 import type { ClassicJoin, ClassicSync } from './classic-types.ts'
 import { classicBytes } from './classic-value.ts'
 
-/** Limit on a group's member metadata, and on its assignments: each is stored in a single log record. */
+/** Size limit of a group's member metadata and, separately, of its assignments. They must fit into one log record. */
 const GROUP_BYTES_MAX = 8 * 1024 * 1024
 
 export function checkJoin(request: ClassicJoin, config: GroupConfig): StratalogError | null {

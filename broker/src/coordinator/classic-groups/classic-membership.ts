@@ -52,9 +52,9 @@ export function heartbeat({ classic, pending }: ClassicChange, identity: Classic
 }
 
 /**
- * Checks whether a member may commit offsets. Commits are allowed in the `preparing` state. In `completing`, only
- * transactional commits are allowed, because producers do not retry after REBALANCE_IN_PROGRESS. A commit counts as a
- * heartbeat.
+ * Checks whether a member may commit offsets. All commits are allowed in the `stable` and `preparing` states. In
+ * `completing`, only transactional commits are allowed, because producers do not retry after REBALANCE_IN_PROGRESS.
+ * A commit counts as a heartbeat.
  */
 export function checkCommitter(
   { classic, pending }: ClassicChange,

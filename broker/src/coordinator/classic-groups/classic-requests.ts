@@ -1,8 +1,8 @@
 /**
  * Handles requests of classic members, and admin requests about their groups, while this broker is the coordinator.
  *
- * JoinGroup and SyncGroup responses are returned in `Outcome.answers` with their request's id, either immediately or
- * once the other members have joined or synced. A returned error means that nothing changed.
+ * JoinGroup and SyncGroup responses are returned in `Outcome.classicResponses` with their request's id, either
+ * immediately or once the other members have joined or synced. A returned error means that nothing changed.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { Assignment } from '../consumer-groups/assignment.ts'
@@ -77,8 +77,8 @@ export class ClassicRequests {
   }
 
   /**
-   * Handles the disconnect of a JoinGroup's sender. A member that never received its id is removed, because no client
-   * can use that id.
+   * Called when a client disconnects while its JoinGroup is waiting. A new dynamic member is removed, because no client
+   * has received its member id.
    */
   abandon(groupId: string, requestId: number, nowMs: number): Result<null> {
     const change = this.#changeOf(groupId, '', nowMs)
@@ -121,7 +121,7 @@ export class ClassicRequests {
     const committed = isTransactional
       ? stageKafkaOffsets(pending, member?.memberId ?? '', transaction, commits)
       : setKafkaOffsets(pending, commits, member !== null)
-    // Below feature level 3 a negative offset deletes the committed one, which must not remove the group.
+    // Below feature level 3, committing a negative offset deletes the stored offset. The group must still exist.
     if (!isTransactional && pending.records.length > 0) retainGroup(pending)
     return this.#table.finish(pending, committed)
   }
@@ -157,7 +157,7 @@ export class ClassicRequests {
     return error ?? NOTHING
   }
 
-  /** Null unless the group has members and uses server-side assignment. */
+  /** Returns a record collector if the group has members and uses server-side assignment, else null. */
   #mixed(groupId: string, nowMs: number): PendingRecords | null {
     const group = this.#table.groups.get(groupId)
     return group === undefined || group.members.size === 0 ? null : this.#table.pendingOf(group, nowMs)
@@ -196,7 +196,7 @@ function checkCommittingMember(
   return member instanceof StratalogError ? member : null
 }
 
-/** Kafka reports every wrong epoch as stale, after which clients retry with their current one. */
+/** As in Kafka, every wrong epoch is reported as stale. Clients then retry with their current epoch. */
 function checkMemberEpoch(
   { groupId, members }: Group,
   { memberId, memberEpoch }: MemberIdentity,

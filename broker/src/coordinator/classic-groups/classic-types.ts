@@ -16,7 +16,7 @@ export interface ClassicJoin {
   readonly sessionTimeoutMs: number
   readonly rebalanceTimeoutMs: number
   readonly protocolType: string
-  /** In the order of preference. */
+  /** The supported protocols, in order of preference. */
   readonly protocols: readonly ClassicProtocol[]
   /**
    * Whether a new dynamic member first receives its id with MEMBER_ID_REQUIRED, so that a lost response leaves no
@@ -36,7 +36,7 @@ export interface JoinResponse {
   readonly leaderId: string
   /** Whether the leader must skip the assignment, so that the members keep their partitions. */
   readonly skipsAssignment: boolean
-  /** For the leader only. */
+  /** All members of the group. Empty unless the response goes to the leader. */
   readonly members: readonly JoinedMember[]
 }
 

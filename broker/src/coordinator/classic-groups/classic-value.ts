@@ -16,14 +16,14 @@ export interface ClassicMemberValue {
   readonly address: string
   readonly sessionTimeoutMs: number
   readonly rebalanceTimeoutMs: number
-  /** In the member's order of preference. */
+  /** The supported protocols, in the member's order of preference. */
   readonly protocols: readonly ClassicProtocol[]
   /** The assignment as sent by the group's leader; empty = none. */
   readonly assignment: Buffer
 }
 
 export interface ClassicValue {
-  /** Such as `consumer` or `connect`. */
+  /** The kind of client, such as `consumer` or `connect`. */
   readonly protocolType: string
   /** The protocol that the members chose; null for an empty group. */
   readonly protocol: string | null

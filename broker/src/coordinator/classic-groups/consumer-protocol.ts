@@ -1,9 +1,10 @@
 /**
  * Reads and writes the consumer protocol that is embedded in the metadata and assignments of classic groups. The broker
- * needs it for descriptions and for mixed groups. Other protocol types, such as `connect`, stay opaque.
+ * needs it to describe groups, and to serve classic members of groups that use server-side assignment. Other protocol
+ * types, such as `connect`, stay opaque.
  *
- * The format starts with a two-byte version. Later versions only append fields, so they can be read as the latest known
- * one.
+ * The format starts with a two-byte version. New versions only append fields, so an unknown version is read as the
+ * latest known version.
  */
 import { type Draft, KafkaMessageError, KafkaReader, KafkaWriter, type MessageType } from '@stratalog/kafka'
 import { ConsumerProtocolAssignment, ConsumerProtocolSubscription } from '@stratalog/kafka/records'
@@ -20,8 +21,8 @@ export interface ConsumerSubscription {
   /** The partitions of existing topics that the member keeps during a rebalance. */
   readonly owned: Assignment
   /**
-   * The generation of `owned`; -1 when unknown. Leaders ignore ownership from before a generation that the member
-   * missed.
+   * The generation in which the member received `owned`; -1 when unknown. The group leader ignores `owned` if the
+   * member has missed a later generation.
    */
   readonly generation: number
   /** Empty when unknown. */

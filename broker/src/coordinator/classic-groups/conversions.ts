@@ -72,8 +72,8 @@ export function convertToServerAssignment(pending: PendingRecords): void {
 }
 
 /**
- * Whether {@link convertToServerAssignment} wrote this group record. Such a record has no assignor and no classic members. The
- * only other such record is the first generation of a new classic group, which has no topics version.
+ * Whether {@link convertToServerAssignment} wrote this group record. Its records have neither an assignor nor classic
+ * state. The same is true for the first generation of a new classic group, but that record has no topics version.
  */
 export function isConversion({ classic, assignor, topicsVersion, emptySinceMs }: GroupValue): boolean {
   return classic === undefined && assignor === '' && topicsVersion > 0 && emptySinceMs === null

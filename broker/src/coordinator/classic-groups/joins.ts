@@ -99,7 +99,7 @@ function replaceStatic(change: ClassicChange, former: ClassicMember, request: Cl
   pending.classicResponses.push({ requestId, response: adjusted })
 }
 
-/** The leader rejoins when topics have changed; other members rejoin when their subscriptions have changed. */
+/** Whether a rejoin starts a rebalance: the member's protocols changed, or it is the leader of a stable group. */
 function mustRebalance({ classic }: ClassicChange, { memberId, value }: ClassicMember, request: ClassicJoin): boolean {
   if (!sameProtocols(value.protocols, request.protocols)) return true
   return classic.state === 'stable' && classic.leaderId === memberId

@@ -1,12 +1,13 @@
 /**
- * Handles classic-protocol members in a group that uses server-side assignment.
+ * Handles classic-protocol members in a mixed group, which is a group that uses server-side assignment.
  *
  * ```
  *   JoinGroup  reports the owned partitions; the response has the member epoch as the generation
  *   SyncGroup  returns the assignment
  *   Heartbeat  REBALANCE_IN_PROGRESS if the member must release or take partitions, so that it rejoins
  * ```
- * A joining member has already released everything that it does not report, so none of these requests waits.
+ * None of these requests waits for other members, because a joining member has already released every partition that
+ * it does not report as owned.
  */
 import { StratalogError } from '@stratalog/proto'
 import { type Assignment, filterAssignment, intersection, union } from '../consumer-groups/assignment.ts'
@@ -76,7 +77,7 @@ export function joinMixed(pending: PendingRecords, request: ClassicJoin, request
       members: [],
     },
   })
-  // It may have replaced the last non-classic member.
+  // The new member may have replaced the last non-classic member.
   if (former !== undefined) maybeConvertToClassic(pending)
   return null
 }
@@ -165,7 +166,10 @@ function checkLost(
   return known === undefined && memberId !== '' && owned.size > 0 ? unknownClassicMember(groupId, memberId) : null
 }
 
-/** The owned partitions, plus those of topics missing from this coordinator's catalog, which decoding has dropped. */
+/**
+ * The partitions that the member still owns. Decoding its subscription drops topics that are missing from this
+ * coordinator's catalog, so while the catalog is stale, the member's partitions of those topics are added back.
+ */
 function ownedBy({ group, context }: PendingRecords, { current }: Member, owned: Assignment): Assignment {
   if (!group.isRetargetDue) return owned
   const held = union(current.assigned, current.revoking)

@@ -30,8 +30,9 @@ export class ControlRequests {
 }
 
 /**
- * Changes a group's controls. Setting controls or bindings starts the group on the queue, so that its jobs are retained
- * until its first worker connects. A change without effect writes nothing.
+ * Changes a group's controls. If the group has no progress on the queue yet, setting controls or bindings starts it at
+ * offset 0. Jobs are then retained for the group until its first worker connects. A change without effect writes
+ * nothing.
  *
  * Errors: INVALID_REQUEST, also if the feature level is too low; UNKNOWN_TOPIC_ID; INCONSISTENT_GROUP_PROTOCOL for a
  * consumer group.

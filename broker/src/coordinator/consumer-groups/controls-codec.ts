@@ -14,7 +14,7 @@ export function controlsMessage({ isPaused, rateLimit, bindings }: GroupControls
   }
 }
 
-/** Copies the header values, which outlive the message. Checks no limits. */
+/** Decodes the controls without checking limits. Header values are copied, because they outlive the message. */
 export function controlsOf(message: ControlsMessage | null | undefined): GroupControls {
   const { paused, rateLimit, bindings } = message ?? {}
   return {

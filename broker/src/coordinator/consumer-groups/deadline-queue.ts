@@ -1,6 +1,6 @@
 /**
- * A min-heap of deadlines. Postponing a deadline, as every heartbeat does, needs no heap operation, because a popped
- * entry is checked against the item's current deadline and reinserted if that is later.
+ * A min-heap of deadlines. Every heartbeat postpones a deadline, so postponing needs no heap operation. Instead, a
+ * popped entry is checked against the item's current deadline, and reinserted if that deadline is later.
  *
  * Invariant: every item with a deadline has an entry at that time or earlier.
  */

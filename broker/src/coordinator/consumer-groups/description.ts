@@ -41,7 +41,7 @@ export function descriptionOf(group: Group, topics: TopicCatalog, nowMs: number)
   }
 }
 
-/** Empty for a group that never had members, only offsets. */
+/** The group's protocol type. Empty for a group that has only offsets and never had members. */
 function protocolTypeOf({ classic, hasRecord }: Group): string {
   if (classic !== null) return classic.protocolType
   return hasRecord ? CONSUMER_PROTOCOL : ''

@@ -19,7 +19,7 @@ const MISSED_HEARTBEATS = 3
 
 export type TopicNames = (topicId: string) => string
 
-/** Empty if the group is making progress. */
+/** Returns one sentence per problem; none if the group is making progress. */
 export function diagnoseGroup(
   group: GroupDescription,
   issues: readonly PartitionIssue[],
@@ -72,7 +72,7 @@ function describeMember(member: MemberDescription, topicName: TopicNames, silent
   return sentences
 }
 
-/** Members that have not yet released all revoked partitions, and those that wait for them. */
+/** Describes each member that still holds revoked partitions, and names the members that wait for those partitions. */
 function describeRevocations(group: GroupDescription, topicName: TopicNames): string[] {
   return group.members
     .filter(({ revoking }) => revoking.size > 0)

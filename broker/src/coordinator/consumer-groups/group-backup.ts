@@ -56,7 +56,8 @@ export interface ControlsState {
 }
 
 /**
- * Offsets are imported this way only if a regular commit would reject them: negative ones, and those of group id "".
+ * The state that can be imported. It includes only offsets that a regular commit would reject: negative offsets, and
+ * offsets of the group with the empty id.
  */
 export type ImportedState = ProtocolState | SettingsState | OffsetState | QueueState | ControlsState
 
@@ -84,7 +85,8 @@ export class GroupBackup {
   }
 
   /**
-   * Entries are ordered by a key that never changes, so one that exists throughout an export appears exactly once.
+   * Exports one page of entries. They are ordered by a key that never changes, so an entry that exists throughout the
+   * export appears exactly once.
    * @param after the cursor from the previous page; empty for the first page.
    */
   export(after: string, pageBytes: number = PAGE_BYTES): GroupStatePage {
@@ -107,7 +109,7 @@ export class GroupBackup {
   }
 
   /**
-   * Idempotent: state that the group already has is kept.
+   * Imports one entry. Idempotent: state that the group already has is kept.
    * @returns whether anything was written. Errors: INVALID_GROUP_ID, UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_OR_PARTITION;
    * INCONSISTENT_GROUP_PROTOCOL if the group is of another type; INVALID_REQUEST below the feature level of queues.
    */
@@ -123,7 +125,7 @@ function statesOf(group: Group): GroupStateEntry['state'][] {
   return [...group.records()].flatMap((record) => stateOf(group, record) ?? [])
 }
 
-/** Exhaustive, so that a new type of record cannot be left out of backups by accident. */
+/** Converts a record to backup state. The switch is exhaustive, so no new record type is left out by accident. */
 function stateOf(group: Group, record: GroupRecord): GroupStateEntry['state'] | null {
   if (record.value === null) return null
   switch (record.type) {

@@ -1,9 +1,9 @@
-/** The limits of a group's controls on a queue: pause, rate limit and bindings. Errors name the field and the limit. */
+/** Validates and compares a group's queue controls (pause, rate limit, bindings). Errors name the field and limit. */
 import { StratalogError } from '@stratalog/proto'
 import { type Binding, PATTERN_WORDS_MAX } from '../queues/bindings.ts'
 import type { GroupControls } from '../queues/queue-types.ts'
 
-/** Missing fields keep their values. */
+/** A change to a group's controls. Omitted fields keep their values. */
 export type ControlsChange = Partial<GroupControls>
 
 const RATE_MAX = 1_000_000_000

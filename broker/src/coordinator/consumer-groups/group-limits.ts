@@ -8,7 +8,10 @@ import type { AssignorName, GroupConfig, HeartbeatRequest, OffsetCommit, Subscri
 export const ID_BYTES_MAX = 32_767
 /** Length limit of group ids below feature level 3. */
 const SHORT_ID_CHARS_MAX = 255
-/** Limit on id size times offset count for a group with a longer id, because every offset record repeats the id. */
+/**
+ * Limit on the id's size multiplied by the number of offsets, because every offset record repeats the group id. It
+ * applies only to ids longer than {@link SHORT_ID_CHARS_MAX}.
+ */
 const REPEATED_ID_BYTES_MAX = 64 * 1024 * 1024
 /** Maximum number of topic names in a subscription. */
 export const SUBSCRIBED_TOPICS_MAX = 10_000
@@ -21,14 +24,14 @@ export const TOPIC_PATTERN_CHARS_MAX = 32_767
  * program.
  */
 const COUNTED_PATTERN_CHARS_MAX = 1000
-/** In UTF-16 code units, as Kafka counts them. */
+/** Length limit of an offset's metadata, in UTF-16 code units, as Kafka counts it. */
 export const OFFSET_METADATA_CHARS_MAX = 4096
 /** Maximum estimated size of one transaction's offsets, which must fit into one record. */
 export const TRANSACTION_BYTES_MAX: number = 1024 * 1024
 /** Limits on a group's open transactions with staged offsets: their number and their total size. */
 export const STAGED_TRANSACTIONS_MAX = 10_000
 export const STAGED_BYTES_MAX: number = 8 * 1024 * 1024
-/** The value that Kafka clients send for "no limit". */
+/** The largest rebalance timeout. Kafka clients send this value for "no limit". */
 export const REBALANCE_TIMEOUT_MAX_MS: number = 2 ** 31 - 1
 
 export const ASSIGNOR_NAMES: readonly AssignorName[] = ['uniform', 'range']
@@ -76,7 +79,7 @@ export function checkMemberIds({
 }
 
 /**
- * Does not check the syntax of the pattern.
+ * Validates a subscription, except for the syntax of its pattern.
  * @param isKafka whether to accept names that no topic can have, as Kafka does.
  */
 export function checkSubscription(

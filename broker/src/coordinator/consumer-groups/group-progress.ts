@@ -7,7 +7,7 @@ export interface GroupOffset {
   readonly topicId: string
   readonly partition: number
   readonly offset: number
-  /** ms since 1970. */
+  /** The time of the commit, ms since 1970. */
   readonly committedAtMs: number
 }
 
@@ -26,7 +26,7 @@ export interface GroupPosition {
   readonly offsets: readonly GroupOffset[]
   /** Topics with partitions assigned to a member, whether or not they have committed offsets. */
   readonly topicIds: ReadonlySet<string>
-  /** The longest first. */
+  /** Records that members have been processing for a long time, the longest-running first. */
   readonly stalls: readonly MemberStall[]
 }
 

@@ -10,7 +10,7 @@ export interface QueueProgress {
    * the pages are ignored.
    */
   readonly endOffset: number | null
-  /** By page number. */
+  /** The open (unfinished) jobs, by page number. */
   readonly pages: ReadonlyMap<number, readonly OpenJob[]>
 }
 
@@ -22,7 +22,7 @@ interface Progress {
 export class GroupQueues {
   readonly #groupId: string
   readonly #partitions = new PartitionMap<Progress>()
-  /** Keyed by topic id. The group also has progress in each of these topics. */
+  /** The controls, by topic id. A topic that has controls always has progress too. */
   readonly #controls = new Map<string, GroupControls>()
   #stateBytes = 0
 

@@ -16,7 +16,7 @@ export interface GroupValue {
   readonly targetEpoch: number
   /** The assignor that computed the target assignment. */
   readonly assignor: string
-  /** The topic catalog version used for the target assignment. An older catalog must not replace that assignment. */
+  /** The topic catalog version used for the target assignment. The target is never recomputed from an older one. */
   readonly topicsVersion: number
   /** The time at which the group became empty, ms since 1970; null if it has members or never had any. */
   readonly emptySinceMs: number | null
@@ -33,7 +33,7 @@ export interface MemberValue {
   readonly address: string
   /** Null when unknown. */
   readonly rack: string | null
-  /** Ascending, distinct. */
+  /** The subscribed topic names, sorted and distinct. */
   readonly topics: readonly string[]
   /** RE2 syntax, matched against whole names; null for none. */
   readonly topicPattern: string | null
@@ -46,7 +46,7 @@ export interface MemberValue {
 }
 
 export interface ClassicMembership {
-  /** Names, in the member's order of preference. */
+  /** The names of the supported protocols, in the member's order of preference. */
   readonly protocols: readonly string[]
   /** Format version of its subscriptions and of the assignments that it can read. */
   readonly version: number
@@ -70,13 +70,16 @@ export interface CurrentValue {
   readonly away: boolean
 }
 
-/** A range of records, starting at a committed offset, that may have crashed the members that processed them. */
+/**
+ * A range of records, starting at a committed offset, that may have crashed the members that processed them. A member
+ * is interrupted when its heartbeats stop while it owns the partition.
+ */
 export interface Interruption {
   /** The number of consecutive members whose heartbeats stopped while they owned these records; at least 1. */
   readonly count: number
   /** End of the records (exclusive); 0 = unknown. */
   readonly endOffset: number
-  /** Whether a member has reported that it is processing them. */
+  /** Whether a member has reported that it is now processing these records. */
   readonly underWay: boolean
 }
 
@@ -117,7 +120,7 @@ export interface StagedOffset {
   /** 32 hexadecimal digits. */
   readonly topicId: string
   readonly partition: number
-  /** Its timestamp is the time at which the transaction first staged an offset for the partition. */
+  /** The offset. Its `committedAtMs` is the time at which the transaction first staged an offset for the partition. */
   readonly value: OffsetValue
   /**
    * Whether it may replace a higher committed offset. Set if a Kafka client staged it, and cleared by any later commit
@@ -220,7 +223,7 @@ export interface DelayedJob {
   readonly everyMs: number
   /** A cron expression; empty = the job runs once or uses {@link everyMs}. */
   readonly cron: string
-  /** For {@link cron}; empty = UTC. */
+  /** The time zone of {@link cron}; empty = UTC. */
   readonly timeZone: string
   /** See priorities.ts. */
   readonly priority: number
@@ -231,11 +234,11 @@ export interface DelayedJob {
   readonly key: Buffer | null
   readonly value: Buffer | null
   readonly headers: readonly { readonly key: string; readonly value: Buffer | null }[]
-  /** Schedules only, since feature level 3. */
+  /** The client that created the schedule. Set only for schedules, since feature level 3. */
   readonly owner?: ScheduleOwner
 }
 
-/** The client that created a schedule; see the message of this name in common.proto. */
+/** The client that created a schedule; see the ScheduleOwner message in common.proto. */
 export interface ScheduleOwner {
   readonly user: string
   readonly clientId: string
@@ -243,7 +246,7 @@ export interface ScheduleOwner {
   readonly isStoredUser: boolean
 }
 
-/** The `owner` property of a job that is decoded from a message. */
+/** Decodes a job's owner into an object to spread into the job. The object is empty if there is no owner. */
 export function ownerField(
   message: { readonly [Field in keyof ScheduleOwner]?: ScheduleOwner[Field] | null } | null | undefined,
 ): Pick<DelayedJob, 'owner'> {

@@ -129,8 +129,8 @@ export class GroupShard {
   /**
    * Handles a heartbeat, with which a member joins, stays or leaves.
    *
-   * @param arrivedMs the arrival time of the heartbeat. A parked heartbeat is handled again with its original arrival
-   * time, because it only proves that the member was alive then.
+   * @param arrivedMs the arrival time of the heartbeat. A delayed (long-poll) heartbeat is handled a second time with
+   * its original arrival time, because it only proves that the member was alive when it arrived.
    */
   heartbeat(request: HeartbeatRequest, nowMs: number, arrivedMs: number = nowMs): Result<HeartbeatResponse> {
     const { groupId, memberId, memberEpoch } = request
@@ -205,11 +205,11 @@ export class GroupShard {
     })
   }
 
-  /** Changes only groups that subscribe to a topic that has changed, or have offsets of a deleted one. */
+  /** Applies a topic change to the groups that subscribe to a changed topic or have state for a deleted topic. */
   topicsChanged(delta: TopicsDelta, nowMs: number): GroupChange[] {
     const { context } = this.#table
     const before = context.topics
-    // Catalog versions may have been skipped, or may have arrived before this broker became the leader.
+    // Recompute the delta if this shard missed a catalog version, such as one from before it became the leader.
     const step = delta.before === before ? delta : topicsDelta(before, delta.after)
     const { after, changed, deleted } = step
     this.#table.context = { ...context, topics: after }

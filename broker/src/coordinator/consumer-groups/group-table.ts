@@ -64,7 +64,7 @@ export class GroupTable {
     return group instanceof StratalogError ? group : (checkNotQueueGroup(group) ?? group)
   }
 
-  /** A new group is kept once it has records. Errors: INVALID_GROUP_ID. */
+  /** Returns the group, or a new one that enters the table only once it has records. Errors: INVALID_GROUP_ID. */
   getOrCreate(groupId: string, allowsEmptyId = false): Group | StratalogError {
     const { features } = this.context
     if (groupId === '' && !allowsEmptyId) return checkGroupId(groupId)!

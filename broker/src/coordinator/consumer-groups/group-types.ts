@@ -35,8 +35,8 @@ export interface Outcome<Response> {
   readonly records: readonly GroupRecord[]
   readonly response: Response
   /**
-   * Members whose next heartbeat will report a change, including removed ones. Their parked heartbeats are handled
-   * again.
+   * The members to wake: those whose next heartbeat will report a change, including removed members. If such a member
+   * has a delayed (long-poll) heartbeat waiting, that heartbeat is handled again.
    */
   readonly wakes: readonly string[]
   /** Messages for the log, such as `member m-1 of group g joined`. */
@@ -92,9 +92,9 @@ export interface HeartbeatRequest {
   readonly instanceId: string
   /** Null = unchanged; required when joining. */
   readonly subscription: Subscription | null
-  /** Alternatively, only the fields that changed since the last heartbeat. Not allowed when joining. */
+  /** An alternative to `subscription`: only the fields changed since the last heartbeat. Not allowed when joining. */
   readonly changes?: Partial<Subscription>
-  /** The partitions that it may be reading; null = unchanged since its last heartbeat. */
+  /** The partitions that the member may be reading; null = unchanged since its last heartbeat. */
   readonly owned: Assignment | null
   readonly stalls: readonly Stall[]
   /** Address and port. */
@@ -109,11 +109,14 @@ export interface HeartbeatRequest {
 export interface HeartbeatResponse {
   /** The epoch to send in the next heartbeat. After a leave, it echoes the request's epoch. */
   readonly memberEpoch: number
-  /** Shorter than usual while the member is gaining or losing partitions. */
+  /** The time until the next heartbeat. It is shorter while the member is gaining or losing partitions. */
   readonly heartbeatIntervalMs: number
   /** All partitions that the member may read now; null if it has already received them. */
   readonly assignment: Assignment | null
-  /** How long the response may be delayed for a change, below the session timeout; 0 if it already reports one. */
+  /**
+   * How long the response may be delayed while waiting for a change. Always less than the session timeout, and 0 if the
+   * response already reports a change.
+   */
   readonly holdMs: number
 }
 
@@ -142,7 +145,8 @@ export interface StagedListing extends TransactionId {
   /** Time since it staged its first offset. */
   readonly ageMs: number
   /**
-   * Whether the member that staged them has left. No client will then end the transaction, which blocks the next owner.
+   * Whether the member that staged the offsets has left. No client will then end the transaction, and its offsets block
+   * the partitions' next owner.
    */
   readonly isAbandoned: boolean
 }
@@ -189,16 +193,16 @@ export interface MemberDescription {
 export interface GroupDescription {
   readonly groupId: string
   readonly state: GroupStateName
-  /** For a classic group, its generation. */
+  /** The group epoch, or the generation of a classic group. */
   readonly groupEpoch: number
   readonly assignor: string
   /** See {@link GroupSummary}. */
   readonly protocolType: string
   /** Whether the members assign the partitions themselves. */
   readonly isClassic: boolean
-  /** By member id. */
+  /** The members, sorted by member id. */
   readonly members: readonly MemberDescription[]
-  /** By topic id, then partition. */
+  /** The committed offsets, sorted by topic id and partition. */
   readonly offsets: readonly CommittedOffset[]
   /** Present if the group's settings override the broker's. */
   readonly heartbeatIntervalMs?: number

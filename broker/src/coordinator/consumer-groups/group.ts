@@ -31,8 +31,8 @@ export class Group {
   /** Offsets that transactions have staged; null while there are none. */
   staged: StagedOffsets | null = null
   /**
-   * Not durable. The interruptions recorded for each member that was removed for missing heartbeats, by member id. They
-   * are withdrawn if the member rejoins.
+   * Not durable. The offsets that were marked as possibly poisoned (interruptions.ts) when a member was removed for
+   * missing heartbeats, by member id. The marks are withdrawn if the member rejoins.
    */
   readonly interruptionsByMember: Map<string, readonly Interrupted[]> = new Map()
   /** Members that have partitions to take or to release. */
@@ -42,8 +42,8 @@ export class Group {
   /** Leader only. Set if the group uses client-side assignment, in which case `members` is empty. */
   classic: ClassicGroup | null = null
   /**
-   * Not durable. Whether the targets still need recomputing, because this broker's topic catalog is older than the one
-   * that they were computed from.
+   * Not durable. Whether the targets still need recomputing. That is postponed while this broker's topic catalog is
+   * older than the catalog that the current targets were computed from.
    */
   isRetargetDue = false
   /** Not durable. A lower bound on the next offset expiry. */
@@ -136,7 +136,7 @@ export class Group {
   becomeLeader(nowMs: number): void {
     this.owners = new PartitionMap()
     const { classic } = this.value
-    // If it also has server-assigned members, the final record of a conversion was lost.
+    // Classic state next to server-assigned members means that a conversion's final record was lost. Ignore it.
     this.classic = classic === undefined || this.members.size > 0 ? null : ClassicGroup.of(classic, nowMs)
     for (const member of this.members.values()) this.#addOwner(this.owners, member)
   }

@@ -1,20 +1,20 @@
 /**
- * Detects poison records, which crash every process that handles them. Each committed offset counts the members that
- * stopped sending heartbeats while they owned the partition. See "Records that crash the process" in
- * docs/error-handling.md.
+ * Detects poison records, which crash every process that handles them. An interruption is a member that stops sending
+ * heartbeats while it owns a partition. Interruptions are counted in the partition's committed offset. See "Records
+ * that crash the process" in docs/error-handling.md.
  */
 
 import type { Interrupted } from './group-records.ts'
 import type { Member } from './member.ts'
 import type { PendingRecords } from './pending-records.ts'
 
-/** The largest value that fits into the field. */
+/** The largest interruption count that the record format can store. */
 const COUNT_MAX = 2 ** 32 - 1
 
 /**
  * Marks the offsets of a member whose heartbeats stopped, so that the next owners know that a record may have crashed
- * its process. The count rises on the first interruption, and after that only if a member has reported the records as
- * in progress.
+ * its process. The first interruption always counts. A later one counts only if a member has reported that it is
+ * processing the suspect records.
  *
  * @returns the offsets before and after, for {@link withdrawInterruptions}.
  */

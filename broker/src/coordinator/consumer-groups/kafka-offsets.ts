@@ -10,7 +10,7 @@ import { type CommitCheck, fetch, setOffsets } from './offsets.ts'
 import type { PendingRecords } from './pending-records.ts'
 import { fetchStable, stage } from './staging.ts'
 
-/** The interval at which Kafka removes groups that have no members and no offsets. */
+/** How long a group without members or offsets is kept. Kafka removes such groups at this interval. */
 const RETAINED_MS = 600_000
 
 /**

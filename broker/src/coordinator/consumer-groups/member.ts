@@ -24,11 +24,11 @@ export class Member {
   current: CurrentValue = NO_ASSIGNMENT
   target: Assignment = EMPTY_ASSIGNMENT
 
-  /** Not durable. Initially the time at which this broker became the coordinator. */
+  /** Not durable. The arrival time of the last heartbeat; initially the time when this broker became coordinator. */
   lastHeartbeatMs = 0
   /** Not durable. The time since which it has held revoked partitions; null if it holds none. */
   revokingSinceMs: number | null = null
-  /** Not durable. */
+  /** Not durable. The long-running records that the member reported in its last heartbeat. */
   stalls: readonly Stall[] = NO_STALLS
 
   /** @param value shares its topic array with other members that have the same subscription. */
@@ -43,7 +43,7 @@ export class Member {
     return this.value.instanceId ?? this.memberId
   }
 
-  /** Records the arrival time, because a parked heartbeat only proves that the member was alive when it arrived. */
+  /** Records a heartbeat's arrival time. A delayed heartbeat only proves that the member was alive when it arrived. */
   recordHeartbeat(arrivedMs: number): void {
     this.lastHeartbeatMs = Math.max(this.lastHeartbeatMs, arrivedMs)
   }
@@ -108,7 +108,7 @@ export function sameAssignorInput(left: MemberValue, right: MemberValue): boolea
   )
 }
 
-/** Ignores the address, which changes with every connection. */
+/** Whether two member values are equal, ignoring the address, which changes with every connection. */
 export function sameMemberValue(left: MemberValue, right: MemberValue): boolean {
   return (
     sameAssignorInput(left, right) &&

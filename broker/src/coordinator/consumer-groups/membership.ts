@@ -3,6 +3,11 @@
  *
  * A member sends its current epoch, its previous epoch if it missed the last response, or 0 if it missed the join
  * response. In the last two cases the response is repeated and nothing changes.
+ *
+ * A heartbeat with nothing to report is parked: its response is delayed until something changes for the member.
+ *
+ * When a member's heartbeats stop, an interruption is recorded in the committed offsets of its partitions. This tells
+ * the next owners that a record may have crashed the member (interruptions.ts).
  */
 import { StratalogError } from '@stratalog/proto'
 import { groupTiming } from '../../config/group-settings.ts'
@@ -26,16 +31,16 @@ const MISSED_HEARTBEATS_MAX = 3
 const UNSETTLED_SPEED_UP = 10
 
 /**
- * The fraction of the session timeout for which a heartbeat may be parked. The rest is left for the response and the
- * next heartbeat.
+ * The maximum fraction of the session timeout for which a heartbeat response may be delayed. The rest of the timeout is
+ * left for delivering the response and the next heartbeat.
  */
 const HOLD_SHARE = 0.5
 /** The minimum number of heartbeats per session timeout, because some may be lost or late. */
 const HEARTBEATS_PER_SESSION = 3
 
 /**
- * Limit on the partitions of removed members whose interruptions can still be withdrawn. Those of the most recently
- * removed member are always kept.
+ * Limit on the interrupted partitions that a group remembers, so that it can withdraw the interruptions if a removed
+ * member rejoins. The partitions of the most recently removed member are always remembered.
  */
 const INTERRUPTED_PARTITIONS_MAX = 10_000
 
@@ -67,7 +72,7 @@ export function handleHeartbeat(
   return handleCurrentMember(pending, known, request, arrivedMs)
 }
 
-/** Idempotent, because the first response may have been lost. */
+/** Handles a permanent or temporary leave. Idempotent, because the first response may have been lost. */
 export function leave(pending: PendingRecords, request: HeartbeatRequest): HeartbeatResponse | StratalogError {
   const { groupId, memberId, memberEpoch } = request
   const member = pending.group.members.get(memberId)
@@ -112,7 +117,7 @@ export function removeOverdue(pending: PendingRecords, members: readonly Member[
   if (hasRemoved && !maybeConvertToClassic(pending)) assignPartitions(pending, true)
 }
 
-/** Removes the members at an address as if their sessions had timed out. */
+/** Removes the members that joined from the address of an exited process, as if their sessions had timed out. */
 export function removeMembersAt(pending: PendingRecords, address: string): void {
   const dead = [...pending.group.members.values()].filter(({ value }) => value.address === address)
   for (const member of dead) {
@@ -215,7 +220,10 @@ function handleCurrentMember(
   return responseTo(pending, request, member)
 }
 
-/** Applies a changed session timeout setting. The member keeps its epoch, because no heartbeat can undo this change. */
+/**
+ * Updates the member's session timeout if the setting has changed. Unlike a subscription change, this needs no new
+ * epoch, because the value does not come from a heartbeat and so a late heartbeat cannot revert it.
+ */
 function followSessionTimeout(pending: PendingRecords, { groupId, memberId, value }: Member): void {
   const sessionTimeoutMs = sessionTimeoutOf(pending)
   if (value.sessionTimeoutMs === sessionTimeoutMs) return

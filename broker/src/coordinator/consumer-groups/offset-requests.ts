@@ -61,8 +61,8 @@ export class OffsetRequests {
   }
 
   /**
-   * Calls `listener` when a transaction with staged offsets in the group ends. It is never called if there is no such
-   * transaction, or if leadership is lost. The listener must not use the shard. @returns a function that unsubscribes.
+   * Calls `listener` when a transaction with staged offsets in the group ends. The listener is never called if there is
+   * no such transaction, or if leadership is lost. It must not use the shard. @returns a function that unsubscribes.
    */
   onStagedEnd(groupId: string, listener: () => void): () => void {
     return this.#table.groups.get(groupId)?.staged?.onChange(listener) ?? (() => undefined)
@@ -96,7 +96,7 @@ export class OffsetRequests {
     return this.#table.finish(pending, deleted)
   }
 
-  /** Returns null if the group is empty or does not exist, because a reset creates it. */
+  /** Returns null if the offsets can be reset: the group is empty, or does not exist yet and will be created. */
   checkResettable(groupId: string): StratalogError | null {
     const group = this.#table.findOrCreate(groupId)
     return group instanceof StratalogError ? group : checkEmpty(group)

@@ -81,8 +81,8 @@ export function checkMemberCommit(
  * Sets offsets forward or back. A call from outside the group also overrides offsets that transactions have staged for
  * these partitions.
  *
- * @param isMember whether the group has members, in which case an unchanged offset need not be rewritten to postpone
- * its expiry.
+ * @param isMember whether the caller is a member. An unchanged offset is then not rewritten, because offsets do not
+ * expire while the group has members.
  * @param check validates the fields of a commit.
  */
 export function setOffsets(
@@ -161,7 +161,7 @@ export function dropTopic(pending: PendingRecords, topicId: string): void {
   for (const record of queues.removals(topicId)) pending.put(record)
 }
 
-/** Removes the group and its positions. @param keepsSettings keeps them for a later group with this id, as in Kafka. */
+/** Removes the group and its positions. @param keepsSettings whether its settings outlive it, as in Kafka. */
 export function dropGroup(pending: PendingRecords, keepsSettings: boolean): void {
   const { group } = pending
   group.retainedUntilMs = null
@@ -171,7 +171,7 @@ export function dropGroup(pending: PendingRecords, keepsSettings: boolean): void
   const { groupId, settings, hasRecord } = group
   if (settings !== null && !keepsSettings) pending.put({ type: 'group-settings', groupId, value: null })
   if (!hasRecord) return
-  // This record also removes the settings.
+  // Removing the group record also removes the settings, so they are written again if they must be kept.
   pending.put({ type: 'group', groupId, value: null })
   if (settings !== null && keepsSettings) pending.put({ type: 'group-settings', groupId, value: { settings } })
 }
@@ -219,8 +219,8 @@ function unstage(pending: PendingRecords, topicId: string, partition: number): v
 }
 
 /**
- * Whether a commit must be written. A repeated commit from outside the group must be, because it postpones the
- * offset's expiry.
+ * Whether a commit must be written. A repeated commit from outside the group is always written, because that postpones
+ * the offset's expiry.
  * @param member null = a caller outside the group.
  */
 export function isChange(

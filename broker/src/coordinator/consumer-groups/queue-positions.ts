@@ -21,16 +21,16 @@ export interface QueuePosition {
   readonly groupId: string
   readonly topic: TopicSummary
   readonly controls: GroupControls
-  /** By partition. */
+  /** The position in each partition, indexed by partition number. */
   readonly partitions: readonly PartitionPosition[]
-  /** By partition: offsets of jobs that were removed or have expired before the group reached them. */
+  /** The offsets of jobs that were removed or expired before the group reached them, indexed by partition number. */
   readonly finishedEarly: readonly ReadonlySet<number>[]
 }
 
 interface OpenJobState {
   readonly offset: number
   readonly isTaken: boolean
-  /** For a job that is not taken: the earliest time of its delivery; Infinity while it waits for another job. */
+  /** The earliest delivery time of a job that is not taken; Infinity while it waits for another job. */
   readonly deadlineMs: number
 }
 
@@ -43,7 +43,7 @@ export const START_POSITION: PartitionPosition = {
   delayed: 0,
 }
 
-/** O(open jobs). */
+/** Builds a partition's position by counting its open jobs. O(open jobs). */
 export function partitionPosition(nextOffset: number, open: Iterable<OpenJobState>, nowMs: number): PartitionPosition {
   const counts = { ready: 0, taken: 0, delayed: 0 }
   let firstOpenOffset: number | null = null

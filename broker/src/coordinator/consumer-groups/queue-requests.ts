@@ -58,8 +58,8 @@ export class QueueRequests {
   /**
    * Discards the group's progress in some partitions of a topic. Errors: those of {@link save}; without `starts`, also
    * those of {@link find}.
-   * @param starts new start offsets by partition, negative for none; passing them creates the group. Null = discard the
-   * progress in all partitions.
+   * @param starts the new start offset of each partition to reset; a negative offset only discards the progress. The
+   * group is created if it does not exist. Null = discard the progress in all partitions of an existing group.
    */
   restart(groupId: string, topicId: string, starts: ReadonlyMap<number, number> | null, nowMs: number): Result<null> {
     const group = starts === null ? this.find(groupId) : this.#findOrCreate(groupId)
@@ -95,8 +95,8 @@ export class QueueRequests {
   }
 
   /**
-   * Errors: INVALID_REQUEST if the cluster's feature level does not support queues.
-   * @param staged staged jobs, which the records list as open.
+   * Writes records for the group. Errors: INVALID_REQUEST if the cluster's feature level does not support queues.
+   * @param staged jobs to stage in transactions. `records` must list these jobs as open.
    */
   save(
     groupId: string,

@@ -7,11 +7,12 @@
  *   {q}                               {p}, revoking {q}           {p}
  * ```
  * Only the member's own heartbeat changes its assignment, so at most one change is in flight per member. Each change
- * has a new epoch, and `owned` acknowledges the change only when sent with that epoch. A late or repeated heartbeat has
- * an older epoch and releases nothing.
+ * has a new epoch. The `owned` field of a heartbeat acknowledges a change only if the heartbeat has that epoch. A late
+ * or repeated heartbeat has an older epoch and releases nothing.
  *
  * Invariant: a partition is assigned to a member only when no other may be reading it (Group.owners).
- * Partitions are released in rounds, each with the full rebalance timeout; this does not delay taking partitions.
+ * A member must release its revoked partitions before more are revoked, and it has the full rebalance timeout for each
+ * such round. It can take new partitions in the meantime.
  *
  * Unlike in Kafka's CurrentAssignmentBuilder, members whose partitions are unchanged keep their epoch: a rebalance
  * affects only members that gain or lose partitions.

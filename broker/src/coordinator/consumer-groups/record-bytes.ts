@@ -8,7 +8,7 @@ import type { Assignment } from './assignment.ts'
 import { bindingBytes } from './group-controls.ts'
 import type { CurrentValue, GroupValue, MemberValue, OffsetValue, OpenJob, StagedValue } from './group-records.ts'
 
-/** Lengths, deltas and tags around a record. */
+/** Bytes of lengths, deltas and tags around a record. The constants below are also sizes in bytes. */
 const FRAME = 16
 const GROUP_VALUE = 24
 const MEMBER_VALUE = 16

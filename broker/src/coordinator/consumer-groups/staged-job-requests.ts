@@ -1,6 +1,6 @@
 /**
- * Writes transactional job acknowledgements to the group's log. The queue withholds those jobs from other workers, and
- * is notified of the transaction's outcome before the group is (see JobDispatch.endStaged).
+ * Writes transactional job acknowledgements to the group's log. Until the transaction ends, the queue withholds those
+ * jobs from other workers. The queue learns the transaction's outcome before the group does (JobDispatch.endStaged).
  */
 import { StratalogError } from '@stratalog/proto'
 import type { TransactionId } from '../transactions/transaction-types.ts'

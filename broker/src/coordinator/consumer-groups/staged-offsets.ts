@@ -9,11 +9,14 @@ export interface StagedTransaction extends StagedValue, TransactionId {}
 
 export class StagedOffsets {
   readonly #groupId: string
-  /** By producer id, in epoch order. A producer's next transaction may begin before its previous one has ended here. */
+  /**
+   * The transactions of each producer id, in epoch order. A producer can have several, because its next transaction may
+   * begin before the end marker of the previous one has reached this group.
+   */
   readonly #producers = new Map<number, readonly StagedTransaction[]>()
   /** The number of transactions that have staged something for each partition. */
   readonly #counts = new PartitionMap<number>()
-  /** Transactions that will never commit, whose coordinators are queried immediately. Not durable. */
+  /** Not durable. Transactions that will never commit. Their coordinators are asked for the outcome immediately. */
   readonly abandoned: Set<string> = new Set()
   readonly #changeListeners = new Set<() => void>()
   #size = 0

@@ -5,9 +5,9 @@
  *   commit with a transaction -> staged, invisible -> committed: ordinary committed offsets
  *                                                  -> aborted: discarded
  * ```
- * A transaction is identified by producer id and epoch. Its end marker carries the next epoch and ends everything that
- * the producer staged before that epoch; only the last of those transactions can have committed. The epoch makes late
- * and duplicate markers safe.
+ * A transaction is identified by producer id and epoch. Its end marker carries the next epoch, and ends all
+ * transactions of the producer with a lower epoch. Only the latest of them can have committed. The epoch in the marker
+ * makes late and duplicate markers safe.
  *
  * Invariant: like other commits, a transaction never moves an offset back; the higher of two commits wins in either
  * order. The exception is a Kafka client's transaction, which replaces any offset committed before it staged its own

@@ -10,13 +10,13 @@ export interface TopicSummary {
   /** 32 lower-case hexadecimal digits. A topic that is re-created with the same name gets a new id. */
   readonly topicId: string
   readonly partitionCount: number
-  /** For each partition the racks with a replica; null when no broker has a rack. */
+  /** The racks that have a replica, indexed by partition; null when no broker has a rack. */
   readonly racks: readonly (readonly string[])[] | null
 }
 
 /** All topics that clients may read. */
 export interface TopicCatalog {
-  /** Offset of the metadata log; a higher one is newer. */
+  /** The metadata log offset that the catalog reflects. A higher version is newer. */
   readonly version: number
   readonly byName: ReadonlyMap<string, TopicSummary>
   readonly byId: ReadonlyMap<string, TopicSummary>
@@ -60,7 +60,7 @@ export function checkPartition({ name, partitionCount }: TopicSummary, partition
   return new StratalogError('UNKNOWN_TOPIC_OR_PARTITION', text, { topic: name, partition })
 }
 
-/** Patterns do not match internal topics. */
+/** Whether a wildcard may match the topic. Internal topics match only patterns that contain their name. */
 export function isMatchable(topic: TopicSummary): boolean {
   return !isInternalTopic(topic.name)
 }

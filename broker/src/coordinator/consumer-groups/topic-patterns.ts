@@ -2,7 +2,7 @@
  * Matches subscription patterns (RE2 syntax, linear time) against whole topic names. Matches are cached and updated
  * incrementally, so a new topic costs one match per pattern regardless of the number of groups.
  */
-// Not a named import, which would collide with the `createRequire` that a bundler's banner declares.
+// A named import would collide with the `createRequire` that a bundler's banner declares.
 import nodeModule from 'node:module'
 import { messageOf, StratalogError } from '@stratalog/proto'
 import type { RE2JS } from 're2js'
@@ -13,7 +13,7 @@ const load = nodeModule.createRequire(import.meta.url ?? __filename)
 
 /** Above this number of patterns the cache is cleared, and patterns are matched again on demand. */
 const PATTERN_COUNT_MAX = 1000
-/** The corresponding limit on the total length of all patterns. */
+/** The cache is also cleared when the total length of its patterns reaches this limit. */
 const PATTERN_CHARS_MAX = 1_000_000
 
 interface Entry {
@@ -35,7 +35,7 @@ export class TopicPatterns {
     return entry instanceof StratalogError ? entry : null
   }
 
-  /** Empty for an invalid pattern, which a record from another release may contain. */
+  /** The names of the matching topics. Empty for an invalid pattern, which another release may have stored. */
   matches(pattern: string): ReadonlySet<string> {
     const entry = this.#entryOf(pattern)
     return entry instanceof StratalogError ? new Set() : entry.names

@@ -8,9 +8,9 @@
  * The in-memory state is ahead of the committed log, so every response waits for all earlier records to commit, even if
  * its request wrote none. If a batch fails, the owner discards the whole state (`onFailed`).
  *
- * A heartbeat with nothing to report is parked until its member's state changes or its deadline passes, so a rebalance
- * does not wait for the next heartbeat interval. JoinGroup and SyncGroup requests of classic members wait until the
- * group responds to them.
+ * A heartbeat with nothing to report is parked: its response is delayed until its member's state changes or its
+ * deadline passes. A rebalance therefore does not wait for the next heartbeat interval. JoinGroup and SyncGroup
+ * requests of classic members wait until the group responds to them.
  */
 
 import { type ErrorName, StratalogError, withResolvers } from '@stratalog/proto'
@@ -84,8 +84,8 @@ export interface ActiveCoordinatorOptions {
   /** Resolves when {@link ActiveCoordinator.topicsChanged} has received all metadata committed before the call. */
   readonly catchUpMetadata: () => Promise<void>
   /**
-   * Whether this broker process coordinates the groups for the first time. If so, its stored in-process members are
-   * dead.
+   * Whether this broker process coordinates the groups for the first time. If so, stored members that ran inside a
+   * broker process belong to an earlier run, and are removed.
    */
   readonly isFirstTerm?: boolean
   /** See CheckpointWriter. */
@@ -105,9 +105,9 @@ const TICK_MS = 100
 const CLOCK_GAP_MS = 200
 /** Limit on uncommitted record bytes; above it, requests fail with OVERLOADED. */
 const PENDING_BYTES_MAX = 8 * 1024 * 1024
-/** Pause before a metadata barrier or a leadership confirmation is repeated. */
+/** Delay before retrying a metadata catch-up or a leadership confirmation. */
 const RETRY_MS = 500
-/** Errors after which members rejoin automatically. */
+/** Errors that are not logged, because members recover from them by rejoining. */
 const ROUTINE_ERRORS: ReadonlySet<ErrorName> = new Set([
   'ILLEGAL_GENERATION',
   'REBALANCE_IN_PROGRESS',
@@ -123,7 +123,7 @@ export class ActiveCoordinator {
   readonly #waiting = new WaitingRequests()
   readonly #stopTicking: () => void
   #tickDueMs: number
-  /** Sorted by end offset. */
+  /** The pending {@link whenApplied} calls, sorted by end offset. */
   readonly #appliedWaits: Array<{ readonly endOffset: number; readonly resolve: () => void }> = []
   #appliedEnd: number
   #isOver = false
@@ -170,14 +170,14 @@ export class ActiveCoordinator {
     return await responseAfterCommit(this.#execute(groupId, command))
   }
 
-  /** See RecordAppender. */
+  /** Collects appended records into one commit until the returned function is called. */
   gather(): () => void {
     return this.#appender.gather()
   }
 
   /**
-   * Parks a heartbeat with nothing to report for up to `maxWaitMs`, and completes the member's previously parked one.
-   * Errors: those of {@link run}.
+   * Handles a heartbeat. With nothing to report, it is parked for up to `maxWaitMs`. An earlier parked heartbeat of
+   * the same member is completed first. Errors: those of {@link run}.
    */
   async heartbeat(request: HeartbeatRequest, { maxWaitMs, onGone }: HeartbeatWait): Promise<HeartbeatResponse> {
     this.#checkOverload()
@@ -251,7 +251,7 @@ export class ActiveCoordinator {
     return this.#options.shard.positions()
   }
 
-  /** See OffsetRequests. */
+  /** Lists the transactions that still have staged offsets or jobs. */
   staged(): readonly StagedListing[] {
     return this.#options.shard.offsets.staged(this.#time.nowMs())
   }
@@ -362,8 +362,8 @@ export class ActiveCoordinator {
   }
 
   /**
-   * Drops topics that were deleted while the groups had no coordinator. It first catches up on metadata, because a stale
-   * catalog also lacks newly created topics.
+   * Drops topics that were deleted while the groups had no coordinator. The catalog is updated first, because
+   * in a stale catalog a newly created topic would look like a deleted one.
    */
   #dropDeletedTopics(): void {
     if (this.#isOver) return
@@ -408,7 +408,7 @@ export class ActiveCoordinator {
     return { outcome: result.response, committed }
   }
 
-  /** @param command issues the request with the id that its response will carry. */
+  /** Runs a JoinGroup or SyncGroup and waits for its response. @param command builds the command for a request id. */
   async #exchange(
     groupId: string,
     command: (requestId: number) => ShardCommand<null>,

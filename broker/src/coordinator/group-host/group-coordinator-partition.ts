@@ -1,9 +1,9 @@
 /**
  * One partition of the offsets topic on this broker, and the groups in it.
  *
- * Every replica applies committed records to rows of the store (group-log-state.ts). A new leader waits until the rows
- * cover the log that it had when elected, loads the groups from them, and then serves requests. A record that cannot be
- * applied stops the partition permanently: clients get STORAGE_ERROR.
+ * Every replica applies committed records to rows of the key-value store (group-log-state.ts). A new leader first waits
+ * until its whole log is applied. It then loads the groups from the rows and starts serving requests. A record that
+ * cannot be applied stops the partition permanently: clients get STORAGE_ERROR.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { FeatureGate } from '../../config/feature-levels.ts'
@@ -32,7 +32,10 @@ export interface GroupCoordinatorPartitionOptions extends CoordinatorPartitionOp
   readonly onRebalance?: () => void
 }
 
-/** This can be long, because only a new leader and delayed jobs read the rows, and both request an immediate apply. */
+/**
+ * The default of `applyMs`. A long delay is harmless: the rows are read only to load a new leader and to find delayed
+ * jobs, and both cases request an immediate apply.
+ */
 const APPLY_MS = 500
 
 export class GroupCoordinatorPartition extends CoordinatorPartition<ActiveCoordinator> {
@@ -67,7 +70,7 @@ export class GroupCoordinatorPartition extends CoordinatorPartition<ActiveCoordi
       try {
         await log.trimTo(offset)
       } catch (err) {
-        // Retried after the next checkpoint.
+        // The trim is retried after the next checkpoint.
         if (isStratalogError(err, 'SHUTTING_DOWN')) return
         logger.warn({ topic, partition, err }, 'could not trim the group log')
       }

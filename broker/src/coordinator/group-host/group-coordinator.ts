@@ -1,6 +1,6 @@
 /**
- * This broker's group coordinator, with one GroupCoordinatorPartition per local replica of the offsets topic. A group is
- * stored in the partition that its id hashes to, and the leader of that partition is its coordinator.
+ * This broker's group coordinator, with one GroupCoordinatorPartition per local replica of the offsets topic.
+ * A group is stored in the partition that its id hashes to, and the leader of that partition is its coordinator.
  */
 import { partitionForKey, StratalogError } from '@stratalog/proto'
 import type { FeatureGate } from '../../config/feature-levels.ts'
@@ -38,7 +38,7 @@ export interface GroupCoordinatorOptions {
 /** The replicas of the offsets topic on this broker. */
 export interface Hosting {
   readonly topic: string
-  /** 32 hexadecimal digits. */
+  /** The id of the offsets topic, as 32 hexadecimal digits. */
   readonly topicId: string
   /** The partition count of the whole offsets topic. */
   readonly partitionCount: number
@@ -56,7 +56,7 @@ export class GroupCoordinator {
   readonly #options: GroupCoordinatorOptions
   readonly #hosted = new HostedPartitions<ActiveCoordinator>()
   readonly #changes = new SerialQueue()
-  /** Partitions that this broker does not hold, whose rows were removed. */
+  /** Partitions that are not assigned to this broker and whose rows have already been removed. */
   readonly #cleared = new Set<number>()
   /** The number of group rebalances since the broker started. */
   rebalanceCount = 0

@@ -2,7 +2,8 @@
  * Applies the committed records of a coordinator partition to rows of the key-value store, on every replica.
  *
  * The log is trimmed below the last complete checkpoint. A replica that was offline during the trim discards its rows
- * and replays from the new log start. The checkpoint begins there, so the rows are complete once its end is applied.
+ * and replays from the new log start. That is where the checkpoint begins, so the rows are complete again once the
+ * checkpoint's end mark is applied.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { DecodedBatch, ReplicatedState } from '../../replication/log-follower.ts'
@@ -10,7 +11,7 @@ import { type AppliedPosition, appliedFrom, batchApplied, isMark, markSeen } fro
 import { decodeRecord } from '../consumer-groups/record-codec.ts'
 import type { AppliedRecord, GroupRecordStore } from './group-record-store.ts'
 
-/** Owned by the group coordinator's partition, whose LogFollower drives it. */
+/** The replicated state of a GroupCoordinatorPartition. That partition's LogFollower passes it committed batches. */
 export class GroupLogState implements ReplicatedState {
   readonly appliesInBulk = true
   readonly #store: GroupRecordStore

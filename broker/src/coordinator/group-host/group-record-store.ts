@@ -68,7 +68,7 @@ export interface DueQuery {
   readonly countMax: number
   /** The key at which an earlier query ended. Starting there avoids a slow scan over deleted rows. */
   readonly from: string | null
-  /** Whether the job is about to be removed. */
+  /** Whether to skip the job because it is about to be removed. */
   readonly isOver: (job: DelayedJobTime) => boolean
 }
 
@@ -212,7 +212,7 @@ export class GroupRecordStore {
     }
   }
 
-  /** Removes the position first, so that any rows left by a crash are ignored. Errors: StoreError. */
+  /** Removes all rows. The position goes first, so that any rows left by a crash are ignored. Errors: StoreError. */
   async clear(): Promise<void> {
     await this.#store.batch([{ kind: 'delete', key: positionKey(this.#prefix) }], { sync: false })
     let deletions: StoreOperation[] = []

@@ -38,7 +38,7 @@ export function positionKey(prefix: string): string {
   return `${prefix}folded`
 }
 
-/** Group ids are hex-encoded, so no other key has this suffix. */
+/** Whether the key holds an applied position. No other key has this suffix, because ids are hex-encoded. */
 export function isPositionKey(key: string): boolean {
   return key.endsWith('/folded')
 }
@@ -90,7 +90,7 @@ export interface DelayedJobName {
 export interface DelayedJobTime extends DelayedJobName {
   /** ms since 1970. */
   readonly dueMs: number
-  /** Orders jobs with the same due time. Jobs without one come first, by id. */
+  /** Orders jobs with the same due time. Jobs without a sequence number come first, ordered by id. */
   readonly sequence?: number
 }
 
@@ -98,7 +98,7 @@ export interface DelayedJobTime extends DelayedJobName {
 export interface DelayedJobEntry extends DelayedJobTime {
   /** Whether the job was enqueued, so that only its id is still stored. */
   readonly isPut: boolean
-  /** Null = unknown: entries without a sequence number keep the format of release 0.2.0. */
+  /** Whether the job repeats. Null = unknown: entries without a sequence number (0.2.0 format) omit this. */
   readonly isSchedule: boolean | null
 }
 

@@ -1,6 +1,6 @@
 /**
- * Heartbeats that wait for a change, at most one per member. They are indexed by member, for when a change occurs, and
- * by deadline, for when none does.
+ * Parked heartbeats: those whose response is delayed until the member's state changes or a deadline passes. Each member
+ * has at most one. They are indexed both by member and by deadline.
  */
 import { invariant } from '@stratalog/proto'
 import { DeadlineQueue } from '../consumer-groups/deadline-queue.ts'

@@ -1,4 +1,4 @@
-/** Defers actions until the next save has committed the state change that justifies them. */
+/** Defers actions until the next save, which commits the queue's pending state changes to the coordinator's log. */
 export class AfterSave {
   #next: Array<() => void> = []
   /** The actions of each save in flight. */

@@ -2,8 +2,8 @@
  * Holds the new jobs in memory, and drops jobs that must not be delivered: those for other groups, removed ones and
  * expired ones.
  *
- * Dropping needs no worker. The first job of each partition is checked on every run, and all jobs in memory are checked
- * when the earliest one expires.
+ * Jobs are dropped even if no worker is connected. The first job of each partition is checked on every dispatch run,
+ * and all jobs in memory are checked when the earliest one expires.
  */
 import type { JobPolicy } from './job-policy.ts'
 import type { JobTransitions } from './job-transitions.ts'
@@ -34,7 +34,7 @@ const EXPIRED = 'the job expired before a worker finished it'
 export class Backlog {
   readonly fresh: NewJobs = new NewJobs()
   readonly #options: BacklogOptions
-  /** Expired jobs whose dead letters are being written while earlier jobs are still new. */
+  /** Expired jobs that are being dead-lettered out of order, ahead of earlier jobs that are still undelivered. */
   readonly #expiring = new Set<NewJob>()
   /** A lower bound on the expiry time of the jobs in memory. */
   #nextExpiryMs = Number.POSITIVE_INFINITY
@@ -76,7 +76,7 @@ export class Backlog {
     return true
   }
 
-  /** Like {@link skip}, but also rejects an expired job. */
+  /** Like {@link skip}, but also dead-letters an expired job. @returns whether the job must not be delivered. */
   reject(job: NewJob, nowMs: number, mayDeadLetter: WorkerOptions['mayDeadLetter']): boolean {
     if (this.skip(job)) return true
     if (nowMs < this.#expiryMs(job)) return false

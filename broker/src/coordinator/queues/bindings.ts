@@ -1,7 +1,8 @@
 /**
  * Selects the jobs that a group receives, by key pattern (as a RabbitMQ topic exchange does) and by header values.
  *
- * A key is a list of words separated by dots; an empty or missing key has no words. Keys and patterns are compared as bytes.
+ * A key is a list of words separated by dots; an empty or missing key has no words. Keys and patterns are compared as
+ * bytes.
  */
 import { invariant } from '@stratalog/proto'
 import type { RecordHeader } from '@stratalog/proto/records'
@@ -9,13 +10,13 @@ import type { JobContent } from './queue-types.ts'
 
 /** A job matches if its key and all listed headers do. */
 export interface Binding {
-  /** `*` matches one word and `#` zero or more. Empty = any key, or none. */
+  /** `*` matches one word and `#` zero or more. An empty pattern matches every job, with or without a key. */
   readonly keyPattern: string
   /** A null value matches every value of that header. */
   readonly headers: readonly RecordHeader[]
 }
 
-/** A pattern's automaton has one state more than the pattern has words, and each state is a bit of a small integer. */
+/** Word limit of a pattern. Matching needs one bit per word plus one, and the bits must fit into a 31-bit integer. */
 export const PATTERN_WORDS_MAX = 30
 
 type KeyMatcher = (words: readonly string[]) => boolean
@@ -42,8 +43,8 @@ export function compileBindings(bindings: readonly Binding[]): (content: JobCont
 }
 
 /**
- * Simulates all paths of the automaton together, so it never backtracks. Bit `i` is set while the first `i` words of
- * the pattern match.
+ * Compiles a pattern into an automaton that follows all possible matches at once, so it never backtracks. Bit `i` of
+ * the state is set while the first `i` words of the pattern match.
  */
 function compilePattern(pattern: string): KeyMatcher {
   const words = wordsOf(Buffer.from(pattern)).filter((word, i, all) => word !== '#' || all[i - 1] !== '#')
@@ -56,7 +57,7 @@ function compilePattern(pattern: string): KeyMatcher {
     else if (word === '#') hashes |= 1 << i
     else literals.set(word, (literals.get(word) ?? 0) | (1 << i))
   }
-  // One step is enough, because no two `#` are adjacent.
+  // A `#` may match zero words. Skipping a single `#` is enough, because adjacent ones were merged above.
   const skipHashes = (states: number): number => states | ((states & hashes) << 1)
   return (keyWords) => {
     let states = skipHashes(1)

@@ -1,5 +1,6 @@
 /**
- * Isolates a poison job, which crashes or blocks its worker, so that the other jobs lost with it are not dead-lettered.
+ * Isolates a poison job, which crashes or blocks its worker. A job is lost when its worker disconnects or its lock
+ * expires. Isolation keeps the other jobs that are lost in the same crash from being dead-lettered.
  *
  * A job is never dead-lettered because it was lost together with others. It becomes a suspect after the second such
  * loss, or when only one attempt is left. A suspect is delivered alone (a trial), and losing it then counts as a full
@@ -26,8 +27,8 @@ interface Trial {
 }
 
 /**
- * The longest time that other jobs are withheld from a worker before or during a trial. It is bounded because a job
- * that the worker holds may be waiting for another job.
+ * The longest time that other jobs are withheld from a worker before or during a trial. Without a limit, the worker
+ * could deadlock, because a job that it holds may be waiting for a withheld job.
  */
 export const ISOLATION_MS_MAX = 30_000
 
@@ -65,7 +66,7 @@ export class CrashIsolation {
     return atMs > nowMs ? atMs : Number.POSITIVE_INFINITY
   }
 
-  /** Decides whether the claim receives a suspect, an ordinary job, or nothing. */
+  /** Decides whether a worker's request for jobs (a claim) receives a suspect, an ordinary job, or nothing. */
   decide(claim: Claim, nowMs: number): 'suspect' | 'ordinary' | 'none' {
     const { worker } = claim
     const trial = this.#trialInFlight()

@@ -3,7 +3,10 @@ import { StratalogError } from '@stratalog/proto'
 import type { DeliveryId, JobPosition } from './queue-types.ts'
 import type { Job } from './stored-job.ts'
 
-/** Whether this is the latest delivery of a waiting job. @param currentEpoch the coordinator's current epoch. */
+/**
+ * Whether the delivery is the latest one of a job that no worker holds now.
+ * @param currentEpoch the coordinator's current epoch.
+ */
 export function isLatest({ attempts }: Job, { attempt, epoch }: DeliveryId, currentEpoch: number): boolean {
   return epoch === currentEpoch ? attempt === attempts : attempt >= attempts
 }

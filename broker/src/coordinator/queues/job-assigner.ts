@@ -1,7 +1,9 @@
 /**
- * Matches waiting workers with jobs: suspects of a crash first, then other redeliveries, then new jobs.
+ * Matches waiting workers with jobs. Jobs suspected of crashing a worker go first (crash-isolation.ts), then other
+ * redeliveries, then new jobs. A claim is a worker's pending request for jobs.
  *
- * When there are fewer jobs than the workers have capacity for, they are divided evenly, so that slow jobs spread out.
+ * If the workers have capacity for more jobs than are available, the jobs are divided evenly. This spreads slow jobs
+ * across the workers.
  */
 import type { Backlog } from './backlog.ts'
 import type { CrashIsolation } from './crash-isolation.ts'
@@ -27,7 +29,7 @@ export interface JobAssignerOptions {
   readonly transitions: JobTransitions
   readonly redeliveries: Redeliveries
   readonly isolation: CrashIsolation
-  /** Both are null unless the queue is ordered by key. */
+  /** `keyed` and `selection` are null unless the queue is ordered by key. */
   readonly keyed: KeyedJobs | null
   readonly selection: KeyedSelection | null
   /** Null unless deliveries are saved before they are sent. */

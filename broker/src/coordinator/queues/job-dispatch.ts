@@ -64,7 +64,7 @@ export interface JobDispatchOptions {
   readonly mayExpire: () => boolean
   /** The staged jobs to restore from the log. Default: none. */
   readonly staged?: readonly JobStaging[]
-  /** Whether this is a dead-letter queue, in which options in job headers are ignored. Default: false. */
+  /** Whether this is a dead-letter queue. Such a queue ignores the options in job headers. Default: false. */
   readonly holdsDeadLetters?: boolean
   /** The queue's topic, used to recognize jobs that were redriven in another queue and then copied here. */
   readonly topicName?: string
@@ -178,7 +178,7 @@ export class JobDispatch {
     this.#backlog.fresh.addPartition()
   }
 
-  /** `isByKey` must not change, nor `hasPriorities` of a by-key queue. */
+  /** Replaces the queue's rules. `isByKey` must not change. In a by-key queue, neither may `hasPriorities`. */
   setRules(rules: QueueRules): void {
     if (rules.ttlMs !== this.policy.rules.ttlMs) this.#backlog.scanBy(0)
     this.policy.rules = rules
@@ -193,7 +193,7 @@ export class JobDispatch {
       if (job.isTaken || content === null || this.staged.has(known)) continue
       if (!this.policy.accepts(content, options)) this.#transitions.finish(known)
     }
-    // An expired job may match now.
+    // Rescan for expired jobs, because the new bindings may match one that the old bindings did not.
     this.#backlog.scanBy(0)
   }
 

@@ -8,8 +8,8 @@
  * A job is open from when it is first delivered or held (see {@link holdNew}) until it is finished. Only open jobs have
  * an entry, so a slow job costs one entry however many later jobs are done.
  *
- * A new job that is removed or expires while earlier ones are still new is "finished early". It has a marker until
- * the stored end offset passes it.
+ * A new job that is removed or expires while earlier jobs are still new is "finished early". The ledger keeps a marker
+ * for it until the stored end offset has passed its offset.
  *
  * A delivery writes nothing unless {@link storeDelivery} is called. A new coordinator redelivers jobs with no stored
  * outcome (see {@link takeChanges}).
@@ -46,7 +46,7 @@ export class JobLedger {
   readonly #jobs = new Map<number, Entry>()
   readonly #pages = new Map<number, Set<Entry>>()
   readonly #deadlines = new DeadlineQueue<Entry>()
-  /** By page: the offsets of jobs that were finished early. */
+  /** The offsets of jobs that were finished early, by page number. */
   readonly #early = new Map<number, Set<number>>()
   #earlyCount = 0
   #nextOffset: number
@@ -152,7 +152,7 @@ export class JobLedger {
     this.#changed(job.offset)
   }
 
-  /** Marks a restored job as taken by its stored delivery, so that the delivery can be ended. */
+  /** Marks a restored job as taken again by the delivery that was in flight at failover, so that it can be ended. */
   resumeDelivery(job: Job): void {
     this.take(job, 0)
     this.#entryOf(job).attempts--
@@ -188,12 +188,12 @@ export class JobLedger {
     this.release(job, 0, crashCount)
   }
 
-  /** Marks the job to be stored as open. */
+  /** Includes the open job in the next save. */
   save(job: Job): void {
     this.#changed(this.#entryOf(job).offset)
   }
 
-  /** Ensures that no coordinator delivers the job again. It counts as taken until {@link finish}. */
+  /** Marks a job for dead-lettering, so that no coordinator delivers it again. It is taken until {@link finish}. */
   condemn(job: Job): void {
     if (!job.isTaken) this.#takenCount++
     this.#entryOf(job).isTaken = true
@@ -266,7 +266,7 @@ export class JobLedger {
     records.push({ type: 'queue-end', ...this.#key, value: { endOffset: this.#end } })
     this.#storedEnd = this.#end
     if (this.#earlyCount === 0) return records
-    // This must follow the end record, or a job that was finished early would be new again.
+    // Remove the markers only after the end record. Otherwise a partial save would make those jobs new again.
     this.#dropPassedEarly()
     return [...records, ...this.#takePages()]
   }

@@ -33,7 +33,10 @@ export class JobLocks {
     }
   }
 
-  /** Detaches a disconnected worker from its jobs. They stay locked unless {@link WorkerOptions.isBound} is set. */
+  /**
+   * Detaches a disconnected worker from its jobs. They are released now if {@link WorkerOptions.isBound} is set, and
+   * otherwise when their locks expire.
+   */
   removeWorker(worker: Worker): void {
     markNeighbours(worker)
     for (const taken of worker.taken) {

@@ -5,7 +5,7 @@ import { JOB_HEADERS } from '@stratalog/proto'
 import { PRIORITIES, type Priority } from './priorities.ts'
 import type { JobContent } from './queue-types.ts'
 
-/** Null = the queue's setting applies. */
+/** The options that a job sets for itself. Where an option is null, the queue's setting applies. */
 export interface JobOptions {
   ttlMs: number | null
   attemptsMax: number | null
@@ -40,8 +40,8 @@ export function optionsOf({ headers }: JobContent, topic: string | null): JobOpt
     setOption(options, key, value?.toString() ?? '')
   }
   if (options?.isRedriven && topic !== null) {
-    // Ignore the target group of a job that was copied to another queue, because that group may not exist there and all
-    // other groups would skip the job.
+    // A redriven job is addressed to one group. If the job was copied to another queue, that group may not exist there,
+    // and every other group would skip the job. So the target group applies only in the original queue.
     const redrivenIn = headers.findLast(({ key }) => key === JOB_HEADERS.redriven)?.value?.toString()
     if (redrivenIn !== topic) options.onlyGroup = null
   }

@@ -55,7 +55,10 @@ export class JobPolicy {
     return options?.attemptsMax ?? this.rules.attemptsMax
   }
 
-  /** The delay after a failed attempt. A job's own backoff has no jitter. @param random from 0 to 1, exclusive. */
+  /**
+   * The delay after a failed attempt. Jitter is added only if the job does not set its own backoff.
+   * @param random a number in [0, 1).
+   */
   backoffMs(options: JobOptions | null, attempts: number, random: number): number {
     const ownMs = options?.backoffMs ?? null
     const ownMaxMs = options?.backoffMaxMs ?? null

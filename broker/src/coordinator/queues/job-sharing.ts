@@ -10,7 +10,10 @@ export interface JobSupply {
   next(claim: Claim): Delivery | null
 }
 
-/** Assigns the available jobs to the waiting claims. @param assigned receives the deliveries of each claim. */
+/**
+ * Assigns the available jobs to the waiting claims, which are the workers' pending requests for jobs.
+ * @param assigned receives the deliveries of each claim.
+ */
 export function serve(waitingWorkers: WaitingWorkers, assigned: Map<Claim, Delivery[]>, supply: JobSupply): void {
   let index = 0
   for (let claim = waitingWorkers.at(index); claim !== null; claim = waitingWorkers.at(index)) {

@@ -1,9 +1,9 @@
 /**
  * The state transitions of an open job: finished, released for redelivery, or condemned (marked for dead-lettering).
  *
- * Invariant: a job is redelivered or dead-lettered only after the outcome of its last delivery is saved. So a failover
- * loses at most one delivery of a job, and no worker receives a dead-lettered job. The next job with the same key waits
- * for the same save.
+ * Invariant: a job is redelivered or dead-lettered only after the outcome of its last delivery is saved. A failover
+ * therefore forgets at most one delivery of a job, and no worker receives a dead-lettered job. The next job with the
+ * same key waits for the same save.
  */
 import type { AfterSave } from './after-save.ts'
 import { type CrashIsolation, crashVerdict } from './crash-isolation.ts'
@@ -27,14 +27,14 @@ export interface JobTransitionsOptions {
   readonly keyed: KeyedJobs | null
 }
 
-/** Bounds memory, because each waiting job may keep one error message. */
+/** Length limit of a stored error message. It bounds memory, because every waiting job may keep a message. */
 const LAST_ERROR_LENGTH_MAX = 1024
 
 export class JobTransitions {
   /** See OutcomeCounts. */
   retriedCount = 0
   readonly #options: JobTransitionsOptions
-  /** By partition: the number of jobs that will be redelivered ahead of new ones once they are saved. */
+  /** The number of jobs that will be redelivered ahead of new jobs once they are saved, indexed by partition. */
   readonly #heldCounts: number[] = []
   readonly #condemned = new Set<TrackedJob>()
   #dead: DeadJob[] = []
@@ -116,7 +116,7 @@ export class JobTransitions {
     if (this.#postpone(known, () => this.condemn(known, reason, error))) return
     const { open, keyed, afterSave } = this.#options
     const dead = this.#deadJob(known, reason, error)
-    // Decided before the save, because a later coordinator writes a dead letter for every condemned job that it finds.
+    // Check the permission before saving. A later coordinator writes a dead letter for every condemned job it finds.
     if (known.mayDeadLetter?.() === false) {
       this.finish(known)
       afterSave.add(() => this.#discarded.push(dead))
@@ -142,7 +142,7 @@ export class JobTransitions {
     this.#dead.push({ delivery: { partition, offset, attempt: 0, epoch: this.#options.open.epoch }, content, reason })
   }
 
-  /** Offers a waiting job that is due to the workers, as soon as it is saved and loaded. */
+  /** Offers a due job to the workers, as soon as its state is saved and its content is loaded. */
   redeliver(known: TrackedJob): void {
     const { open, keyed, isolation, redeliveries } = this.#options
     // The job becomes due again when its restored content is read, or when it becomes the first job of its key.

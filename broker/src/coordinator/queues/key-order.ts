@@ -18,7 +18,7 @@ export interface KeyedJob {
   /** Its position among all jobs that this coordinator has admitted. */
   sequence: number
   hasBegun: boolean
-  /** See ReadyLanes. */
+  /** Whether the job may be delivered now, and whether it still has an entry in a heap of ReadyLanes. */
   isReady: boolean
   isInLane: boolean
 }
@@ -59,8 +59,8 @@ function overtakes(added: KeyedJob, other: KeyedJob, partitionCount: number): bo
   if (added.known.partition === other.known.partition) return false
   if (added.hasBegun !== other.hasBegun) return added.hasBegun
   if (added.timestampMs !== other.timestampMs) return added.timestampMs < other.timestampMs
-  // On a timestamp tie, the key's current partition is the later one, because producers switch to it when they learn
-  // of added partitions and never switch back.
+  // On a timestamp tie, the job in the key's current partition is the later job. Producers switch to that partition
+  // when they learn of added partitions, and never switch back.
   const currentPartition = partitionForKey(Buffer.from(added.key!, 'latin1'), partitionCount)
   if (added.known.partition === currentPartition) return false
   return other.known.partition === currentPartition || added.known.partition < other.known.partition

@@ -4,7 +4,10 @@
  * ```
  *  admitted ─► waits for its key ─► ready (lanes) ─► begun ─► finished and saved: the key's next job is ready
  * ```
- * After a failover the keys of the open jobs are unknown, so none is delivered until {@link KeyedJobs.endRestore}.
+ * A job is admitted when it moves from the buffer of new jobs into this class. It is ready once it is the first open
+ * job of its key (ready-lanes.ts), and it has begun once it has been delivered.
+ *
+ * After a failover the keys of the open jobs are unknown, so no job is delivered until {@link KeyedJobs.endRestore}.
  */
 import type { AfterSave } from './after-save.ts'
 import { keyOf, sizeOf } from './job-content.ts'
@@ -92,7 +95,7 @@ export class KeyedJobs {
     if (member !== undefined) this.lanes.remove(member)
   }
 
-  /** Unblocks the key once the job is saved as finished, so that it cannot be redelivered after the key's next job. */
+  /** Unblocks the key once the job is saved as finished. Before that, a failover could redeliver it out of order. */
   finish(known: TrackedJob, afterSave: AfterSave): void {
     this.withdraw(known)
     this.#unsavedEndCount++

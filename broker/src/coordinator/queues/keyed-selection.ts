@@ -1,9 +1,11 @@
 /**
- * Selects the next undelivered job of a by-key queue, and admits as many new jobs as that choice needs.
+ * Selects the next undelivered job of a by-key queue. To make that choice, it admits as many jobs as needed: it moves
+ * them from the buffer of new jobs into KeyedJobs, which orders them by key.
  *
  * An earlier job of the same key may lie in another partition. So with several partitions a job is selected only when
  * - the end offsets of all partitions were queried after it was admitted (a confirmation), and
- * - each partition's jobs are admitted up to that end offset, or past both the job's timestamp and a lookahead.
+ * - each partition's jobs are admitted up to that end offset, or else {@link LOOKAHEAD_COUNT} later jobs are admitted
+ *   and the next job to admit has a later timestamp.
  */
 import type { Backlog } from './backlog.ts'
 import type { KeyedJob } from './key-order.ts'
@@ -51,7 +53,7 @@ export class KeyedSelection {
     this.#confirmedSequence = ticket
   }
 
-  /** A waiting job whose content is in memory, or null. */
+  /** Takes the next job to deliver. Null if there is none, or if it must wait for a confirmation or for its content. */
   take(partitions: Claim['partitions']): TrackedJob | null {
     const { keyed } = this.#options
     const first = keyed.isRestored ? this.#first(partitions) : null
@@ -88,8 +90,8 @@ export class KeyedSelection {
   }
 
   /**
-   * The earliest of the partitions' first jobs. If its partition is at the open-job limit, only a keyless job is
-   * returned.
+   * The next job to admit: the oldest of the first jobs of the partitions. If that job's partition is at the open-job
+   * limit, only a job without a key can be admitted.
    */
   #nextToAdmit(): NewJob | null {
     const { open, backlog } = this.#options

@@ -9,7 +9,7 @@ export interface NewJob extends LoadedJob {
   readonly options: JobOptions | null
 }
 
-/** More jobs are read for a partition that has fewer than this in memory. */
+/** More jobs are read for a partition that has fewer than this many jobs in memory. */
 const COUNT_MIN = 250
 /** Above this total size, only partitions with no jobs in memory are read. */
 const BYTES_MAX = 8 * 1024 * 1024

@@ -10,17 +10,17 @@ import { positionOf, type TrackedJob } from './waiting-workers.ts'
 /** Limit on open jobs per partition. Above it, no new job of that partition is opened. */
 const OPEN_COUNT_MAX = 10_000
 /**
- * The limit for by-key queues. It is higher because many jobs may be waiting for a few slow keys, and at the limit they
- * block the jobs of other keys. Each open job takes about 500 bytes of memory.
+ * The open-job limit for by-key queues. It is higher because many jobs may be waiting behind a few slow keys. Once they
+ * fill the limit, jobs of other keys are blocked too. Each open job takes about 500 bytes of memory.
  */
 const OPEN_BY_KEY_COUNT_MAX = 200_000
 /** Size limit of the content cache. Contents that do not fit are read from the log again when needed. */
 const CACHE_BYTES_MAX = 8 * 1024 * 1024
 
 export class OpenJobs {
-  /** By partition. */
+  /** The ledgers, indexed by partition. */
   readonly ledgers: JobLedger[] = []
-  /** By partition and offset. */
+  /** The state of each open job, by partition and then by offset. */
   readonly known: Map<number, TrackedJob>[] = []
   /** The coordinator's epoch. */
   readonly epoch: number

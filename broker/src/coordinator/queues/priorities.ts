@@ -12,7 +12,7 @@ const PASSED_COUNT_MAX = 10
 
 /** Prefers higher priorities without starving lower ones. */
 export class PriorityScheduler {
-  /** By priority: the number of jobs that overtook its waiting jobs since it was last served. */
+  /** The number of jobs that have overtaken each priority since it was last served, indexed by priority. */
   readonly #passedCounts: number[] = []
 
   /** @param ready the priorities that have jobs, highest first. */

@@ -26,7 +26,7 @@ export interface LoadedJob extends JobPosition {
 export interface DeliveryId {
   readonly partition: number
   readonly offset: number
-  /** 1 for the first. */
+  /** The delivery number, starting at 1. */
   readonly attempt: number
   /** The epoch of the coordinator that delivered it. */
   readonly epoch: number
@@ -34,7 +34,7 @@ export interface DeliveryId {
 
 export interface Delivery extends DeliveryId {
   readonly content: JobContent
-  /** ms since 1970. */
+  /** When the lock expires, ms since 1970. */
   readonly lockedUntilMs: number
   /** Deliveries that count against the limit of attempts, including this one if the job is taken. */
   readonly countedAttempts: number
@@ -71,7 +71,7 @@ export interface JobResult {
 
 /** A job that must not be delivered again. It stays taken until its dead letter is written. */
 export interface DeadJob {
-  /** `attempt` is the number of counted attempts. */
+  /** The job's last delivery. Its `attempt` includes only deliveries that count against the attempt limit. */
   readonly delivery: DeliveryId
   /** Null if the content is not cached. */
   readonly content: JobContent | null
@@ -107,15 +107,15 @@ export interface WorkerOptions {
   /** Whether its jobs are released when it disconnects. Otherwise they are released only when their locks expire. */
   readonly isBound: boolean
   /**
-   * Whether its process may also run other workers. If so, a job that it loses is not assumed to have caused the crash.
-   * Default: false.
+   * Whether the worker's process may also run other workers. If so, a job that this worker loses is not assumed to have
+   * caused the crash. Default: false.
    */
   readonly mayHoldOthers?: boolean
   /** Whether it is an exclusive worker, of which only one receives jobs at a time. */
   readonly isExclusive?: boolean
   /**
-   * Called when a job fails while this worker holds it. If false, the job is finished without a dead letter. Default:
-   * true.
+   * Called when a job fails while this worker holds it. If it returns false, the job is finished without a dead letter.
+   * Default: dead letters are allowed.
    */
   readonly mayDeadLetter?: () => boolean
   /** Default: unlimited. */
@@ -134,7 +134,7 @@ export interface GroupControls {
   readonly isPaused: boolean
   /** Deliveries per period, shared by all workers; null = no limit. */
   readonly rateLimit: { readonly max: number; readonly periodMs: number } | null
-  /** The group receives only jobs that match at least one; empty = all jobs. */
+  /** The group receives only jobs that match at least one binding; empty = all jobs. */
   readonly bindings: readonly { readonly keyPattern: string; readonly headers: readonly RecordHeader[] }[]
 }
 
@@ -152,10 +152,10 @@ export type JobState = 'ready' | 'taken' | 'delayed'
 
 /** An unfinished job of a group. */
 export interface JobStatus {
-  /** `lockedUntilMs` is 0 unless it is taken. */
+  /** The job. Its `lockedUntilMs` is 0 unless it is taken. */
   readonly job: Delivery
   readonly state: JobState
-  /** ms since 1970; null unless it is delayed. */
+  /** When the job is retried, ms since 1970; null unless it is delayed. */
   readonly retryAtMs: number | null
   /** The last progress that its current worker reported, as JSON. */
   readonly progress: string | null

@@ -2,8 +2,10 @@
  * A sliding-window rate limit on deliveries.
  *
  * Invariant: if every {@link RateLimiter.spend} waits for {@link RateLimiter.nextAllowedMs}, no interval of `periodMs`
- * has more than `max` deliveries. Deliveries within 1/1,000 of the period share one entry, which expires with the
- * latest of them. This bounds the memory, and can only make the limit stricter.
+ * has more than `max` deliveries.
+ *
+ * Deliveries that are less than 1/1,000 of the period apart share one entry, which expires with the latest of them.
+ * Sharing bounds the memory, and can only make the limit stricter.
  */
 
 export interface RateLimit {
@@ -21,9 +23,9 @@ interface Entry {
 const ENTRIES_PER_PERIOD = 1000
 
 export class RateLimiter {
-  /** May be replaced; the deliveries that are still counted then count against the new limit. */
+  /** The limit, which may be replaced. Deliveries still in the window then count against the new limit. */
   limit: RateLimit
-  /** Oldest first. */
+  /** The deliveries in the window, oldest first. */
   readonly #entries: Entry[] = []
   #count = 0
 

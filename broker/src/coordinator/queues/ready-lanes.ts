@@ -1,17 +1,20 @@
 /**
- * The undelivered jobs of a by-key queue that are first for their key. There is one lane per priority and partition,
- * each in admission order.
+ * The ready jobs of a by-key queue: undelivered jobs that are first for their key. A lane is a heap of the ready jobs
+ * of one priority and partition, in the order in which the coordinator admitted them.
  */
 import { Heap } from '../consumer-groups/heap.ts'
 import type { KeyedJob } from './key-order.ts'
 import { HIGHEST_FIRST, PRIORITY_COUNT, PriorityScheduler } from './priorities.ts'
 import { type Claim, isIn } from './waiting-workers.ts'
 
-/** Removed jobs are deleted lazily: at the front of their lane, or when they outnumber the ready jobs by this many. */
+/**
+ * A removed job stays in its lane until it reaches the front. All lanes are compacted when removed jobs outnumber
+ * ready jobs by more than this.
+ */
 const STALE_COUNT_MAX = 10_000
 
 export class ReadyLanes {
-  /** By priority and partition. */
+  /** The lanes, by priority and then by partition. */
   readonly #lanes: Map<number, Heap<KeyedJob>>[] = Array.from({ length: PRIORITY_COUNT }, () => new Map())
   readonly #priorities = new PriorityScheduler()
   #count = 0
@@ -50,7 +53,7 @@ export class ReadyLanes {
     this.remove(member)
   }
 
-  /** The first `count` jobs of the member's lane. */
+  /** The first `count` jobs of the given job's lane. */
   leading(member: KeyedJob, count: number): readonly KeyedJob[] {
     return this.#leading(this.#laneOf(member), count)
   }

@@ -10,7 +10,7 @@ export class Redeliveries {
     this.#open = open
   }
 
-  /** May include jobs that were finished meanwhile. */
+  /** The number of queued jobs in these partitions. It may include jobs that were finished after they were queued. */
   countOf(partitions: Claim['partitions']): number {
     if (partitions === null) return this.#jobs.length
     return this.#jobs.filter(({ partition }) => partitions.has(partition)).length

@@ -1,8 +1,8 @@
 /**
  * Reads the jobs that the previous coordinator left open, because their keys and options are not stored with the group.
  *
- * Urgent jobs, which must be delivered before new ones, are read first: all jobs in a by-key queue, otherwise those
- * that are due.
+ * Urgent jobs, which must be delivered before new ones, are read first. In a by-key queue all open jobs are urgent. In
+ * other queues, only jobs that can be redelivered immediately are.
  */
 import type { Backlog } from './backlog.ts'
 import type { JobPolicy } from './job-policy.ts'
@@ -24,9 +24,9 @@ export interface RestoredJobsOptions {
 
 export class RestoredJobs {
   readonly #options: RestoredJobsOptions
-  /** By partition: unread jobs that must be delivered before new ones. */
+  /** The urgent jobs that are not read yet, indexed by partition. */
   readonly #urgent: readonly Set<TrackedJob>[]
-  /** By partition: jobs that are read after the urgent ones. */
+  /** The jobs to read after the urgent ones, indexed by partition. */
   readonly #later: readonly TrackedJob[][]
   #isComplete = false
 

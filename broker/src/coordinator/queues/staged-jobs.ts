@@ -92,7 +92,7 @@ export class StagedJobs {
     if (stage === undefined) return false
     if (this.isPostponed(taken)) return true
     stage.jobs.set(taken, step)
-    // The transaction coordinator can be queried once the staged job is in the log.
+    // Report the transaction as abandoned only after the save, because the staged job must be in the log first.
     this.#save(taken)
     this.#afterSave.add(() => {
       if (this.#stageOf.get(taken) === stage) this.#abandoned.push(stage.transaction)
@@ -100,7 +100,7 @@ export class StagedJobs {
     return true
   }
 
-  /** Returns the transactions whose workers have given up a staged job since the last call. They block that job. */
+  /** Returns the transactions whose workers have given up a staged job since the last call. Each blocks that job. */
   takeAbandoned(): readonly TransactionId[] {
     return this.#abandoned.splice(0)
   }

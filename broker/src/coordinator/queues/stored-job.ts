@@ -1,15 +1,15 @@
 /**
  * Converts between a ledger entry and its stored form, {@link OpenJob}.
  *
- * A `notBeforeMs` below {@link FLAGS_END} holds flags instead of a timestamp. Release 0.2.0 reads such entries as jobs
- * that are due, and ignores entries beyond the end offset, so they need no feature level.
+ * A `notBeforeMs` below {@link FLAGS_END} holds flags instead of a timestamp. The flags need no feature level, because
+ * release 0.2.0 reads such entries as jobs that are due, and ignores entries beyond the end offset.
  */
 import type { OpenJob } from '../consumer-groups/group-records.ts'
 
-/** A prefetched job may or may not have been started by its worker. */
+/** How a job was delivered. The worker starts a requested job at once, but may not have started a prefetched one. */
 export type DeliveryKind = 'requested' | 'prefetched'
 
-/** Changed only by its ledger. */
+/** An open job's entry in a JobLedger. Only the ledger changes it. */
 export interface Job {
   readonly offset: number
   /** Deliveries, including the one in flight. */
@@ -20,8 +20,8 @@ export interface Job {
   /** The lock expiry if the job is taken, else the earliest redelivery time; ms since 1970. */
   readonly deadlineMs: number
   /**
-   * The number of times since its last result that it was lost together with other jobs of a worker, up to
-   * {@link SUSPECT_CRASH_COUNT}.
+   * How often the job was lost together with other jobs of its worker, up to {@link SUSPECT_CRASH_COUNT}. A result from
+   * a worker resets the count.
    */
   readonly crashCount: number
   /**
@@ -31,7 +31,7 @@ export interface Job {
   readonly storedDelivery: DeliveryKind | null
 }
 
-/** With this `crashCount` a job is delivered alone. */
+/** A job whose `crashCount` reaches this value is delivered alone (crash-isolation.ts). */
 export const SUSPECT_CRASH_COUNT = 2
 
 /** Marks a job that is being dead-lettered. */
@@ -43,7 +43,8 @@ const FINISHED_EARLY = 16
 const FLAGS_END = 32
 
 /**
- * Does not count the delivery in flight unless it is marked as stored, so that a failover does not use up an attempt.
+ * Converts a ledger entry to its stored form. The delivery in flight is counted only if it is marked as stored, so that
+ * a failover does not use up an attempt.
  */
 export function storedJob(job: Job): OpenJob {
   const { offset, isTaken, deadlineMs, crashCount, storedDelivery } = job

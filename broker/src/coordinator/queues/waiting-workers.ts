@@ -19,7 +19,7 @@ export interface TrackedJob {
    * The permission of the worker that last took or failed the job. Kept here because the lock may outlive the worker.
    */
   mayDeadLetter: WorkerOptions['mayDeadLetter']
-  /** Whether its delivery count is stored. It is not redelivered before that. */
+  /** Whether the job's delivery count is saved. The job is not redelivered until it is. */
   isSaved: boolean
   /** Whether it would be ready for delivery if it were saved. */
   isDue: boolean
@@ -30,8 +30,8 @@ export interface TrackedJob {
   /** Whether it is taken, but its worker receives it only after the next save. */
   isUnsent: boolean
   /**
-   * Whether the last delivery was prefetched, and whether its worker may have held other jobs too. See
-   * crash-isolation.ts.
+   * `isPrefetched`: whether the last delivery was prefetched. `hadNeighbours`: whether the worker may have held other
+   * jobs at the same time. Both affect whether the job is blamed for a crash (crash-isolation.ts).
    */
   isPrefetched: boolean
   hadNeighbours: boolean
@@ -47,14 +47,14 @@ export interface Claim {
   count: number
   /** Whether the first delivery completes the claim, even with fewer than `count` jobs. */
   readonly isOnce: boolean
-  /** Null = any. */
+  /** The partitions to take jobs from; null = any. */
   readonly partitions: ReadonlySet<number> | null
   readonly deliver: (deliveries: readonly Delivery[]) => void
 }
 
 export class Worker {
   readonly options: WorkerOptions
-  /** The claim for the worker's credit, served one job at a time. */
+  /** The claim that holds the worker's credit. It stays open as long as credit remains. */
   readonly claim: Claim
   /** The claim for prefetched jobs, which is served only when no other claim waits. */
   readonly prefetchClaim: Claim

@@ -48,7 +48,7 @@ interface Member extends ShareMember {
 
 type Limits = Pick<GroupConfig, 'groupSizeMax' | 'sessionTimeoutMs' | 'sessionTimeoutMinMs' | 'sessionTimeoutMaxMs'>
 
-/** The length of a UUID, as in Kafka. */
+/** Length limit of a member id. As in Kafka, it is the length of a UUID. */
 export const MEMBER_ID_CHARS_MAX = 36
 
 export class ShareMembers {
@@ -69,7 +69,7 @@ export class ShareMembers {
     return this.#members.size
   }
 
-  /** By id. */
+  /** The members, sorted by id. */
   list(): readonly ShareMember[] {
     return [...this.#members.values()].sort((a, b) => (a.memberId < b.memberId ? -1 : 1))
   }

@@ -50,9 +50,9 @@ export interface ActiveTransactionsOptions {
 const TICK_MS = 1000
 /** Limit on uncommitted record bytes; above it, requests fail with OVERLOADED. */
 const PENDING_BYTES_MAX = 8 * 1024 * 1024
-/** The number of ids kept in reserve for new producers and for those that have exhausted their epochs. */
+/** The number of producer ids allocated at a time, for new producers and those that have exhausted their epochs. */
 const FRESH_ID_COUNT = 200
-/** Maximum log size, as a multiple of the live state. */
+/** The live records are rewritten when the log has grown by this multiple of their size. */
 const GROWTH_MAX = 4
 const REWRITE_BATCH_COUNT = 500
 

@@ -24,7 +24,10 @@ export interface TransactionCoordinatorOptions extends Pick<ActiveTransactionsOp
   readonly onFatal: (error: unknown) => void
 }
 
-/** Limit on the producer ids kept for a partition when they were allocated while refilling another one. */
+/**
+ * Limit on a partition's spare producer ids. Ids are allocated without regard to partition, so refilling one partition
+ * also yields ids for the others.
+ */
 const SPARE_ID_COUNT_MAX = 1000
 
 export function partitionOfProducer(producerId: number, partitionCount: number): number {

@@ -78,8 +78,8 @@ export class Decisions {
   }
 
   /**
-   * Repeats the response for an ended transaction. The cluster may have aborted it without knowing the participants, so
-   * they are notified now.
+   * Repeats the response for an ended transaction. The coordinator may have aborted the transaction without knowing its
+   * participants, so the participants in the request get abort markers now.
    */
   respondToRetry(
     producer: Producer,
@@ -133,14 +133,15 @@ export class Decisions {
   }
 
   /**
-   * Rejects a request for a reason that a newer leader's log might disprove. It writes a no-op record, so that the
-   * rejection is sent only if this broker is still the leader and can commit it.
+   * Rejects a request for a reason that might be wrong if another broker has become the leader and has newer records.
+   * The rejection comes with a no-op record, so it is sent only if this broker is still the leader and can commit that
+   * record.
    */
   refuse({ producerId }: TransactionId, refusal: StratalogError): Change<StratalogError> {
     return { records: [this.#table.unchanged(producerId)], response: refusal, markers: [] }
   }
 
-  /** Bumps the epoch in the same record, so that late requests cannot become part of the next transaction. */
+  /** Ends the transaction and bumps the epoch in one record, so that late requests cannot join the next transaction. */
   #close(producer: Producer, change: Partial<ProducerValue>): TransactionRecord {
     const { producerId, value } = producer
     producer.reports = null

@@ -24,7 +24,10 @@ export function checkJoinable(
   return producer.mustWaitFor(joined) ? concurrent(producer.transaction) : null
 }
 
-/** Requires that {@link checkJoinable} returned null. @param alias the id and epoch that the client uses from now on. */
+/**
+ * Adds the participants. Requires that {@link checkJoinable} returned null.
+ * @param alias the fixed id and epoch that a pre-KIP-890 client uses from now on; null for other clients.
+ */
 export function join(
   table: ProducerTable,
   producer: RegisteredProducer,

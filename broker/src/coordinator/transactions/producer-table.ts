@@ -28,7 +28,7 @@ const GROUP_BYTES = 3
 export class ProducerTable {
   readonly #config: Pick<TransactionConfig, 'producerExpiryMs' | 'registrationExpiryMs'>
   readonly #producers = new Map<number, Producer>()
-  /** By transactional id. */
+  /** The producers that have a transactional id, by that id. */
   readonly #registered = new Map<string, Producer>()
   readonly #deadlines = new DeadlineQueue<Producer>()
   readonly #freshIds: number[] = []
@@ -59,7 +59,7 @@ export class ProducerTable {
     return this.#producers.get(producerId)
   }
 
-  /** The current holder of the transactional id, never a predecessor that has exhausted its epochs. */
+  /** The producer that holds the transactional id now. Producers that have exhausted their epochs are excluded. */
   registered(transactionalId: string): Producer | undefined {
     return this.#registered.get(transactionalId)
   }
@@ -78,7 +78,7 @@ export class ProducerTable {
     } else if (producer === undefined) {
       const created = new Producer(producerId, value)
       this.#producers.set(producerId, created)
-      // A successor is created before its predecessor refers to it.
+      // A new producer without a successor takes over the transactional id from any predecessor.
       if (value.registration !== null && value.successorId === null) {
         this.#registered.set(value.registration.transactionalId, created)
       }

@@ -28,11 +28,11 @@ export class Producer implements Timed {
   value: ProducerValue
   /** The time at which the producer expires unless it is used again. Leader only. */
   expiresAtMs: number = Number.POSITIVE_INFINITY
-  /** Null until a participant has queried or joined. Leader only. */
+  /** The known participants of the open transaction; null until one has joined or queried. Leader only. */
   reports: Reports | null = null
   /** Whether its process is known to have exited. Leader only. */
   isDead = false
-  /** By participant key. Null = none. Leader only. */
+  /** The commits that await confirmation, by participant key; null = none. Leader only. */
   #unconfirmed: Map<string, Unconfirmed> | null = null
 
   constructor(producerId: number, value: ProducerValue) {
@@ -46,8 +46,8 @@ export class Producer implements Timed {
   }
 
   /**
-   * The time at which the open transaction times out; Infinity if there is none, or only a participant's query aborts
-   * it.
+   * The time at which the open transaction times out. Infinity if there is none, and for a producer without a
+   * transactional id, whose transactions time out only when a participant queries them.
    */
   get timeoutAtMs(): number {
     const { registration, timeoutMs } = this.value
@@ -93,9 +93,9 @@ export class Producer implements Timed {
   }
 
   /**
-   * Whether a transaction with these participants must wait for earlier commits to be confirmed. It must if one of them
-   * has an unconfirmed commit, which the next marker would make it abort, or if the unconfirmed and new participants
-   * together exceed the limits.
+   * Whether a transaction with these participants must wait for earlier commits to be confirmed. There are two reasons:
+   * - A participant has not confirmed a commit. A later marker would make it abort that earlier transaction.
+   * - The unconfirmed and the new participants together exceed the limits.
    */
   mustWaitFor(participants: readonly Participant[]): boolean {
     if (participants.some((each) => this.unconfirmedBy(each) !== null)) return true

@@ -5,8 +5,8 @@
  *  register ─> epoch e ─> join, join, ... ─> end ─> epoch e + 1 ─> join ...
  *       └── another client registers: the open transaction is aborted, and epochs up to e are fenced
  * ```
- * Participants join before they receive any data of a transaction, because the end request does not list them. So the
- * coordinator enforces the transaction timeout itself, and participants need not query it.
+ * Participants join before they receive any data of a transaction, because the end request does not list them. Since
+ * the coordinator knows the participants, it enforces the transaction timeout itself and needs no queries from them.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { Decisions } from './decisions.ts'
@@ -27,7 +27,7 @@ import type {
 } from './transaction-requests.ts'
 import type { TransactionId } from './transaction-types.ts'
 
-/** See {@link Decisions.refuse}. */
+/** An error that is sent only after a record has confirmed this broker's leadership; see {@link Decisions.refuse}. */
 type Refusal = StratalogError
 
 export class RegisteredProducers {
@@ -140,8 +140,8 @@ export class RegisteredProducers {
   }
 
   /**
-   * Classifies the id and epoch that a client reports. The client is `behind` if it has not received its next id, because
-   * the coordinator aborted its last transaction or because this request is a retry.
+   * Classifies the producer id and epoch that a client reports. A client is `behind` if it has not received the next
+   * epoch. That happens if the coordinator aborted its last transaction, or if this request is a retry.
    */
   #statusOf(known: TransactionId, producer: Producer, transactionalId: string): 'current' | 'behind' | 'fenced' {
     const { alias, renewedFrom } = producer.value.registration!
@@ -167,7 +167,7 @@ export class RegisteredProducers {
     const firstEpoch = isTakenOver ? nextEpoch : value.registration!.firstEpoch
     const renewedFrom = known !== null && isSame(known, value.registration!.alias) ? known : null
     const registration = { transactionalId, firstEpoch, joined: [], alias: null, renewedFrom }
-    // Clear `abandonedEpoch`. No participant will query the transaction that ends here, and the next one is not aborted.
+    // Clear `abandonedEpoch`. No participant will query the transaction that ends here, and the next is not aborted.
     const change = { principal, timeoutMs, registration, abandonedEpoch: null }
     if (!isExhausted) return this.#decisions.abandon(producer, change)
     return { records: [this.#table.set(producerId, { ...value, ...change })], markers: [] }

@@ -45,7 +45,7 @@ const producerId = wholeNumber(0)
 const epoch = wholeNumber(0, EPOCH_MAX)
 
 interface StoredParticipants {
-  /** By topic id. */
+  /** Partition numbers by topic id. */
   readonly partitions: Readonly<Record<string, readonly number[]>>
   readonly groups: readonly string[]
 }

@@ -52,8 +52,8 @@ export interface Registration {
 /** The producer id and epoch as seen by a pre-KIP-890 client, which keeps both across transactions. */
 export interface Alias extends TransactionId {
   /**
-   * By partition key: the client's sequence number of the open transaction's first record, which the broker maps to
-   * sequence 0.
+   * The client's sequence number for the open transaction's first record in each partition, by participant key. The
+   * broker maps that number to sequence 0.
    */
   readonly sequences: Readonly<Record<string, number>>
 }
@@ -61,9 +61,9 @@ export interface Alias extends TransactionId {
 export interface Commit {
   /** The transaction's epoch. */
   readonly producerEpoch: number
-  /** ms since 1970. */
+  /** When the commit was decided, ms since 1970. */
   readonly decidedAtMs: number
-  /** At least one. */
+  /** The participants to notify; at least one. */
   readonly participants: readonly Participant[]
 }
 

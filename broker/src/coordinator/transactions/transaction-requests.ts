@@ -27,8 +27,8 @@ export interface Change<Response> {
   /** Sent once these records and all earlier ones are committed. */
   readonly response: Response
   /**
-   * Markers to send once the records are committed. They are retried until the participant confirms (see
-   * TransactionShard.markerWritten), but retries of abort markers may be abandoned.
+   * Markers to send once the records are committed. A commit marker is retried until the participant confirms it (see
+   * TransactionShard.markerWritten). An abort marker is retried too, but may be given up.
    */
   readonly markers: readonly Marker[]
   /**
@@ -39,15 +39,15 @@ export interface Change<Response> {
 }
 
 /**
- * An error means that nothing changed. It must also wait for earlier records to commit, because it may depend on them.
+ * An error means that nothing changed. It is still sent only after earlier records commit, as it may depend on them.
  */
 export type Result<Response> = Change<Response> | StratalogError
 
 export interface InitRequest {
   readonly principal: string
-  /** 1 to 100. */
+  /** The number of producers to create, 1 to 100. */
   readonly count: number
-  /** 0 = the default. */
+  /** The transaction timeout; 0 = the default. */
   readonly timeoutMs: number
 }
 
@@ -100,8 +100,9 @@ export interface EndRequest {
 
 export interface EndResponse {
   /**
-   * Null = the transaction ended as requested. TRANSACTION_ABORTED: the commit came too late. UNKNOWN_PRODUCER_ID: it
-   * can no longer commit, but may have committed before the producer expired.
+   * Null if the transaction ended as requested. TRANSACTION_ABORTED means that the commit came too late.
+   * UNKNOWN_PRODUCER_ID means that the transaction can no longer commit, though it may have committed before the
+   * producer expired.
    */
   readonly error: StratalogError | null
   /** The producer's next transaction id. Null = it needs a new producer id. */
@@ -131,9 +132,9 @@ export type Verdict =
 export interface TransactionSummary {
   readonly transaction: TransactionId
   readonly state: 'open' | 'committing'
-  /** Time since it began, or since it was committed. */
+  /** Time since an open transaction began, or since a committing one was decided. */
   readonly ageMs: number
-  /** The participants that have queried it, or that have not confirmed the commit. */
+  /** The known participants of an open transaction, or those that have not confirmed a committing one. */
   readonly participants: readonly Participant[]
 }
 

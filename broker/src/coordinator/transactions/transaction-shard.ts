@@ -10,8 +10,8 @@
  * commit fails or leadership is lost, the owner discards the shard and rebuilds it from the committed log.
  *
  * A broker may have lost leadership without knowing it. The outcomes in its log remain valid, so it may still report
- * them. But the new leader's log may have more records, so a response that depends on the absence of a record also
- * writes one, which only the current leader can commit.
+ * them. But the new leader's log may have more records. So a response that depends on the absence of a record is sent
+ * only after a no-op record has committed, which succeeds only on the current leader.
  */
 import { invariant } from '@stratalog/proto'
 import { Decisions } from './decisions.ts'
@@ -163,15 +163,15 @@ export class TransactionShard {
   }
 
   /**
-   * Handles a participant's query about a transaction, and aborts the transaction if it has timed out or its producer is
-   * gone. The response may concern an earlier transaction of the producer whose commit the participant has not confirmed.
+   * Handles a participant's query about a transaction. The transaction is aborted if it has timed out or its producer
+   * is gone. If the participant has not confirmed an earlier commit of the producer, that commit is returned instead.
    */
   queryOutcome({ transaction, participant, ageMs, isAbandoned }: OutcomeQuery, nowMs: number): Change<Verdict> {
     const { producerId, producerEpoch } = transaction
     const producer = this.#table.get(producerId)
     const unconfirmedEpoch = producer?.unconfirmedBy(participant) ?? null
     if (unconfirmedEpoch !== null && unconfirmedEpoch < producerEpoch) {
-      // A response about the later transaction would make the participant abort this one. It will query again.
+      // Report the earlier commit first. A marker of the later transaction would make the participant abort it.
       return ended({ producerId, producerEpoch: unconfirmedEpoch }, 'commit', participant, [])
     }
     if (producer === undefined || this.#decisions.isAhead(transaction, producer)) {

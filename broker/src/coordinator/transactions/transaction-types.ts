@@ -10,15 +10,15 @@ export type Participant =
 
 export interface TransactionId {
   readonly producerId: number
-  /** 0 to 32,766. The producer's next transaction has a higher one. */
+  /** The epoch, 0 to 32,766. The producer's next transaction has a higher epoch. */
   readonly producerEpoch: number
 }
 
 /**
  * Ends a transaction at a participant. The participant confirms every marker, including duplicates.
  *
- * A participant that has seen an epoch rejects data of lower epochs, and ignores markers of that epoch or lower. If it
- * has an open transaction older than the marker's, it aborts that transaction.
+ * A participant that has seen an epoch rejects data of lower epochs, and ignores markers of that epoch or lower. If the
+ * participant has an open transaction older than the marker's transaction, it aborts the older one.
  */
 export interface Marker {
   readonly producerId: number

@@ -6,8 +6,10 @@
  *  broker:  producer 7          │ epoch 2: 0, 1, 2  │     │ epoch 3: 0, 1  │
  * ```
  * The broker translates their requests so that each transaction still has its own epoch, and a late request cannot join
- * the next one. These clients add participants before they write. Their requests do not identify a transaction, so only
- * a confirmed leader can resolve them, and the caller must filter out late end requests.
+ * the next transaction. These clients add participants before they write.
+ *
+ * Their requests do not identify a transaction, so each is applied to the open one. That is safe only on a broker whose
+ * leadership is confirmed, and the caller must filter out late end requests.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { Decisions } from './decisions.ts'

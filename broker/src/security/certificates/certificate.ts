@@ -28,14 +28,14 @@ import {
 } from '../../runtime/der.ts'
 import { alternativeName } from './alternative-name.ts'
 
-/** Both PEM; the key is PKCS#8 without a password. */
+/** A certificate and its private key, both in PEM. The key is PKCS#8 without a password. */
 export interface KeyedCertificate {
   readonly certificate: string
   readonly key: string
 }
 
 export interface SubjectName {
-  /** Up to 64 characters, as is `organization`. */
+  /** `commonName` and `organization` each have at most 64 characters. */
   readonly commonName: string
   readonly organization?: string
 }
@@ -68,7 +68,7 @@ const OID = {
   server: '1.3.6.1.5.5.7.3.1',
   client: '1.3.6.1.5.5.7.3.2',
 } as const
-/** By CA key type: ecdsa-with-SHA256, sha256WithRSAEncryption. */
+/** The signature algorithm for each type of CA key: ecdsa-with-SHA256 or sha256WithRSAEncryption. */
 const SIGNATURE_ALGORITHMS: Readonly<Record<string, Buffer>> = {
   ec: sequence(objectId('1.2.840.10045.4.3.2')),
   rsa: sequence(objectId('1.2.840.113549.1.1.11'), element(TAG.null)),
@@ -165,7 +165,7 @@ function readIssuer({ certificate, key }: KeyedCertificate): Issuer {
     throw invalid('the CA key does not match its certificate', 'Provide a matching key and certificate.')
   }
   const [content] = readElements(readElements(parsed.raw)[0]!.content)
-  // Version, serial number, algorithm, issuer, validity, subject, key; extensions are last.
+  // The fields are version, serial number, algorithm, issuer, validity, subject and key. Extensions come last.
   const fields = readElements(content!.content)
   return {
     name: fields[5]!.bytes,

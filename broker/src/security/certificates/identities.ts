@@ -17,13 +17,13 @@ export interface BrokerIdentity {
 }
 
 export interface ClientIdentity {
-  /** The principal is `User:CN=` and this name. */
+  /** The certificate's common name. The client's principal is `User:CN=<name>`. */
   readonly name: string
   /** Validity in days from now. */
   readonly days?: number
 }
 
-/** Errors, for all functions in this file: INVALID_CONFIG for an invalid name, host or CA key. */
+/** Creates a cluster's CA. Errors, for all functions in this file: INVALID_CONFIG for a bad name, host or CA key. */
 export function createClusterAuthority(clusterId: string): KeyedCertificate {
   const subject = { organization: clusterId, commonName: 'Stratalog authority' }
   return createCa(subject, { notAfter: inDays(CA_DAYS) })

@@ -26,12 +26,12 @@ const TICKET_MS = 10_000
 const START_BYTES = DATA_CONNECTION_START.length + DATA_TICKET_BYTES
 
 export class DataConnections implements ProtocolServer, ConnectionServer {
-  /** Data connections can be idle for long; they end with their streams. */
+  /** Data connections are not checked for liveness. They can be idle for a long time, and end with their streams. */
   readonly hasPings: boolean = false
   /** Buffers for records that are sent on data connections. */
   readonly pool: BufferPool
   readonly clock: Pick<Clock, 'schedule' | 'monotonicMs'>
-  /** By ticket, in hex. */
+  /** The streams that wait for a connection, by ticket in hex. */
   readonly #expected = new Map<string, PendingStream>()
 
   constructor(port: ClientPort, clock: Pick<Clock, 'schedule' | 'monotonicMs'>) {
@@ -80,7 +80,7 @@ export class DataConnections implements ProtocolServer, ConnectionServer {
 
   admit(): void {}
 
-  /** The streams end first, and with them their data connections. */
+  /** Nothing to drain: each data connection ends with its stream, and the gRPC server ends the streams. */
   drain(): Promise<boolean> {
     return Promise.resolve(true)
   }

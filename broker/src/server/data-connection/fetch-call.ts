@@ -2,10 +2,10 @@
  * A fetch stream whose responses can move to a data connection.
  *
  * ```
- *  client opts in ─► bulk data ─► ticket ─► (client connects) ─► `data_moves` on the stream, then all responses on the connection
+ *  client opts in ─► bulk data ─► ticket ─► (client connects) ─► `data_moves` on the stream ─► responses move
  * ```
- * A large response, and all that follow it, waits briefly for the connection. Otherwise a consumer with a backlog would
- * receive its whole initial credit over HTTP/2 before it has connected.
+ * The first large response, and all responses after it, wait briefly for the data connection. Otherwise a consumer with
+ * a backlog would receive its whole initial credit over HTTP/2 before it has connected.
  *
  * Requests can arrive on either path, with no ordering between the two. The stream and its data connection end
  * together.
@@ -35,17 +35,20 @@ interface HeldResponse {
 const BULK_BYTES = 4 * 1024 * 1024
 /** A response of this size indicates a backlog. */
 const BACKLOG_BYTES = 512 * 1024
-/** How long responses wait for the data connection, which a proxy may block. */
+/** How long responses wait for the data connection. The wait is short because a proxy may block that connection. */
 const HOLD_MS = 100
-/** Lets one read use a consumer's usual credit: 4 MiB plus up to one batch. Larger reads save no more CPU time. */
+/**
+ * Read size limit on a fast link. It lets one read use a consumer's usual credit of 4 MiB, plus up to one batch. Larger
+ * reads save no more CPU time.
+ */
 const BULK_READ_BYTES = 6 * 1024 * 1024
 /**
- * A link is fast if it accepts a large response within this time. On slower links, larger responses would look like a
- * stall.
+ * A link is fast if it accepts a large response within this time. Only fast links get bulk reads, because on a slow
+ * link such a large response would look like a stall.
  */
 const FAST_LINK_MS = 250
 
-/** Notices count as 0 bytes, because the handler that accounts for data does not know about them. */
+/** Control messages (ticket, `data_moves`) count as 0 bytes, because the stream handler does not account for them. */
 const NOTICE_BYTES = 0
 
 export class FetchCall implements StreamCall<FetchRequest, FetchResponse> {

@@ -2,11 +2,11 @@
  * A produce stream whose requests can move to a data connection.
  *
  * ```
- *  client opts in ─► ticket ─► (client connects) ─► `data_ready` ─► client: `data_moves`, then all requests on the connection
+ *  client opts in ─► ticket ─► (client connects) ─► `data_ready` ─► client sends `data_moves` ─► requests move
  * ```
  * Responses stay on the gRPC stream. Once the data connection ends, for any reason, the client sends nothing more.
  * Invariant: requests are delivered in the order sent, so those on the data connection wait for `data_moves`.
- * Bound: while they wait, the socket is not read beyond the read that contained the first of them.
+ * While requests wait, the socket is paused, so at most one socket read of further data is buffered.
  */
 import type { Socket } from 'node:net'
 import { StratalogError, type stratalog } from '@stratalog/proto'
@@ -20,7 +20,7 @@ import { messageReader } from './message-reader.ts'
 type ProduceRequest = stratalog.v1.ProduceRequest
 type ProduceResponse = stratalog.v1.ProduceResponse.$Properties
 
-/** Notices count as 0 bytes, because the handler that accounts for responses does not know about them. */
+/** Control messages (ticket, `data_ready`) count as 0 bytes, because the stream handler does not account for them. */
 const NOTICE_BYTES = 0
 
 export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> {
@@ -157,7 +157,7 @@ export class ProduceCall implements StreamCall<ProduceRequest, ProduceResponse> 
   }
 }
 
-/** @param message has its own buffer if it is large. */
+/** Starts reference counting for a large message's buffer, so that it is freed once its batches are released. */
 function adoptBatches(message: Buffer, { batches }: ProduceRequest): void {
   if (message.length < ADOPTED_BYTES_MIN || batches[0]?.recordBatch?.buffer !== message.buffer) return
   let batchBytes = 0

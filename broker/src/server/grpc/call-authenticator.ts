@@ -1,6 +1,6 @@
 /**
- * Authenticates gRPC calls by the first of: the `authorization` header, the connection's client certificate, or
- * ANONYMOUS if that is allowed.
+ * Authenticates gRPC calls. It uses the `authorization` header if there is one, else the connection's client
+ * certificate, else ANONYMOUS if that is allowed.
  */
 import { Metadata } from '@grpc/grpc-js'
 import { asStratalogError, REAUTHENTICATE_HEADER, SESSION_HEADER } from '@stratalog/proto'
@@ -23,7 +23,8 @@ type IdentifiedStream = Pick<OutboundStream<never>, 'fail' | 'onClose'> & { read
 const PUBLIC_SERVICE = '/grpc.health.v1.Health/'
 const HEADER = 'authorization'
 /**
- * Initial metadata of a stream with the session lifetime, so that the client can re-authenticate or reopen it in time.
+ * A stream's initial metadata carries the session lifetime in this header. The client can then re-authenticate, or
+ * reopen the stream, before the session expires.
  */
 const LIFETIME_HEADER = 'stratalog-session-lifetime-ms'
 
@@ -41,8 +42,8 @@ export class CallAuthenticator {
   }
 
   /**
-   * Authenticates a call, and watches it until the caller releases `context.authorization`.
-   * @returns null if it completed synchronously. Errors: SASL_AUTHENTICATION_FAILED, or the error of a veto.
+   * Authenticates a call, and keeps re-checking its authorization until the caller releases `context.authorization`.
+   * @returns null if it completed synchronously. Errors: SASL_AUTHENTICATION_FAILED, or an error if metadata is stale.
    */
   identify(path: string, context: CallContext, metadata: Metadata): Promise<void> | null {
     if (isPublicMethod(path))
@@ -53,7 +54,7 @@ export class CallAuthenticator {
     return null
   }
 
-  /** As {@link identify}, for a call whose request has not been read yet: it is not watched. */
+  /** Like {@link identify}, for a call whose request has not been read yet. It does not start the re-checks. */
   authenticate(path: string, context: CallContext, metadata: Metadata): Promise<unknown> | null {
     if (isPublicMethod(path)) return this.#authenticateIfPresent(context, metadata)
     const session = this.#admittedSession(path, context, metadata)
@@ -93,7 +94,10 @@ export class CallAuthenticator {
     )
   }
 
-  /** Extends the client's open calls on this connection, like Kafka's re-authentication (KIP-368). @returns null if there is nothing to do. */
+  /**
+   * Extends the sessions of the client's open calls on this connection, like Kafka's re-authentication (KIP-368).
+   * @returns null if there is nothing to do.
+   */
   #reauthenticate(path: string, context: CallContext, metadata: Metadata): Promise<void> | null {
     const { reauthorizer } = this.#logins
     if (metadata.get(REAUTHENTICATE_HEADER).length === 0 || !reauthorizer.hasRenewableCalls(context.connection))

@@ -32,7 +32,7 @@ export class CallContext implements RequestContext {
     this.#onEnd = onEnd
   }
 
-  /** Taken from the user agent, in which the application's name precedes that of its gRPC library. */
+  /** The client id: the application's name, which precedes the gRPC library's name in the user agent. */
   get clientId(): string {
     if (this.#clientId === null) {
       const [userAgent = ''] = this.#call.metadata.get('user-agent')

@@ -1,9 +1,9 @@
 /**
  * Encodes the failure of a call: gRPC status, message, and the packed error in `grpc-status-details-bin`.
  *
- * Message and details are trailers. Python, Java and C++ clients accept 8 KiB of trailers by default and report a
- * different error beyond that; above 64 KiB, nghttp2 closes the connection with all its calls. Texts are therefore
- * truncated until the encoded trailers fit.
+ * The message and the details are sent as trailers. By default, Python, Java and C++ clients accept 8 KiB of trailers,
+ * and report a size error instead of the real one beyond that. Above 64 KiB, nghttp2 closes the connection with all its
+ * calls. Texts are therefore truncated until the encoded trailers fit.
  */
 import { Metadata, type StatusObject, status } from '@grpc/grpc-js'
 import {
@@ -17,7 +17,7 @@ import {
 
 /** Limit for message and details together. The rest of the 8 KiB is for their header names and other headers. */
 const TRAILER_BYTES_MAX = 7 * 1024
-/** Text lengths to try, in order. At the last one, twenty metadata values fit in any language. */
+/** Truncation lengths to try, in order. At the shortest, even twenty metadata values of multi-byte characters fit. */
 const TEXT_LENGTHS = [2_000, 1_000, 400, 150, 60] as const
 
 /** The status of a call that fails with this error. The hint travels in the details only. */

@@ -1,19 +1,20 @@
 /**
- * Charges gRPC messages with jobs to the fetch memory until they are sent.
+ * Counts gRPC messages that contain jobs against the fetch memory limit until they are sent.
  *
- * The jobs are already in memory, so nothing waits here. The charge stops queues from reading further jobs for workers that do not receive them.
+ * The jobs are already in memory, so a write never waits for memory. Counting them stops queues from reading further
+ * jobs for workers that are not reading their responses.
  */
 import type { Reservation } from '../../runtime/fetch-memory.ts'
 import type { RequestContext } from '../../service/request-context.ts'
 import type { OutboundStream } from '../stream-call.ts'
 
-/** Through HTTP/2, records are also held in the serialized message and in its gRPC frame. */
+/** Copies of a record in memory while it is sent over HTTP/2: the original, the serialized message and the frame. */
 export const GRPC_COPIES = 3
 
-/** All messages of the stream must be written through the result. */
+/** Returns a writer that counts its messages. All messages of the stream must be written through it. */
 export function chargeWrites<Out>(call: OutboundStream<Out>): Pick<OutboundStream<Out>, 'write'> {
   const { fetchAccount } = call.context.connection
-  /** One for each unflushed message, in the order of the writes. */
+  /** One reservation for each unflushed message, in the order of the writes. */
   const reservations: Reservation[] = []
   let isClosed = false
   call.onFlush(() => reservations.shift()?.release())

@@ -58,7 +58,7 @@ export function hostMessage(host: HostsDescription['hosts'][number]): stratalog.
   }
 }
 
-/** Most parts have no error and are encoded unchanged. */
+/** Converts the `error` field of a topic or partition to its protobuf form. */
 function withErrorDetail<Part extends { readonly error: StratalogError | null }>(part: Part) {
   const { error } = part
   return error === null ? { ...part, error } : { ...part, error: toErrorDetail(error) }

@@ -1,4 +1,4 @@
-/** Rewrites the leader address in an error from the registered address to that of the client's listener. */
+/** Replaces the leader address in an error with that leader's address on the listener that the client uses. */
 import { StratalogError } from '@stratalog/proto'
 import type { ClientConnection } from '../../service/request-context.ts'
 

@@ -28,7 +28,7 @@ export class FetchOutbox {
   readonly #call: OutboundStream<stratalog.v1.FetchResponse.$Properties>
   readonly #budget: ByteBudget
   readonly #fetchMemory: FetchMemory
-  /** In the order of their data, each with the value of `#putBytes` at its end. */
+  /** Reservations in send order. Each is released once `#flushedBytes` reaches its `endBytes`. */
   readonly #reservations: Array<{ readonly reservation: Reservation; readonly endBytes: number }> = []
   #putBytes = 0
   #flushedBytes = 0
@@ -71,7 +71,7 @@ export class FetchOutbox {
     return this.isFull || (this.#outstandingBytes > 0 && this.#fetchMemory.isUnderPressure)
   }
 
-  /** Calls `wake` when other streams have released enough budget. The call itself reports this stream's flushes. */
+  /** Calls `wake` when other streams have released enough budget. This stream's own flushes go to {@link onFlush}. */
   whenBudgetAvailable(wake: () => void): void {
     if (this.#isWaiting || !this.#budget.isOver) return
     this.#isWaiting = true
@@ -81,7 +81,7 @@ export class FetchOutbox {
     })
   }
 
-  /** ms for which written bytes have been pending without progress; 0 if there are none. */
+  /** How long written bytes have been waiting without any flush, in ms; 0 if there are none. */
   get stalledMs(): number {
     return this.#call.unflushedBytes === 0 ? 0 : this.#nowMs() - this.#lastProgressMs
   }

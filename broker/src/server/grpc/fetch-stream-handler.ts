@@ -2,10 +2,14 @@
  * Handles one fetch stream: the client starts partitions and grants credit, and the broker pushes committed records.
  *
  * ```
- *  commit, credit, start -> changed -> ready, ready replays -> reads (few at a time, in turn) -> outbox -> one message
+ *  commit, credit or start -> handle is changed -> handle is ready -> read -> outbox -> one message
  * ```
- * Memory is bounded: a read reserves its size in the outbox, the reservation is adjusted to the bytes read, and it is
+ * A handle is one partition that the client reads. Ready handles take turns, with a few reads in flight at a time.
+ * Replays are read only when no other handle is ready.
+ *
+ * Memory is bounded. A read reserves its size in the outbox. The reservation is then adjusted to the bytes read, and
  * released when they are flushed. A read that cannot get fetch memory queues for it; heartbeats continue meanwhile.
+ *
  * Invariant: credit falls below zero only by the last batch sent, and nothing is read while it is not positive.
  */
 import { isStratalogError, StratalogError, type stratalog, toErrorDetail } from '@stratalog/proto'
@@ -279,7 +283,7 @@ export class FetchStreamHandler {
     // A replay returns credit per message, and would stall on each one if a single message used all of it.
     const messageBytes = reader.isReplay ? MESSAGE_TARGET_BYTES : Number.POSITIVE_INFINITY
     const bytesMax = Math.min(messageBytes, this.#outbox.readBytesMax, reader.readBytesMax)
-    // A read that stopped short of the credit would be followed by one for a single batch, which costs almost as much.
+    // Read up to the whole credit. A remainder would need another read for a single batch, which costs almost as much.
     const enoughBytes = Math.min(handle.creditBytes, bytesMax)
     const pooled = this.#call.newMemory?.() ?? null
     const copies = (pooled === null ? GRPC_COPIES : 1) + (this.#call.context.connection.isEncrypted ? 1 : 0)

@@ -54,7 +54,7 @@ export interface GrpcServerOptions {
 }
 
 const PING_INTERVAL_MS = 30_000
-/** The maximum timer delay. ClientPort decides whether a client has stopped responding to pings. */
+/** The maximum timer delay. It disables grpc-js's ping timeout, because ClientPort detects dead clients itself. */
 const NEVER_MS = 2 ** 31 - 1
 
 /** Placeholder for a request that could not be decoded. It never reaches a handler. */
@@ -67,7 +67,7 @@ class MalformedRequest {
 }
 
 export class GrpcServer {
-  /** For services that register themselves (reflection). */
+  /** The grpc-js server, exposed for services that register themselves (reflection). */
   readonly server: Server
   readonly toClientError: ErrorConverter
   readonly #port: ClientPort
@@ -75,7 +75,7 @@ export class GrpcServer {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #calls: CallMeters
   readonly #messageBytesMax: number
-  /** For in-process clients. */
+  /** The registered methods by path, through which in-process clients call the handlers. */
   readonly #methods = new Map<string, LocalMethod>()
   readonly #localChannels = new Set<LocalChannel>()
 
@@ -113,9 +113,9 @@ export class GrpcServer {
         if (socket instanceof TLSSocket) socket.alpnProtocol = 'h2'
         injector.injectConnection(socket)
       },
-      // GOAWAY and a half-close ask clients to disconnect, and each connection ends when its client does. Destroying it
-      // immediately would send a reset that overtakes the last responses. `tryShutdown` calls back before the
-      // connections are gone, because Node closes the sessions of a closed server itself and grpc-js finds none.
+      // GOAWAY and a half-close ask clients to disconnect. Destroying a connection instead would send a reset that
+      // overtakes the last responses. The `tryShutdown` callback is ignored because it fires too early: Node closes the
+      // sessions of a closed server itself, so grpc-js finds none to wait for.
       endConnections: () => {
         this.server.tryShutdown(() => {})
         for (const channel of this.#localChannels) channel.close()
@@ -182,8 +182,8 @@ export class GrpcServer {
   }
 
   /**
-   * Binds a bidirectional streaming method. The handler must set its listeners before it returns. @param limits apply
-   * per message.
+   * Binds a bidirectional streaming method. The handler must set its listeners before it returns.
+   * @param limits apply to each message.
    */
   bidirectional<RequestIn, RequestOut, ResponseIn, ResponseOut>(
     method: RpcMethod<RequestIn, RequestOut, ResponseIn, ResponseOut>,
@@ -204,8 +204,8 @@ export class GrpcServer {
   }
 
   /**
-   * Authenticates a stream of a self-registered service, and fails it on revocation. Errors: those of {@link
-   * CallAuthenticator.identify}.
+   * Authenticates a stream of a self-registered service, and fails it on revocation.
+   * Errors: those of {@link CallAuthenticator.identify}.
    */
   async identify(path: string, call: ServerDuplexStream<unknown, unknown>): Promise<void> {
     const context = this.#contextOf(call)

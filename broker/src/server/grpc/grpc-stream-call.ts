@@ -149,8 +149,8 @@ export class GrpcStreamCall<In, Out> extends GrpcOutboundStream<Out> implements 
 }
 
 /**
- * grpc-js uses Node's default read-ahead of 16 objects, and each message can have 64 MiB. With a high-water mark of 0,
- * a paused stream requests nothing more and the rest waits in the HTTP/2 window.
+ * Stops a paused stream from buffering messages. grpc-js uses Node's default read-ahead of 16 objects, and each message
+ * can have 64 MiB. With a high-water mark of 0, further data waits in the HTTP/2 window instead.
  */
 function disableReadAhead(call: ServerDuplexStream<unknown, unknown>): void {
   const state = (call as unknown as { _readableState?: { highWaterMark: number } })._readableState

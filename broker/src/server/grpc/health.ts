@@ -1,9 +1,9 @@
 /**
  * The standard health service (grpc.health.v1). The empty name is the whole broker, and each service has its own name.
  *
- * All share one state: SERVING from readiness until shutdown begins, except while the metadata is stale. A broker with
- * a failed partition still serves the others, so unavailable partitions are reported as problems in DescribeCluster
- * instead.
+ * All names share one state: SERVING from readiness until shutdown begins, except while the metadata is stale. A failed
+ * partition does not change the state, because the broker still serves its other partitions. DescribeCluster reports
+ * unavailable partitions instead.
  */
 import { type grpc, HealthService, StratalogError } from '@stratalog/proto'
 import type { OutboundStream } from '../stream-call.ts'

@@ -1,9 +1,9 @@
 /**
  * Configures what grpc-js has no options for: the server's HTTP/2 flow-control windows and the `date` header.
  *
- * grpc-js 1.14.7 leaves both windows at 65,535 bytes, which limits a produce stream to 64 KiB per round trip (grpc-node
- * PR 3058). This module uses two of its private fields. The version is therefore pinned, a missing field fails at
- * startup, and a test sends without waiting for window updates.
+ * grpc-js 1.14.7 leaves the stream and connection windows at 65,535 bytes, which limits a produce stream to 64 KiB per
+ * round trip (grpc-node PR 3058). This module sets them through two private fields of grpc-js. To guard against changes
+ * there, the version is pinned, a missing field fails at startup, and a test sends without waiting for window updates.
  */
 import type { Http2Server, ServerHttp2Session, ServerHttp2Stream, ServerStreamResponseOptions } from 'node:http2'
 import type { Server } from '@grpc/grpc-js'
@@ -27,10 +27,11 @@ export function openStreamWindows(server: Server): void {
 }
 
 /**
- * Configures future connections. Call it after the server has its own listeners, which must run second.
+ * Configures future connections. Call it after grpc-js has added its own event listeners, so that the stream listener
+ * here can be placed ahead of them.
  *
- * @param whenAuthenticated calls back once the connection is authenticated; until then its streams have 64 KiB windows. Null
- * if authentication is not required.
+ * @param whenAuthenticated calls back once the connection is authenticated. Until then its streams have 64 KiB windows.
+ * Null if authentication is not required.
  */
 export function configureConnections(
   server: Server,

@@ -4,9 +4,8 @@
  * ```
  *  client end ── write, serialize ──► next turn of the event loop ──► deserialize, 'data' ── server end
  * ```
- * Messages are serialized and copied, so neither side can modify the other's data. A message stays with its sender
- * while the receiver has an unread one. Yielding to the event loop keeps two busy sides from starving timers and file
- * I/O.
+ * Messages are serialized and copied, so neither side can modify the other's data. The sender waits while the receiver
+ * still has an unread message. Yielding to the event loop keeps two busy sides from starving timers and file I/O.
  */
 import { Duplex } from 'node:stream'
 import { Metadata, type StatusObject, status } from '@grpc/grpc-js'
@@ -72,7 +71,7 @@ export class LocalServerCall extends CallEnd {
     return Infinity
   }
 
-  /** Local clients do not read initial metadata; their sessions end with an error. */
+  /** Does nothing, because in-process clients do not read initial metadata. An expired session ends with an error. */
   sendMetadata(): void {}
 
   arrive(message: unknown, onConsumed: WriteCallback): void {

@@ -25,7 +25,7 @@ export interface LocalMethod {
 }
 
 export interface LocalChannelOptions {
-  /** By path. */
+  /** The server's methods, by path. */
   readonly methods: ReadonlyMap<string, LocalMethod>
   readonly connection: ClientConnection
   readonly clientId: string
@@ -77,7 +77,7 @@ export class LocalChannel {
       if (!this.#calls.delete(abort)) return
       setImmediate(() => callback(outcome === null ? null : errorOf(outcome), response as never))
     }
-    // As in grpc-js, `cancelled` also follows a response: it aborts the signal that releases the call's memory.
+    // As in grpc-js, `cancelled` is emitted after a response too. It aborts the signal that releases the call's memory.
     const endCall = (): void => {
       if (call === null || call.cancelled) return
       call.cancelled = true
@@ -163,8 +163,8 @@ export class LocalChannel {
 type Abort = (code: status, details: string) => void
 
 /**
- * The calls in flight, as their abort functions. Like a socket, they keep the process alive, which a worker waiting for
- * a job relies on.
+ * The calls in flight, each represented by its abort function. An open call keeps the process alive, as a socket would.
+ * Otherwise a process whose worker is waiting for a job could exit.
  */
 class OpenCalls {
   readonly #aborts = new Set<Abort>()
@@ -206,7 +206,7 @@ function tooLarge(bytes: number, bytesMax: number): string {
  * Copies a serialized message, which can consist of several pieces that share memory with the sender; see
  * GatheredMessage.
  *
- * Allocates one extra byte, because producers free the buffer of a frame that fills it completely.
+ * One extra byte is allocated, because a frame that fills its buffer exactly would have that buffer freed by producers.
  */
 function copyOf(serialised: Pick<Buffer, 'length' | 'copy'>): Buffer {
   const bytes = Buffer.allocUnsafe(serialised.length + 1).subarray(0, serialised.length)

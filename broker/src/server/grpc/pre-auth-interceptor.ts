@@ -1,10 +1,10 @@
 /**
- * Intercepts calls on unauthenticated connections, so that a request is read only after authentication and cannot
- * occupy memory before.
+ * Intercepts calls on unauthenticated connections, so that a request is read only after authentication. Unauthenticated
+ * clients therefore cannot fill the broker's memory.
  *
  * Otherwise grpc-js would read the whole request before calling the handler. Streams do not need this, because nothing
- * is read until their handlers start, after authentication. Requests to open methods are read immediately, with a small
- * size limit.
+ * is read until their handlers start, after authentication. Requests to public methods (health checks) are read
+ * immediately, with a small size limit.
  */
 import { type Metadata, ServerInterceptingCall, type ServerInterceptor } from '@grpc/grpc-js'
 import { invariant, type StratalogError } from '@stratalog/proto'

@@ -25,7 +25,7 @@ export function bindProduceCalls(
   )
   server.unary(ProduceService.initProducerId, (identity, context) => {
     assertServing()
-    // In proto3 an unset number reads as 0. A client with an existing id sends its epoch too.
+    // A new producer must send -1, because an unset proto3 number reads as 0, which is a valid id and epoch.
     const isNew = identity.producerId < 0 || identity.producerEpoch < 0
     return produce.initProducerId(context, isNew ? null : identity)
   })

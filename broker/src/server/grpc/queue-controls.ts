@@ -6,7 +6,7 @@ import type { ListedGroup, ListedQueue } from '../../service/queues/queue-list.t
 import type { GrpcServer } from './grpc-server.ts'
 import type { RequestLimits } from './request-limits.ts'
 
-/** Set well above the limits on bindings, so that their validation, which names the field, fails first. */
+/** These limits are well above those on bindings, so that clients get the binding error, which names the field. */
 const BINDINGS: RequestLimits = { bytesMax: 256 * 1024, fieldCountMax: 10_000, depth: 2 }
 
 export function bindQueueControls(server: GrpcServer, { controls, list }: QueueAdminServices): void {

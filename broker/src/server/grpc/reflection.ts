@@ -1,8 +1,8 @@
 /**
  * gRPC server reflection, so that tools such as grpcurl need no .proto files.
  *
- * `@grpc/reflection` has its own protobuf parser and keeps all descriptors, which takes 5 MB. It is loaded on the first
- * call, whose messages are not read until then.
+ * `@grpc/reflection` has its own protobuf parser and keeps all descriptors, which takes 5 MB. So it is loaded only on
+ * the first reflection call. That call's messages are not read until loading is complete.
  */
 import { dirname, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'

@@ -2,12 +2,13 @@
  * Limits the memory that a decoded request can occupy.
  *
  * Two encoded bytes can become a 100-byte object, so a 64 MiB message of empty fields would exhaust the heap. Fields
- * are therefore counted before decoding, by their tags alone, which is cheap for a message of a few record batches.
+ * are therefore counted before decoding. Counting reads only tags and lengths, so it is cheap for a message of a few
+ * record batches.
  */
 import { StratalogError } from '@stratalog/proto'
 
 export interface RequestLimits {
-  /** Encoded bytes. */
+  /** Maximum encoded size. */
   readonly bytesMax: number
   /** Maximum number of fields, including those of nested messages down to `depth`. */
   readonly fieldCountMax: number
@@ -15,10 +16,10 @@ export interface RequestLimits {
   readonly depth: 1 | 2
 }
 
-/** For methods that carry names, numbers and settings. */
+/** The default limits, for methods that carry only names, numbers and settings. */
 export const CONTROL_REQUEST: RequestLimits = { bytesMax: 4 * 1024 * 1024, fieldCountMax: 100_000, depth: 1 }
 
-/** Throws INVALID_REQUEST for a request beyond the limits of its method. Malformed bytes pass: the decoder reports them. */
+/** Throws INVALID_REQUEST for a request beyond its method's limits. Malformed bytes are left to the decoder. */
 export function checkRequestLimits(path: string, bytes: Uint8Array, limits: RequestLimits): void {
   if (bytes.length > limits.bytesMax) {
     const text = `a request of ${path} has ${bytes.length} bytes; ${limits.bytesMax} are allowed`
@@ -61,7 +62,7 @@ function afterVarint(bytes: Uint8Array, start: number): number {
   return position + 1
 }
 
-/** Returns a float, because lengths beyond 2^53 only need to be recognized as too long. */
+/** Reads a varint as a float. Precision beyond 2^53 does not matter, because such a length is too long anyway. */
 function readVarint(bytes: Uint8Array, start: number): number {
   let value = 0
   let scale = 1

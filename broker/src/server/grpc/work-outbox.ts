@@ -1,6 +1,6 @@
 /**
- * Batches a worker's outgoing messages for one event loop turn, because a message costs as much as dozens of jobs in
- * it.
+ * Combines a worker's outgoing messages from one event loop turn. Sending a message has a fixed cost that equals the
+ * cost of dozens of jobs in it.
  */
 import type { StratalogError, stratalog } from '@stratalog/proto'
 import { type Delivery, type JobResult, jobMessage, refusalMessages } from '../../service/queues/queue-messages.ts'
@@ -20,7 +20,7 @@ export class WorkOutbox {
   #refusals: stratalog.v1.JobRefusal.$Properties[] = []
   #aheadCount = 0
   #settledCount = 0
-  /** 0 when there is nothing to send. */
+  /** The estimated size of the pending message; 0 when there is nothing to send. */
   #bytes = 0
   #isFlushScheduled = false
 
@@ -35,7 +35,7 @@ export class WorkOutbox {
     this.#add(sizeOf(deliveries))
   }
 
-  /** Adds the response to a take. */
+  /** Adds the response to a take, which is a one-time request for jobs. */
   addTaken(id: number, deliveries: readonly Delivery[]): void {
     this.#taken.push({ id, jobs: deliveries.map(jobMessage) })
     this.#add(sizeOf(deliveries))

@@ -23,10 +23,10 @@ export class WorkStreamHandler {
   #earlyRequests: WorkRequest[] | null = null
   #wantCount = 0
   #isRevoked = false
-  /** Cancel functions of the pending takes, by id. */
+  /** Cancel functions of the pending takes (one-time requests for jobs), by id. */
   readonly #takes = new Map<number, () => void>()
   readonly #outbox: WorkOutbox
-  /** Responses are sent in request order. */
+  /** Resolves when the latest job results are acknowledged. Chaining on it keeps responses in request order. */
   #lastResponse: Promise<void> = Promise.resolve()
 
   constructor(
@@ -126,7 +126,7 @@ export class WorkStreamHandler {
   #settle(results: Parameters<WorkSession['queue']['settle']>[0], queue: WorkSession['queue']): void {
     const settled = queue.settle(results, this.#session!.worker.options.mayDeadLetter)
     const hasFailed = results.some(({ outcome }) => outcome.kind === 'fail' || outcome.kind === 'retry')
-    // The code that closes the queue fails the call with this error.
+    // A rejection means that the queue has closed. The queue then fails this call itself, with the same error.
     settled.catch(() => undefined)
     this.#lastResponse = this.#lastResponse.then(async () => {
       try {

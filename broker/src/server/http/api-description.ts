@@ -1,6 +1,6 @@
 /**
- * The API operations, loaded from the OpenAPI description. The document that clients download also validates parameters
- * and bodies, and provides the handler types.
+ * The API operations, loaded from the OpenAPI description. The same document is served to clients, validates parameters
+ * and bodies, and is the source of the handler types.
  */
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'

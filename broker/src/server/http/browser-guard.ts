@@ -21,14 +21,15 @@ export interface BrowserRules {
 
 /** The console sends this as `x-requested-with`. */
 const CONSOLE = 'stratalog-console'
-/** Browsers name their engine; programs that begin with `Mozilla/`, such as PowerShell, do not. */
+/** Matches browsers by their engine name. Programs such as PowerShell also send `Mozilla/`, but name no engine. */
 const BROWSER_AGENT = /^Mozilla\/.*\b(?:AppleWebKit|Gecko)\//
 
 /**
  * Whether the request comes from a browser.
  *
- * Browsers send `sec-fetch-site` only to HTTPS and loopback addresses, and no `origin` with a same-origin GET or HEAD. The console therefore
- * marks its requests, and the user agent identifies those that cannot have a header: links and EventSource.
+ * Standard headers are not enough to tell. Browsers send `sec-fetch-site` only to HTTPS and loopback addresses, and
+ * send no `origin` with a same-origin GET or HEAD. The console therefore adds `x-requested-with` to its requests. Links
+ * and EventSource cannot add headers, so they are recognized by the user agent.
  */
 export function isFromBrowser({ method, headers }: Pick<IncomingMessage, 'method' | 'headers'>): boolean {
   if (headers.origin !== undefined || headers['sec-fetch-site'] !== undefined) return true

@@ -1,4 +1,4 @@
-/** The steps that every HTTP request passes, however it was routed: host check, authentication, metrics and error responses. */
+/** The steps that every HTTP request passes through: host check, authentication, metrics and error responses. */
 import { type InvariantError, StratalogError } from '@stratalog/proto'
 import { createErrorConverter, type ErrorConverter } from '../../runtime/client-error.ts'
 import type { Clock } from '../../runtime/clock.ts'
@@ -56,7 +56,10 @@ export class CallPipeline {
     call.meter?.ended((clock.monotonicMs() - startMs) / 1000)
   }
 
-  /** Attributes the call to an operation and authenticates it. Errors: SASL_AUTHENTICATION_FAILED; BROKER_NOT_AVAILABLE with stale metadata. */
+  /**
+   * Attributes the call to an operation and authenticates it. Errors: SASL_AUTHENTICATION_FAILED; BROKER_NOT_AVAILABLE
+   * while the metadata is stale.
+   */
   async begin(call: HttpCall, { id, isOpen }: { readonly id: string; readonly isOpen: boolean }): Promise<void> {
     const { metrics, settings, services } = this.#options
     call.meter = metrics.calls.of('http', id)
@@ -95,8 +98,8 @@ export class CallPipeline {
   }
 
   /**
-   * Basic is not offered to browsers, which would open their own password dialog, nor where passwords are rejected, because clients
-   * would send one in clear text.
+   * The `www-authenticate` challenges. Basic is not offered to browsers, because they would open their own password
+   * dialog. It is also not offered where passwords are rejected, because clients would then send one in clear text.
    */
   #challengesFor({ request, connection }: HttpCall): string[] {
     const acceptsPasswords = this.#options.services.login.mechanismsFor(connection).includes('PLAIN')

@@ -34,8 +34,8 @@ const ACCEPTS_GZIP = /\bgzip\b(?!\s*;\s*q=0(?:\.0*)?\s*(?:,|$))/i
 const ASSETS = '/assets/'
 const ASSET_NAME = /^[\w-]+\.\w+$/
 /**
- * Unlike a file name, the first segment of a page path has no dot. Topic and group names in later segments can have
- * one.
+ * Matches the paths that serve the console's page. Their first segment has no dot, which distinguishes them from file
+ * names. Later segments may have dots, because they hold topic and group names.
  */
 const PAGE_PATH = /^\/(?:$|(?!(?:v1|livez|readyz|metrics)(?:\/|$))[\w-]+(?:\/|$))/
 /** An empty or dot segment, or a backslash. A proxy may resolve such a path differently, so it is not served. */

@@ -35,11 +35,15 @@ export class HttpError extends StratalogError {
   }
 }
 
-/** @param isPartial whether some records were written. That is never a 413, after which clients send everything again in smaller parts. */
+/**
+ * The HTTP status for an error.
+ * @param isPartial whether some records were written. The status is then never 413, because clients react to 413 by
+ * resending all records in smaller requests.
+ */
 export function httpStatusOf(error: StratalogError, isPartial = false): number {
   if (error instanceof HttpError) return error.status
   if (error.code === 'MESSAGE_TOO_LARGE' && !isPartial) return 413
-  // The state of the partition prevents the transfer, permanently if it has one replica; the broker itself is available.
+  // Not 503: the broker is available, but the partition cannot change its leader now (or ever, with one replica).
   if (error.code === 'ELIGIBLE_LEADERS_NOT_AVAILABLE') return 409
   return STATUS[ERRORS[error.code].grpcStatus] ?? 500
 }

@@ -1,10 +1,12 @@
 /**
- * The Fastify application: routes the operations of the OpenAPI description and the console, and handles CORS, HEAD and proxy headers.
+ * The Fastify application. It routes the operations of the OpenAPI description and the console, and handles CORS, HEAD
+ * and proxy headers.
  *
  * ```
  *  CORS ── route ── authentication ── rules for web pages ── parameters, body ── handler ── JSON
  * ```
- * Bodies and responses go through {@link HttpCall}, which charges them to the broker's memory budgets and reads nothing before authentication.
+ * Bodies and responses go through {@link HttpCall}, which counts them against the broker's memory budgets. No body is
+ * read before authentication.
  */
 import type { IncomingMessage } from 'node:http'
 import cors, { type FastifyCorsOptions } from '@fastify/cors'
@@ -52,7 +54,8 @@ export class HttpApp {
       pluginTimeout: 0,
     })
     this.#fastify.setErrorHandler(reject)
-    // Fastify would buffer bodies outside the memory budgets, and select a parser by a content type that `curl -d` gets wrong.
+    // Disable Fastify's body parsing. It would buffer bodies outside the memory budgets, and would choose a parser by
+    // content type, which `curl -d` sets to a form type even for JSON.
     for (const method of [...BODY_METHODS, 'OPTIONS']) {
       this.#fastify.addHttpMethod(method, { hasBody: false, overrideExisting: true })
     }
@@ -120,7 +123,7 @@ export class HttpApp {
     else if (operation.status === 204) call.send(204, {})
   }
 
-  /** Serves a file of the console, or reports the methods that the path has. */
+  /** Handles a request that matches no operation: serves a console file, or reports the path's allowed methods. */
   #unrouted(call: HttpCall): void {
     const { path } = call
     const { method = '', headers } = call.request

@@ -1,6 +1,6 @@
 /**
- * Authenticates HTTP requests by the first of: the `authorization` header, the browser's session cookie, the
- * connection's client certificate, or ANONYMOUS if that is allowed.
+ * Authenticates HTTP requests. It uses the first of these that is present: the `authorization` header, the browser's
+ * session cookie, or the connection's client certificate. Without any, the caller is ANONYMOUS if that is allowed.
  *
  * The cookie holds a token of {@link ConsoleSessions}, which every broker of the cluster accepts.
  */
@@ -39,7 +39,7 @@ export class HttpAuthenticator {
   }
 
   /**
-   * Optional authentication for open operations: identifies a caller with valid credentials and ignores invalid ones.
+   * Optional authentication for public operations: identifies a caller with valid credentials and ignores invalid ones.
    */
   async authenticateIfPresent(call: HttpCall): Promise<void> {
     call.connection.newcomer?.mayStay()

@@ -102,7 +102,7 @@ export class HttpCall implements RequestContext {
     else signal.addEventListener('abort', onEnd, { once: true })
   }
 
-  /** Nothing to do: see `takesQuotaErrors`. */
+  /** Does nothing, because an HTTP caller that exceeds the mutation quota gets an error instead of a delay. */
   throttle(): void {}
 
   /** The body as JSON. Errors: MESSAGE_TOO_LARGE, OVERLOADED, INVALID_REQUEST. */
@@ -173,9 +173,10 @@ export class HttpCall implements RequestContext {
   }
 
   /**
-   * The whole body; the limit applies before and after decompression. Errors: MESSAGE_TOO_LARGE, OVERLOADED, INVALID_REQUEST.
+   * Reads the whole body. The size limit applies before and after decompression. Errors: MESSAGE_TOO_LARGE, OVERLOADED,
+   * INVALID_REQUEST.
    *
-   * @param form `encoded` keeps the `content-encoding`.
+   * @param form `encoded` returns the body as it was sent, without decoding its `content-encoding`.
    */
   async readBody(form: 'decoded' | 'encoded' = 'decoded'): Promise<Buffer> {
     if (this.body.declaredBytes > BODY_BYTES_MAX) throw bodyTooLarge()
@@ -204,8 +205,8 @@ function bodyTooLarge(): StratalogError {
 }
 
 /**
- * Parses JSON; empty text yields an empty object. Errors: INVALID_REQUEST. @param location location of the text, for the
- * error message.
+ * Parses JSON; empty text yields an empty object. Errors: INVALID_REQUEST.
+ * @param location where the text came from, for the error message.
  */
 export function parseJson(text: string, location = 'body'): unknown {
   try {

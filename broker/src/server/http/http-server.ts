@@ -5,7 +5,8 @@
  *  request ─┬─ health probe or scrape ── probes.ts ──┬── call-pipeline.ts ── handler
  *           └─ anything else ────────── http-app.ts ─┘
  * ```
- * Probes and scrapes reach every broker, so they are served without Fastify, which is loaded by the first other request.
+ * Every broker receives probes and scrapes, even if it has no other HTTP clients. They are therefore served without
+ * Fastify, which is loaded only when another request arrives.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
@@ -54,7 +55,7 @@ export class HttpServer {
     })
     serveUpgrades(this.#server, receive)
     this.#server.timeout = settings.stallMs
-    // Node enforces its timeouts only after this event, and this server never listens.
+    // Node starts enforcing its timeouts on this event. This server never listens, so the event is emitted here.
     this.#server.emit('listening')
   }
 

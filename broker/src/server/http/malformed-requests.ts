@@ -5,7 +5,10 @@ import { apiErrorOf, HttpError } from './error-response.ts'
 import type { HttpCall } from './http-call.ts'
 
 export const HEADER_BYTES_MAX: number = 16 * 1024
-/** Longest time for which further input is discarded; closing with unread input would reset the connection before the response is read. */
+/**
+ * How long further input is discarded after the error response. Closing with unread input would reset the connection
+ * before the client has read the response.
+ */
 const LINGER_MS_MAX = 2_000
 
 /** @param calls the requests in flight on this connection. */

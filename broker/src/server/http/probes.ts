@@ -5,7 +5,7 @@ import type { HttpCall } from './http-call.ts'
 import { healthHandlers } from './operations/broker.ts'
 import { metricsHandlers } from './operations/metrics.ts'
 
-/** By request target, as in the OpenAPI description. */
+/** The operation for each probe URL, as in the OpenAPI description. `isOpen` means that it needs no authentication. */
 const PROBES = new Map([
   ['/livez', { id: 'isLive', isOpen: true }],
   ['/readyz', { id: 'isReady', isOpen: true }],

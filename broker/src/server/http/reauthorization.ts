@@ -1,4 +1,7 @@
-/** Connects HTTP requests to the broker's re-authorization. Operations that stream or wait react to it with `whileAuthorized`. */
+/**
+ * Keeps re-checking the authorization of open HTTP requests. Operations that stream or wait use `whileAuthorized` to
+ * stop when their access is revoked.
+ */
 
 import { assertAuthorized } from '../../service/request-context.ts'
 import type { Reauthorizer } from '../../service/security/reauthorizer.ts'
@@ -7,7 +10,7 @@ import type { HttpCall } from './http-call.ts'
 
 type Handler = (call: HttpCall, parameters: object, body: unknown) => object | null | Promise<object | null>
 
-/** Watches an authenticated request until it ends. Throws the veto's error if access is already denied. */
+/** Re-checks an authenticated request's authorization until it ends. Throws if its access is already revoked. */
 export function watchCall(reauthorizer: Reauthorizer, call: HttpCall, session: Session): void {
   const authorization = reauthorizer.watch(call, session.forRequest())
   call.authorization = authorization

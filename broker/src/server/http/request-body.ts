@@ -14,7 +14,7 @@ const DECODERS = new Map([
   ['deflate', createInflate],
 ])
 const ACCEPTED_CODINGS = 'gzip, deflate'
-/** Longest time for which the rest of a rejected body is discarded. */
+/** How long the broker keeps reading and discarding the rest of a rejected body. */
 const DISCARD_MS_MAX = 5_000
 
 export class RequestBody {
@@ -52,7 +52,10 @@ export class RequestBody {
     }
   }
 
-  /** Decompresses no faster than the chunks are consumed, so the caller's limit bounds memory. Errors: INVALID_REQUEST. */
+  /**
+   * The decoded bytes. They are decompressed no faster than they are consumed, so the caller's size limit bounds the
+   * memory. Errors: INVALID_REQUEST.
+   */
   async *decoded(): AsyncGenerator<Buffer, void, undefined> {
     const request = this.#request
     const codings = (request.headers['content-encoding'] ?? '').toLowerCase().split(/\s*,\s*/)
@@ -84,8 +87,8 @@ export class RequestBody {
   }
 
   /**
-   * Discards the rest of the body. Closing a socket with unread bytes resets the connection, and a client that is still sending would
-   * never see its response.
+   * Discards the rest of the body. Closing a socket with unread bytes resets the connection, and a client that is still
+   * sending would never see its response.
    *
    * @param onDone is called once: at the end of the body, or after {@link DISCARD_MS_MAX}.
    */

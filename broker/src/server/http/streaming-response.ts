@@ -25,13 +25,13 @@ export class StreamingResponse {
     return this.#response.writableLength
   }
 
-  /** False once the response has ended, which can happen externally. */
+  /** False once the response has ended, including by a disconnect or a broker shutdown. */
   get isOpen(): boolean {
     return !this.#response.writableEnded && !this.#response.destroyed
   }
 
   /**
-   * Await this for backpressure. @returns resolves when the socket has accepted the text or the response has closed.
+   * Writes text. Resolves when the socket has accepted it or the response has closed; await this for backpressure.
    */
   async write(text: string): Promise<void> {
     if (!this.isOpen) return

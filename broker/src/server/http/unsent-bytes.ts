@@ -1,11 +1,12 @@
 /**
- * Charges the text of one HTTP response or WebSocket to the fetch memory until it is sent.
+ * Counts the text of one HTTP response or WebSocket against the fetch memory limit until it is sent.
  *
- * This comes on top of the records' own reservation: escapes and positions can make JSON several times larger than the records.
+ * The text is counted in addition to the records that it was built from, because escapes and positions can make the
+ * JSON several times larger than the records.
  */
 import type { FetchAccount } from '../../runtime/fetch-memory.ts'
 
-/** Smaller writes fit into the socket's buffer. */
+/** Smaller writes are not counted, because they fit into the socket's buffer. */
 const CHARGED_BYTES_MIN = 16 * 1024
 
 export class UnsentBytes {

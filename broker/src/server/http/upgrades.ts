@@ -1,4 +1,4 @@
-/** Turns requests with an `upgrade` header, which Node hands over as bare sockets, back into requests with a response. */
+/** Handles requests with an `upgrade` header. Node hands them over as bare sockets, without a response object. */
 import { type IncomingMessage, type Server, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 
@@ -29,7 +29,7 @@ export function serveUpgrades(
   })
 }
 
-/** Serves the request as if it had offered no upgrade. Java's client, for example, offers HTTP/2 with each first request. */
+/** Serves the request as if it had offered no upgrade. Java's client, for example, offers HTTP/2 on new connections. */
 function parseAgain(server: Server, request: IncomingMessage, socket: Socket, head: Buffer): void {
   const { method, url, httpVersion, rawHeaders } = request
   const lines = [`${method} ${url} HTTP/${httpVersion}`]

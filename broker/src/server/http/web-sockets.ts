@@ -1,8 +1,11 @@
-/** Completes the WebSocket handshake of a request. The handler does this, so authentication, authorization and errors are those of any request. */
+/**
+ * Completes the WebSocket handshake of a request. This is left to the operation's handler, so that authentication,
+ * authorization and errors work as for any other request.
+ */
 import type { IncomingMessage } from 'node:http'
 import { type WebSocket, WebSocketServer } from 'ws'
 
-/** Clients send only control frames. */
+/** Size limit of incoming messages. It is small because clients send only control frames. */
 const MESSAGE_BYTES_MAX = 1024
 
 const HANDSHAKES = new WebSocketServer({

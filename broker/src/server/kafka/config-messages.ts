@@ -34,7 +34,7 @@ export function settingTypeNumber(type: SettingType): number {
   return TYPES[type]
 }
 
-/** As DescribeConfigs reports it: Kafka prints a double in Java's format, such as `1.0`. */
+/** The value as DescribeConfigs reports it. Kafka prints a double in Java's format, such as `1.0`. */
 export function describedValue({ type, value }: DescribedSetting): string | null {
   const number = type === 'double' && value !== null ? parseDouble(value) : null
   return number === null ? value : formatDouble(number)

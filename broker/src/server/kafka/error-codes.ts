@@ -15,7 +15,7 @@ const TRANSLATED: Readonly<Partial<Record<ErrorName, KafkaErrorName>>> = {
   QUORUM_WOULD_BE_LOST: 'INVALID_REQUEST',
   BROKER_DECOMMISSIONED: 'BROKER_ID_NOT_REGISTERED',
 }
-/** For group requests: clients rediscover the coordinator and retry. Other codes are fatal to Java consumers. */
+/** Translations for group requests. They make clients find the coordinator and retry; other codes are fatal in Java. */
 const TRANSLATED_FOR_GROUPS: Readonly<Partial<Record<ErrorName, KafkaErrorName>>> = {
   OVERLOADED: 'COORDINATOR_NOT_AVAILABLE',
   SHUTTING_DOWN: 'NOT_COORDINATOR',
@@ -24,14 +24,17 @@ const TRANSLATED_FOR_GROUPS: Readonly<Partial<Record<ErrorName, KafkaErrorName>>
   NOT_LEADER_OR_FOLLOWER: 'NOT_COORDINATOR',
   DISK_FULL: 'COORDINATOR_NOT_AVAILABLE',
 }
-/** For transaction requests, where clients treat any unexpected error as fatal. */
+/** Translations for transaction requests, where clients treat any unexpected error as fatal. */
 const TRANSLATED_FOR_TRANSACTIONS: Readonly<Partial<Record<ErrorName, KafkaErrorName>>> = {
   REQUEST_TIMED_OUT: 'COORDINATOR_NOT_AVAILABLE',
   UNKNOWN_PRODUCER_ID: 'INVALID_PRODUCER_ID_MAPPING',
   // The client is treated like a fenced producer and must start over.
   TRANSACTION_ABORTED: 'PRODUCER_FENCED',
 }
-/** The partition errors of ShareFetch that all share consumers handle. They report any other to the application, or stop. */
+/**
+ * The partition errors of ShareFetch that all share consumers handle. After any other error, a consumer reports it to
+ * the application or stops.
+ */
 const KNOWN_TO_SHARE_CONSUMERS: ReadonlySet<number> = new Set([
   KAFKA_ERRORS.CORRUPT_MESSAGE,
   KAFKA_ERRORS.UNKNOWN_TOPIC_OR_PARTITION,
@@ -65,7 +68,8 @@ export function shareFetchErrorCode(error: StratalogError): number {
 }
 
 /**
- * For group coordinator requests. Rethrows anything but a StratalogError, which is logged and closes the connection.
+ * The error code for a group coordinator request. Anything but a StratalogError is rethrown; such an error is logged
+ * and closes the connection.
  */
 export function coordinatorErrorCode(error: unknown): number {
   if (!isStratalogError(error)) throw error
@@ -73,7 +77,7 @@ export function coordinatorErrorCode(error: unknown): number {
   return name === undefined ? kafkaErrorCode(error) : KAFKA_ERRORS[name]
 }
 
-/** For transaction coordinator requests. Throws like {@link coordinatorErrorCode}. */
+/** The error code for a transaction coordinator request. Throws like {@link coordinatorErrorCode}. */
 export function transactionErrorCode(error: unknown): number {
   const name = isStratalogError(error) ? TRANSLATED_FOR_TRANSACTIONS[error.code] : undefined
   return name === undefined ? coordinatorErrorCode(error) : KAFKA_ERRORS[name]

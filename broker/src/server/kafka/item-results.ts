@@ -48,7 +48,7 @@ export async function orAuthorizationError<Result>(
   }
 }
 
-/** Returns the top-level error for responses that repeat it in addition to the item errors; empty if no item has it. */
+/** Returns the top-level error fields if an item failed with CLUSTER_AUTHORIZATION_FAILED; otherwise no fields. */
 export function topLevelError(items: readonly { readonly error: StratalogError | null }[]): Partial<ErrorFields> {
   const refused = items.find(({ error }) => isStratalogError(error, 'CLUSTER_AUTHORIZATION_FAILED'))
   return refused === undefined ? {} : errorFields(refused.error!)

@@ -52,8 +52,8 @@ const MISSING_SASL =
 
 export class KafkaAuthenticator {
   /**
-   * The connection's authorization, which the connection releases. Expiry does not revoke it, because the client can
-   * still re-authenticate.
+   * The connection's authorization; the connection must release it when it closes. Session expiry does not revoke it,
+   * because the client can still re-authenticate.
    */
   readonly authorization: CallAuthorization
   readonly #options: KafkaAuthenticatorOptions
@@ -96,7 +96,7 @@ export class KafkaAuthenticator {
     return this.#state.session?.principal ?? ANONYMOUS
   }
 
-  /** Whether only authentication requests are served. */
+  /** Whether the client must still authenticate. Until it has, only authentication requests are served. */
   get isNeeded(): boolean {
     return this.#state.session === null
   }

@@ -46,12 +46,12 @@ export interface KafkaConnectionOptions extends Omit<KafkaAuthenticatorOptions, 
 
 /** Maximum number of requests in flight. */
 const REQUESTS_MAX = 1000
-/** The limit before authentication, during which clients wait for each response. */
+/** Maximum number of requests in flight before authentication, during which clients wait for each response. */
 const PRE_AUTH_REQUESTS_MAX = 10
 const PRE_AUTH_BYTES_MAX = 512 * 1024
 /**
- * Delay between a failed authentication's response and the close, because kafka-python drops a response that arrives
- * with the close.
+ * Delay between the response to a failed authentication and closing the connection. kafka-python drops a response that
+ * arrives together with the close.
  */
 const AUTH_FAILURE_CLOSE_DELAY_MS = 500
 /** Interval at which a silent connection is checked. */
@@ -80,15 +80,15 @@ export class KafkaConnection implements ResponseSink, ArrivingRequest {
   /** The region of a request's buffer that the socket reads into; null if it reads into `sharedReadBuffer`. */
   #readTarget: Buffer | null = null
   #unsentBytes = 0
-  /** Bytes of this connection that are counted in `arrivals`. */
+  /** The bytes that this connection has reported to RequestMemory. */
   #countedBytes = 0
   #idlePeriods = 0
   #isPaused = false
   #isWaitingForBudget = false
   #isCorked = false
-  /** Set when input is discarded. */
+  /** Set once the connection accepts no more requests. */
   #isDraining = false
-  /** Set when no more responses are sent either. */
+  /** Set once the connection also sends no more responses. */
   #isEnding = false
   #drained: Promise<void> | null = null
   #onDrained: () => void = () => {}

@@ -9,7 +9,7 @@ import type { ShareSessions } from './share-sessions.ts'
 /** A request that has not been decoded yet. */
 export interface UnreadRequest {
   readonly handler: KafkaHandler
-  /** Positioned at the body. */
+  /** A reader positioned at the start of the request body. */
   readonly reader: KafkaReader
   readonly bytes: number
 }

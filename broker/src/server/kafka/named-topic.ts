@@ -8,7 +8,7 @@ import type { BrokerAddresses } from '../../service/cluster/broker-addresses.ts'
 import type { RequestContext } from '../../service/request-context.ts'
 import type { TopicNames } from '../../service/topics/topic-names.ts'
 
-/** Skips a service's topic id check, because the name was already resolved from the id or the request has none. */
+/** A topic id that skips the id check. Used when the request has no id, or the name was already resolved from it. */
 export const ANY_TOPIC_ID: Uint8Array = new Uint8Array()
 
 /** Returns the topic's name, or an error. The operation is the one that the client is about to perform. */

@@ -2,13 +2,13 @@
  * Throttles a client that exceeds its quota: the response carries the throttle time, and the connection is not read for
  * that long.
  *
- * A connection that heartbeats for a group member resumes after a third of the session timeout, so that the member
- * keeps its partitions. The remaining time is applied after the next response.
+ * If the connection carries a group member's heartbeats, reading resumes after at most a third of the session timeout,
+ * so that the member keeps its partitions. The rest of the throttle time is applied after the next response.
  */
 import type { Clock } from '../../runtime/clock.ts'
 
 const SESSION_SHARE = 1 / 3
-/** The shortest session timeout that Kafka group members commonly use. */
+/** Assumed when the session timeout is unknown: the shortest that Kafka group members commonly use. */
 const UNKNOWN_SESSION_MS = 6_000
 
 export class QuotaPause {
@@ -16,7 +16,7 @@ export class QuotaPause {
   readonly #onEnd: () => void
   /** End of the total throttle time; 0 = not throttled. */
   #dueMs = 0
-  /** Null while the connection may be read. */
+  /** When the current pause began; null while the connection may be read. */
   #startMs: number | null = null
   #endMs = 0
   #cancel: () => void = () => {}

@@ -22,7 +22,7 @@ interface Held {
   sinceMs: number
 }
 
-/** Smaller requests are not counted, because the connection limit bounds them. */
+/** Smaller requests are not counted, because the limit on connections already bounds their total size. */
 export const COUNTED_BYTES_MIN: number = 64 * 1024
 const CHECK_MS = 1000
 const GRACE_MS = 10_000
@@ -31,7 +31,7 @@ const BYTES_PER_SECOND_MIN = 64 * 1024
 export class RequestMemory {
   readonly #limitBytes: Live<number>
   readonly #clock: Pick<Clock, 'monotonicMs' | 'every'>
-  /** In the order in which the requests began. */
+  /** The memory held by each connection, in the order in which their requests began. */
   readonly #held = new Map<ArrivingRequest, Held>()
   readonly #waiting = new Set<ArrivingRequest>()
   readonly #stopChecking: () => void

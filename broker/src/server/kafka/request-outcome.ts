@@ -1,6 +1,6 @@
 /**
- * The outcome of a request: the buffers of a response, null for none, or a reason to close the connection. Expected
- * closes log no warning.
+ * The outcome of a request: the buffers of a response, null for no response, or a reason to close the connection.
+ * Closing logs a warning unless `isExpected` is set.
  */
 export type RequestOutcome =
   | readonly Uint8Array[]

@@ -4,9 +4,9 @@
  * ```
  *  socket ── shared buffer ──► size known, bytes arrived: allocate the request ──► the rest is read directly into it
  * ```
- * Allocation follows the bytes received instead of the announced size: the buffer doubles, unless the connection has
- * sent equally large requests before. Bulk data is therefore rarely copied twice, and announcing a large size costs no
- * memory.
+ * Memory is allocated as bytes arrive, not for the announced size, so announcing a large size costs nothing. The buffer
+ * grows by doubling. If the connection has sent large requests before, their size is allocated up front, so bulk data
+ * is rarely copied twice.
  */
 import { SIZE_BYTES } from '@stratalog/kafka'
 
@@ -26,9 +26,9 @@ export type RequestSink = (request: Buffer) => boolean
 const EMPTY: Buffer = Buffer.alloc(0)
 const PRODUCE_KEY = 0
 const KEY_BYTES = 2
-/** A smaller remainder is read together with the bytes that follow it. */
+/** If less space than this is left in the request's buffer, the next read uses the shared buffer instead. */
 const DIRECT_READ_BYTES_MIN = 16 * 1024
-/** Maximum up-front allocation for a connection that has sent such requests before. */
+/** Limit on the up-front allocation for a connection that has sent large requests before. */
 const PREALLOCATED_BYTES_MAX = 1024 * 1024
 
 export class RequestReader {

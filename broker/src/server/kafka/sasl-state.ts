@@ -3,10 +3,13 @@
  * Kafka. Pure.
  *
  * ```
- *  new ── ApiVersions, once ──► SaslHandshake ──► SaslAuthenticate, 1 to n ──► serving ── SaslHandshake, in time ──► ...
+ *  new ── ApiVersions, once ──► SaslHandshake ──► SaslAuthenticate, 1 to n ──► serving ── SaslHandshake ──► ...
  * ```
- * If authentication is optional, any other request moves the connection to serving. Invariant: if it is required, only
- * these three requests are served before it, and re-authentication never changes the principal.
+ * A SaslHandshake in the serving state starts a re-authentication. If authentication is optional, any other request
+ * moves a new connection to serving.
+ *
+ * Invariant: if authentication is required, only the three requests above are served until it has succeeded.
+ * Invariant: re-authentication never changes the principal.
  */
 import { ApiVersions, type KafkaErrorName, SaslAuthenticate, SaslHandshake } from '@stratalog/kafka'
 import type { Principal } from '../../service/request-context.ts'
@@ -42,8 +45,8 @@ export class SaslState {
   #reauthenticatedAtMs = Number.NEGATIVE_INFINITY
 
   /**
-   * @param session the session without SASL; null if authentication is required. @param isOff whether authentication is
-   * disabled.
+   * @param session the session without SASL; null if authentication is required.
+   * @param isOff whether authentication is disabled.
    */
   constructor(session: SaslSession | null, isOff: boolean) {
     this.#session = session
@@ -121,8 +124,8 @@ export class SaslState {
   }
 
   /**
-   * The session of the last SASL authentication. Null before the first, which may be for any user regardless of the
-   * certificate.
+   * The session of the last SASL authentication; null before the first. A certificate's session does not count, so the
+   * first SASL authentication may be for a different user.
    */
   get #lastLogin(): SaslSession | null {
     const mechanism = this.#session?.mechanism ?? 'certificate'

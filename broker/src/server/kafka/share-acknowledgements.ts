@@ -33,7 +33,7 @@ export interface AcknowledgementServices {
   readonly nowMs: () => number
 }
 
-/** Indexed by Kafka's AcknowledgeType. A gap has no record to process. */
+/** Outcomes indexed by Kafka's AcknowledgeType: gap (no record, so done), accept, release, reject and renew. */
 const OUTCOMES: readonly JobResult['outcome'][] = [
   { kind: 'done' },
   { kind: 'done' },
@@ -47,8 +47,8 @@ interface Acknowledged extends SharePartition {
 }
 
 /**
- * Returns one result per partition with acknowledgements. After an error none of its records has changed, unless other
- * members have acquired them.
+ * Applies the acknowledgements, and returns one result per partition that has any. If a partition's result is an error,
+ * none of its records has changed, unless the error is that other members have acquired some of them.
  */
 export async function acknowledge(
   services: AcknowledgementServices,

@@ -1,7 +1,9 @@
 /**
- * The records of one ShareFetch response: acquires them at the coordinator and reads their batches from this broker's log.
+ * Collects the records of one ShareFetch response. It acquires them at the coordinator, and reads their batches from
+ * this broker's log.
  *
- * Invariant: no acquired record waits in the broker. It is either in this response or given back, which uses no delivery attempt.
+ * Invariant: no acquired record waits in the broker. Each is either in this response or given back to the coordinator.
+ * Giving a record back does not count as a delivery attempt.
  */
 import type { ShareFetchRequest } from '@stratalog/kafka'
 import { isStratalogError, type StratalogError } from '@stratalog/proto'
@@ -16,7 +18,7 @@ import { groupedBy, type ShareRecord, settleRecords } from './share-settlement.t
 
 export interface AcquiredRange {
   readonly firstOffset: number
-  /** Inclusive. */
+  /** The last offset of the range, inclusive. */
   lastOffset: number
   readonly deliveryCount: number
 }
@@ -160,7 +162,7 @@ export class ShareDelivery {
         this.#sink.refuse({ topicId, partition }, error)
       }
     }
-    // These records were deleted after the coordinator read them. Acknowledge them, or it would deliver them again.
+    // These records were deleted after the coordinator read them. Acknowledge them, so that they are not redelivered.
     for (const record of removed) this.#pending.delete(record)
     await this.#settle(removed, { kind: 'done' })
     return found
@@ -175,7 +177,7 @@ export class ShareDelivery {
       .filter(({ records }) => records.length > 0)
   }
 
-  /** Adds the records to the response. Synchronous, so that the authorization check still holds when it is sent. */
+  /** Adds the records to the response. This is synchronous, so access cannot be revoked after it was checked here. */
   #send(read: readonly ReadPartition[]): void {
     const { shares } = this.#services
     const lockedUntilMs = shares.nowMs() + this.#session.lockMs

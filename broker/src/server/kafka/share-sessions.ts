@@ -18,14 +18,14 @@ export interface HeldRecord {
   /** Epoch of the coordinator that delivered the record. */
   readonly epoch: number
   readonly attempt: number
-  /** On the broker's monotonic clock. */
+  /** When the lock expires, on the broker's monotonic clock. */
   readonly lockedUntilMs: number
 }
 
 interface SessionPartition extends SharePartition {
   /** Whether the member still fetches the partition. If not, it only acknowledges the records that it holds. */
   isRead: boolean
-  /** By offset, in order of lock expiry. */
+  /** The records that the member holds, by offset, in order of lock expiry. */
   readonly held: Map<number, HeldRecord>
 }
 
@@ -45,8 +45,8 @@ export class ShareSession {
   /** Whether the member may renew its locks, as the coordinator reported last. */
   allowsRenew = true
   /**
-   * Maximum number of records to acquire for one response. It adapts to how many fit, because the rest must be
-   * released.
+   * Maximum number of records to acquire for one response. It adapts to the number that fit into recent responses,
+   * because acquired records that do not fit must be released again.
    */
   countMax: number = Number.POSITIVE_INFINITY
   /**
@@ -87,9 +87,9 @@ export class ShareSession {
   }
 
   /**
-   * Adapts {@link countMax} to a response that had capacity for `sentCount` of `acquiredCount` records. The new limit
-   * covers all released records, because the coordinator queues them behind earlier ones and acquiring only some would
-   * reorder them.
+   * Adapts {@link countMax} to a response that had room for `sentCount` of `acquiredCount` records. The new limit is
+   * at least the number of released records. Acquiring only some of them next time would reorder them, because the
+   * coordinator queues newly released records behind those released earlier.
    */
   noteResponse(acquiredCount: number, sentCount: number): void {
     if (sentCount === acquiredCount) this.countMax *= 2

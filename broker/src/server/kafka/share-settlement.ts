@@ -9,7 +9,10 @@ export interface ShareRecord extends DeliveryId {
   readonly topicId: string
 }
 
-/** Sends one request per topic to the coordinator. @returns the records for which it accepted the outcome; the locks of the others expire. */
+/**
+ * Applies an outcome to the records, with one coordinator request per topic.
+ * @returns the records for which the coordinator accepted the outcome. The locks of the others are left to expire.
+ */
 export async function settleRecords(
   { shares, topicNames }: Pick<ClientServices, 'shares' | 'topicNames'>,
   context: RequestContext,

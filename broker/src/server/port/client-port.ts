@@ -5,9 +5,9 @@
  * socket with those bytes unread. For TLS, the same detection runs on the decrypted bytes, unless ALPN has selected the
  * protocol.
  *
- * A client is considered dead when nothing has arrived from it for {@link SILENCE_MS}, unless its protocol has no
- * pings. Any traffic counts, because a client responds to a ping only after receiving all earlier data. That can take
- * minutes on a slow link, during which it still sends credit and window updates.
+ * If its protocol has pings, a client is considered dead when nothing has arrived from it for {@link SILENCE_MS}. Any
+ * traffic counts, not only ping responses. A client responds to a ping only after receiving all earlier data, which can
+ * take minutes on a slow link. In the meantime it still sends credit and window updates.
  */
 import { createServer, type Server, type Socket } from 'node:net'
 import type { HostPort } from '../../config/host-port.ts'
@@ -54,7 +54,7 @@ export interface ConnectionServer {
 /** Returns the delay in ms before a new connection from the address is served, or null to reject it. */
 export type ConnectionRate = (address: string) => number | null
 
-/** Three ping intervals. */
+/** The default silence timeout: three gRPC ping intervals. */
 export const SILENCE_MS = 90_000
 /**
  * The listen backlog, which the kernel caps at `net.core.somaxconn`. With Node's default of 511, a busy broker resets

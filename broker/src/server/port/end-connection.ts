@@ -1,8 +1,8 @@
 /**
  * Closes a connection gracefully, after pending writes.
  *
- * Further input is discarded for a moment. Unread input would make the operating system reset the connection, and the
- * reset would overtake the last responses.
+ * Further input is read and discarded for up to five seconds. Unread input would make the operating system reset the
+ * connection, and the reset would overtake the last responses.
  */
 import type { Socket } from 'node:net'
 

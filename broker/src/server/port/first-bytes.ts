@@ -11,7 +11,7 @@ const STARTS: readonly (readonly [string, Protocol])[] = [
   ['PRI ', 'grpc'],
   [DATA_CONNECTION_START, 'data'],
 ]
-/** A Kafka request begins with its size. Requests have up to 112 MiB, which bounds the highest byte. */
+/** A Kafka request begins with its big-endian size. The size is below 112 MiB, so the first byte is at most 6. */
 const KAFKA_FIRST_BYTE_MAX = 6
 /** The content type of a TLS handshake record. */
 const TLS_HANDSHAKE = 0x16

@@ -16,7 +16,7 @@ import type { SecureClient } from './tls-handshakes.ts'
 export interface ConnectionBudgets {
   readonly produceUnansweredBytes: Live<number>
   readonly fetchOutstandingBytes: Live<number>
-  /** Shared by all connections. Default: no limit. */
+  /** `produceBudget` and `fetchMemory` are shared by all connections. Default: no limit. */
   readonly produceBudget?: ByteBudget
   readonly fetchMemory?: FetchMemory
 }

@@ -13,7 +13,7 @@ const AUTH_TIMEOUT_MS = 10_000
 export class PreAuthConnections {
   readonly #clock: Pick<Clock, 'schedule'>
   readonly #countMax: Live<number>
-  /** The oldest first. */
+  /** The unauthenticated connections, oldest first. */
   readonly #waiting = new Set<PreAuthConnection>()
 
   constructor(clock: Pick<Clock, 'schedule'>, countMax: Live<number>) {

@@ -1,8 +1,8 @@
 /**
  * TLS on the client port: performs handshakes and validates client certificates.
  *
- * The `node:tls` server never listens; {@link TlsHandshakes.accept} passes it sockets with an unread ClientHello. It
- * gets only real sockets, because TLS over any other stream takes twice the time.
+ * The `node:tls` server never listens. Instead, {@link TlsHandshakes.accept} passes it sockets with an unread
+ * ClientHello. They must be real TCP sockets, because TLS over any other stream takes twice the time.
  */
 
 import type { Socket } from 'node:net'
@@ -19,7 +19,7 @@ export interface ClientTls {
   readonly isRequired: boolean
   readonly clientCertificates: 'none' | 'requested' | 'required'
   readonly files: CertificateFiles
-  /** Default: none. */
+  /** The revoked certificates. Default: none. */
   readonly revoked?: Pick<RevokedCertificates, 'has'>
   /** @param certificate DER. @returns null if the subject maps to no user. */
   readonly principalOf: (certificate: Buffer) => Principal | null
@@ -38,13 +38,13 @@ export interface SecureClient {
 
 export interface HandshakeListener {
   onSecure(client: SecureClient): void
-  /** The connection is closed afterwards. @param peer the client's address. */
+  /** Called when a client is rejected, just before its connection is closed. @param peer the client's address. */
   onRefused(peer: string, reason: string): void
 }
 
 /**
- * Protocols by ALPN name, in order of preference. HTTP/1.1 comes first because browsers offer both, while HTTP/2 serves
- * only gRPC, whose clients offer nothing else.
+ * Protocols by ALPN name, in order of preference. HTTP/2 serves only gRPC here. Browsers offer both names and need
+ * HTTP/1.1, so it comes first. gRPC clients offer only `h2`.
  */
 const PROTOCOLS: Readonly<Record<string, Protocol>> = { 'http/1.1': 'http', h2: 'grpc' }
 
@@ -99,7 +99,7 @@ export class TlsHandshakes {
       this.#listener.onRefused(peerOf(socket), reason)
       socket.destroy()
     }
-    // Node also exposes untrusted certificates.
+    // Node also returns a certificate that failed verification, so `authorized` must be checked.
     if (certificate !== undefined && !socket.authorized) {
       refuse(`its certificate is not accepted: ${socket.authorizationError}`)
       return

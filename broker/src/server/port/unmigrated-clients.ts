@@ -1,5 +1,5 @@
 /**
- * Lists the clients that `tls = required` or `auth = required` would reject, for an operator who is migrating to it.
+ * Lists the clients that `tls = required` or `auth = required` would reject, for an operator who plans to enable them.
  */
 import { hostOf } from '../../config/host-port.ts'
 import type { ClientConnection } from '../../service/request-context.ts'

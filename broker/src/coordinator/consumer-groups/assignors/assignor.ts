@@ -19,7 +19,7 @@ export interface AssignorMember {
 /** The order of the members must not change between calls. @returns one assignment per member, in that order. */
 export type Assignor = (members: readonly AssignorMember[]) => readonly Assignment[]
 
-/** A topic and the positions of its subscribers, ascending. Topics with the same subscribers share one array. */
+/** A topic and its subscribers' indexes in the member list, ascending. Topics with equal subscribers share an array. */
 export interface SubscribedTopic {
   readonly topic: TopicSummary
   readonly subscribers: readonly number[]

@@ -1,6 +1,6 @@
 /**
- * A heap of the least or most loaded members that tolerates changing loads. Stale entries are corrected when they reach
- * the top.
+ * A heap of members, ordered by load (the number of assigned partitions). Loads may change while members are in the
+ * heap: a stale entry is corrected when it reaches the top.
  *
  * Invariant: every member has an entry at or below its current load (at or above it, in a max-heap).
  */

@@ -1,5 +1,6 @@
 /**
- * An assignment under construction: the partitions of all topics in one array, their owners, and each member's load.
+ * An assignment under construction. The partitions of all topics are laid out in one array, and a partition's index in
+ * that array is its position. A member's load is the number of partitions that it owns.
  *
  * Invariant: `loads[i]` is the number of partitions that member i owns; only subscribers own a partition.
  */
@@ -13,7 +14,7 @@ export class PartitionPlan {
   readonly topics: readonly SubscribedTopic[]
   /** The position of each topic's first partition, and the end of the last topic. */
   readonly bases: Int32Array
-  /** Index in `members`, or {@link UNASSIGNED}. */
+  /** The owner at each position: an index in `members`, or {@link UNASSIGNED}. */
   readonly owners: Int32Array
   readonly loads: Int32Array
   readonly #topicAt: Int32Array
@@ -46,7 +47,7 @@ export class PartitionPlan {
     this.loads[owner]!--
   }
 
-  /** Members keep the partitions that they had, if these still exist and they still subscribe to the topic. */
+  /** Gives members their previous partitions, except those that no longer exist or that they no longer subscribe to. */
   keepPrevious(): void {
     const indexOf = new Map(this.topics.map(({ topic }, t) => [topic.topicId, t]))
     const subscribed = new Map<readonly unknown[], ReadonlySet<string>>()

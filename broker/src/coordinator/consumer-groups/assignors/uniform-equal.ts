@@ -12,7 +12,10 @@ export function balanceEqual(plan: PartitionPlan): void {
   new Distribution(plan, least, extrasLeft).distribute()
 }
 
-/** Takes partitions from members above their share. @returns how many members may still have one more than `least`. */
+/**
+ * Takes surplus partitions from their owners. Each member may keep `least` partitions, and `extraCount` members may
+ * keep one more. @returns how many of those extra partitions are still to be assigned.
+ */
 function dropSurplus(plan: PartitionPlan, least: number, extraCount: number): number {
   let extrasLeft = extraCount
   const surplus = plan.loads.map((load) => {

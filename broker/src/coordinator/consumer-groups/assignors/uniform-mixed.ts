@@ -60,7 +60,7 @@ class Pool {
   }
 }
 
-/** Moves partitions of one topic from its most to its least loaded subscriber until they differ by less than two. */
+/** Moves a topic's partitions from its most to its least loaded subscriber until their loads differ by at most one. */
 function levelTopic(plan: PartitionPlan, t: number): boolean {
   const { subscribers } = plan.topics[t]!
   const { loads, owners } = plan

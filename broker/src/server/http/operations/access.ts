@@ -69,7 +69,7 @@ function aclAsJson({ principal, host, permission, operation, resourceType, patte
   return { principal, host, permission, operation, resourceType, pattern, resourceName: name }
 }
 
-/** A null name is the default entity; an absent kind is not part of the entity. */
+/** The name fields of a quota entity. A null name is the default entity; an absent field is not part of the entity. */
 function namesOf({ user, clientId, address }: QuotaEntity): Pick<Quota, 'user' | 'clientId' | 'address'> {
   return {
     ...(user === undefined ? {} : { user }),

@@ -7,7 +7,7 @@ export function healthHandlers({
 }: Pick<HandlerOptions, 'services'>): Pick<Handlers<BrokerOperations>, 'isLive' | 'isReady'> {
   return {
     isLive: () => ({ status: 'ok' }),
-    // A broker that is starting or stopping serves no requests at all.
+    // Only stale metadata is checked here, because a broker that is starting or stopping serves no requests at all.
     isReady: () => {
       const { refusal } = services.login.staleGate
       if (refusal !== null) throw refusal

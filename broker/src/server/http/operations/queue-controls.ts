@@ -25,7 +25,7 @@ export function queueControlHandlers({ services }: HandlerOptions): Handlers<Con
   }
 }
 
-/** Header values are shown as UTF-8. */
+/** Converts a group's controls to JSON. Header values are decoded as UTF-8. */
 export function controlsAsJson({ isPaused, rateLimit, bindings }: GroupControls): QueueControls {
   return {
     paused: isPaused,

@@ -10,7 +10,7 @@ type Operations = Pick<
   'listPartitions' | 'describePartition' | 'transferLeadership' | 'movePartition' | 'cancelMove' | 'deleteRecords'
 >
 
-/** Selects all committed records. */
+/** The `beforeOffset` that deletes all committed records. */
 const BEFORE_END = -1
 
 export function topicPartitionHandlers({ services }: HandlerOptions): Handlers<Operations> {

@@ -54,7 +54,7 @@ export function topicHandlers({ services }: HandlerOptions): Handlers<Operations
     },
     deleteTopic: async (call, { topic: name, dryRun, topicId }) => {
       const request = { name, commandId: NO_COMMAND_ID, topicId: topicIdOf(topicId) }
-      // A dry run reports what will be deleted; that information is gone afterwards.
+      // Always validate first and collect the response's size and rate data, which are gone after the deletion.
       const deleted = await topics.delete(call, { ...request, validateOnly: true })
       const partitions = await partitionList.list(call, name)
       const readers = (await topicList.one(call, name)).groups

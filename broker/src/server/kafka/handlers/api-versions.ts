@@ -32,8 +32,8 @@ const FEATURES = {
 const SOFTWARE_PATTERN = /^(?![.-])[a-zA-Z0-9.-]+(?<![.-])$/
 
 /**
- * @param handlers all other handlers. @param hasTransactions whether the cluster supports transactions yet; once true
- * it stays true.
+ * @param handlers all other handlers.
+ * @param hasTransactions whether the cluster supports transactions yet. Once true, it stays true.
  */
 export function apiVersionsHandler(
   handlers: readonly KafkaHandler[],

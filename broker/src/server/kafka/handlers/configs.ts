@@ -27,7 +27,7 @@ import { errorFields, mapItemResults, orAuthorizationError } from '../item-resul
 const TOPIC = 2
 const BROKER = 4
 const GROUP = 32
-/** Also includes broker loggers and client metrics, which do not exist here. */
+/** All valid resource types. Broker loggers (8) and client metrics (16) are valid, but no such resources exist here. */
 const RESOURCE_TYPES: ReadonlySet<number> = new Set([TOPIC, BROKER, GROUP, 8, 16])
 
 /** Indexed by Kafka's AlterConfigOp. */

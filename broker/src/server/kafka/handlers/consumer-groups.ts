@@ -12,7 +12,7 @@ import { coordinatorErrorCode, errorMessageOf } from '../error-codes.ts'
 import { type KafkaHandler, kafkaHandler } from '../handler.ts'
 import { checkHeartbeat, JOIN_EPOCH } from './group-heartbeat-checks.ts'
 
-/** Minimum heartbeats per session timeout. The response does not include the timeout itself. */
+/** Used to estimate the session timeout, which the response lacks: it spans at least this many heartbeat intervals. */
 const HEARTBEATS_PER_SESSION = 3
 
 type GroupSubscription = NonNullable<GroupHeartbeat['subscription']>

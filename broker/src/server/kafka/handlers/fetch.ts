@@ -24,7 +24,7 @@ const ENDPOINTS_SINCE = 16
  */
 const REDIRECTED_ERRORS_VERSION = 11
 
-/** Any other error is fatal to consumers. */
+/** The partition errors that consumers handle. Any other error is fatal to them. */
 const KNOWN_TO_CONSUMERS: ReadonlySet<number> = new Set([
   KAFKA_ERRORS.OFFSET_OUT_OF_RANGE,
   KAFKA_ERRORS.CORRUPT_MESSAGE,

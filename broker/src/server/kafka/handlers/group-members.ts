@@ -36,7 +36,7 @@ function joinHandler(groups: ClassicGroupApi): KafkaHandler {
           instanceId: instanceIdOf(request),
           protocolType,
           sessionTimeoutMs,
-          // Version 0 has no rebalance timeout, and one of 0 would remove the member before its SyncGroup.
+          // Version 0 has no rebalance timeout. A timeout of 0 would remove the member before its SyncGroup.
           rebalanceTimeoutMs: rebalanceTimeoutMs <= 0 ? sessionTimeoutMs : rebalanceTimeoutMs,
           // Copied, because the metadata is retained and the request's bytes are a view of its frame.
           protocols: request.protocols.map(({ name, metadata }) => ({ name, metadata: Buffer.from(metadata) })),

@@ -52,7 +52,8 @@ function commitHandler(groups: ClassicGroupApi): KafkaHandler {
 type CommitRequest = Pick<OffsetCommitRequest, 'memberId' | 'groupInstanceId' | 'generationIdOrMemberEpoch' | 'topics'>
 
 /**
- * @param commit gives one result for each offset, in their order.
+ * Handles OffsetCommit and TxnOffsetCommit.
+ * @param commit returns one result per offset, in the same order.
  * @param knowsUnknownGroup whether the client expects GROUP_ID_NOT_FOUND; others get ILLEGAL_GENERATION.
  * @returns the response to either request.
  */
@@ -194,11 +195,11 @@ function fetchedPartition(partitionIndex: number, result: OffsetResult | undefin
 }
 
 /**
- * Returns the error to repeat on each partition of a failed group; null omits the partitions. Version 1 has no other
- * error field.
+ * Returns the error to repeat on each partition of a failed group; null omits the partitions. Version 1 always repeats
+ * the error, because its response has no top-level error field.
  *
- * After a group error librdkafka looks up the new coordinator, but repeats the request only if an offset was unstable.
- * Otherwise it would never read these partitions.
+ * Coordinator errors are repeated as UNSTABLE_OFFSET_COMMIT. After such an error librdkafka looks up the new
+ * coordinator, but it retries the request only if an offset was unstable. Otherwise it would never read the partitions.
  */
 function partitionErrorCode(errorCode: number, apiVersion: number): number | null {
   if (apiVersion === 1) return errorCode

@@ -22,7 +22,7 @@ import { type KafkaContext, type KafkaHandler, kafkaHandler } from '../handler.t
 const KEYS_VERSION = 4
 /** From this version on an unknown group is an error; earlier versions report it in the state `Dead`. */
 const UNKNOWN_GROUP_VERSION = 6
-/** FindCoordinator key types: group, transactional id or share group. */
+/** The supported FindCoordinator key types: group and transactional id. */
 const GROUP_KEY = 0
 const TRANSACTION_KEY = 1
 const SHARE_TYPE = 'share'
@@ -81,7 +81,7 @@ function unsupportedKeyType(keyType: number): StratalogError {
   return new StratalogError('INVALID_REQUEST', text, { metadata: { field: 'key_type' } })
 }
 
-/** Clients query all brokers and merge the responses. */
+/** Lists only the groups that this broker coordinates. Clients query all brokers and merge the responses. */
 function listHandler({ groups, shares }: Services): KafkaHandler {
   return kafkaHandler(ListGroups, [0, 5], async (context, { statesFilter, typesFilter }) => {
     const matchesFilter = (filter: readonly string[], value: string): boolean =>

@@ -30,7 +30,7 @@ type ResponseTopic = Draft<MetadataResponse['topics'][number]>
 
 /** From this version on topics can be requested by id. */
 const TOPIC_IDS_SINCE = 12
-/** The endpoint types of DescribeCluster. */
+/** The DescribeCluster endpoint type for brokers, the only one that is supported. */
 const BROKERS = 1
 
 /** Maximum number of partitions in a DescribeTopicPartitions response. */
@@ -65,8 +65,8 @@ async function metadata(
     : await locator.find(context, references, request.allowAutoTopicCreation)
   // Read the brokers after the topics, so that the list includes every leader.
   const { brokers, clusterId, controllerId } = locator.members(context)
-  // A broker that is cut off from the majority lists all brokers. Clients forget unlisted brokers, and could otherwise
-  // reach only this one.
+  // A broker that is cut off from the majority also lists the brokers that it sees as down. Clients forget unlisted
+  // brokers, so they would otherwise be left with only this one.
   const isCutOff = 2 * brokers.filter(({ isUp }) => isUp).length < brokers.length
   return {
     brokers: brokers

@@ -27,7 +27,7 @@ export type OffsetServices = Pick<ClientServices, 'fetch' | 'cluster'>
 
 type Position = RecordOffsetQuery['position']
 
-/** The special timestamps of ListOffsets, with the position and first version of each. */
+/** The special timestamps of ListOffsets. Each maps to a position and the first request version that supports it. */
 const POSITIONS: ReadonlyMap<number, readonly [Position, number]> = new Map([
   [-1, ['latest', 1]],
   [-2, ['earliest', 1]],
@@ -79,7 +79,8 @@ async function listOffsets(
 }
 
 /**
- * Maps each partition to its query, or to null if it is repeated, because a client could not tell the results apart.
+ * Maps each partition to its query. A repeated partition maps to null, because a client could not tell its results
+ * apart.
  */
 function byPartition<Query extends { readonly partitionIndex: number }>(
   queries: readonly Query[],

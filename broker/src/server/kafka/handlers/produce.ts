@@ -42,7 +42,7 @@ type Outcome = ProduceOutcome | BatchRejection
 const JOINING_SINCE = 12
 
 const TRANSLATED: Readonly<Partial<Record<StratalogError['code'], KafkaErrorName>>> = {
-  // Some clients treat a duplicate as success, but this batch is too old for its offset to be known.
+  // Some clients treat a duplicate as success. Prevent that, because the offset of this old batch is no longer known.
   DUPLICATE_SEQUENCE_NUMBER: 'OUT_OF_ORDER_SEQUENCE_NUMBER',
   // Transaction coordinator errors. Clients do not expect them from Produce, so most are mapped to a retriable code.
   CONCURRENT_TRANSACTIONS: 'NOT_ENOUGH_REPLICAS',
@@ -87,7 +87,7 @@ class AppendedRequest {
   /** The outcomes of all partitions, in the order of the request. */
   readonly done: Promise<readonly Outcome[]>
   readonly #version: number
-  /** See {@link TransactionalBatch}. */
+  /** Whether the client predates KIP-890, and keeps one epoch for all its transactions. */
   readonly #isTransactionV1: boolean
   readonly #acks: Acks | undefined
   readonly #timeoutMs: number
@@ -188,7 +188,7 @@ function responseTo(
 ): Draft<ProduceResponse> {
   const leaders = context.apiVersion >= 10 ? new NamedLeaders(addresses, context) : null
   let position = 0
-  // One limit for the whole response, whose size must not depend on the number of partitions in the request.
+  // The limit applies to the whole response, so that its size does not grow with the number of partitions.
   let recordErrorsLeft = INVALID_RECORDS_MAX
   const responses = request.topicData.map(({ name, topicId, partitionData }) => ({
     name,
@@ -248,7 +248,7 @@ async function initProducerId(
     return await api.initProducerId(context, null)
   } catch (error) {
     if (!isStratalogError(error)) throw error
-    // The only error that all clients treat as retriable here.
+    // COORDINATOR_LOAD_IN_PROGRESS is the only error that all clients treat as retriable here.
     const errorCode = error.retriable ? KAFKA_ERRORS.COORDINATOR_LOAD_IN_PROGRESS : kafkaErrorCode(error)
     return { errorCode, producerId: -1, producerEpoch: -1 }
   }

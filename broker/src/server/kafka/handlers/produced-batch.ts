@@ -16,7 +16,7 @@ const CODEC_POSITION = 22
 const CODEC_MASK = 7
 /** First Produce version with zstd, which older clients cannot read. */
 const ZSTD_SINCE = 7
-/** Batches that are a smaller fraction of their receive buffer are copied. */
+/** A request's batches are copied if together they fill less than this fraction of their receive buffer. */
 const SHARE_MIN = 1 / 4
 
 /**
@@ -33,7 +33,7 @@ export function rejectionOf(
   if (magic < 2) return invalid(`the records have format ${magic}; only record batches (2) are accepted`)
   const sizeBytes = records.readInt32BE(SIZE_POSITION) + SIZE_OVERHEAD_BYTES
   if (sizeBytes > records.length) return invalid(`a batch of ${sizeBytes} bytes in ${records.length}`)
-  // An impossible size is corruption, which has its own error.
+  // An impossibly small size is not rejected here. Batch validation reports it as corruption.
   if (sizeBytes > CODEC_POSITION && sizeBytes < records.length) return invalid('there is more than one record batch')
   if (version < ZSTD_SINCE && (records[CODEC_POSITION]! & CODEC_MASK) === Compression.zstd) {
     const message = `zstd can be used from version ${ZSTD_SINCE} of the request on`
@@ -47,8 +47,8 @@ export function rejectionOf(
 }
 
 /**
- * Returns the batch in a buffer that it can keep. The log retains the batch for a while, which pins the entire
- * underlying buffer.
+ * Returns the batch, copied if it shares a much larger buffer. The log retains the batch for a while, and that keeps
+ * the entire underlying buffer in memory.
  * @param requestBytes total size of the request's batches, which have the same lifetime.
  */
 export function ownedBatch(batch: Buffer, requestBytes: number): Buffer {

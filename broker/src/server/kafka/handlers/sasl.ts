@@ -1,4 +1,4 @@
-/** SASL requests of Kafka clients. {@link KafkaAuthenticator} decides for each connection which requests are allowed when. */
+/** SaslHandshake and SaslAuthenticate. Each connection's {@link KafkaAuthenticator} decides when they are allowed. */
 import { SaslAuthenticate, SaslHandshake } from '@stratalog/kafka'
 import { type KafkaHandler, kafkaHandler } from '../handler.ts'
 

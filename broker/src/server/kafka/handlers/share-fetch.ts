@@ -49,7 +49,7 @@ class ShareRequest {
   readonly #services: ShareFetchServices
   readonly #context: KafkaContext
   readonly #leaders: NamedLeaders
-  /** By topic id, then partition. */
+  /** The partition responses, by topic id and then by partition. */
   readonly #responses = new Map<string, Map<number, PartitionResponse>>()
 
   constructor(services: ShareFetchServices, context: KafkaContext) {
@@ -173,7 +173,10 @@ class ShareRequest {
     return { errorCode: kafkaErrorCode(revocation), errorMessage: errorMessageOf(revocation) }
   }
 
-  /** Other members may receive the session's records immediately. @param isLost whether one of them may have crashed the member. */
+  /**
+   * Releases the session's records, so that other members can receive them immediately.
+   * @param isLost whether the connection was lost, in which case one of the records may have crashed the member.
+   */
   async #release(session: ShareSession, isLost = false): Promise<void> {
     const outcome: JobResult['outcome'] = isLost ? { kind: 'lost' } : { kind: 'retry', delayMs: 0 }
     await settleRecords(this.#services, this.#context, session.groupId, session.release(), outcome)

@@ -7,7 +7,7 @@ import { coordinatorErrorCode, errorMessageOf } from '../error-codes.ts'
 import { type KafkaHandler, kafkaHandler } from '../handler.ts'
 
 const LEAVE_EPOCH = -1
-/** Kafka's only share assignor, which also assigns each partition to several members. */
+/** The name of Kafka's only share assignor. Like Stratalog, it assigns a partition to several members. */
 const ASSIGNOR = 'simple'
 
 interface Services {
@@ -36,7 +36,7 @@ function heartbeatHandler(shares: ShareApi): KafkaHandler {
       const topicPartitions = assigned.map(({ topicId, partitionCount }) => {
         return { topicId, partitions: partitionsOf(partitionCount) }
       })
-      // A member that presents the current epoch knows its assignment, unless it repeats its subscription after an error.
+      // Omit the assignment if the member has the current epoch, unless it resends its subscription after an error.
       const assignment = epoch === memberEpoch && topics === null ? null : { topicPartitions }
       return { memberId, memberEpoch: epoch, heartbeatIntervalMs, assignment }
     } catch (error) {

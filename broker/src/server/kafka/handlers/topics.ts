@@ -74,7 +74,10 @@ async function createTopics(
   return { topics: results }
 }
 
-/** As in Kafka, errors about the topic's name, such as TOPIC_ALREADY_EXISTS, precede those about the request's other fields. */
+/**
+ * Parses a new topic's settings and placement. If they are invalid, the name is validated before that error is thrown,
+ * because in Kafka errors about the name, such as TOPIC_ALREADY_EXISTS, take precedence.
+ */
 async function layoutOf(topics: TopicApi, context: KafkaContext, topic: NewTopic) {
   try {
     return { configs: configsOf(topic), ...placementOf(topic) }

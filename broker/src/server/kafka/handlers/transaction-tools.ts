@@ -32,8 +32,8 @@ export function transactionToolHandlers(transactions: TransactionServices): read
 }
 
 /**
- * Clients query all brokers and merge the responses. Version 2 is omitted because its patterns could keep a broker busy
- * indefinitely.
+ * Lists only the transactions that this broker coordinates; clients query all brokers and merge the responses. Version
+ * 2 is not supported, because matching its regular expression filter could keep a broker busy indefinitely.
  */
 function listHandler({ descriptions }: TransactionServices): KafkaHandler {
   return kafkaHandler(ListTransactions, [0, 1], async (context, request) => {
@@ -102,8 +102,8 @@ function producersHandler({ descriptions }: TransactionServices): KafkaHandler {
 }
 
 /**
- * Aborts through the coordinator, which sends the markers, because a marker that contradicts the coordinator's decision
- * would break atomicity.
+ * Supports only aborts, and passes them to the coordinator, which then sends the markers. Writing a marker directly
+ * could contradict the coordinator's decision and break atomicity.
  */
 function markersHandler({ api }: TransactionServices): KafkaHandler {
   const abort = async (context: KafkaContext, producerId: number, producerEpoch: number): Promise<number> => {

@@ -2,7 +2,8 @@
  * EndTxn, AddPartitionsToTxn, AddOffsetsToTxn and TxnOffsetCommit, and InitProducerId with a transactional id.
  *
  * With `transaction.version` 2, partitions and groups are added implicitly and each transaction has its own epoch.
- * Pre-KIP-890 clients use older versions, add them with explicit requests and keep one epoch.
+ * Pre-KIP-890 clients use older request versions. They add partitions and groups with explicit requests, and keep one
+ * epoch for all transactions.
  */
 import {
   AddOffsetsToTxn,
@@ -26,7 +27,7 @@ type Services = Pick<ClientServices, 'transactions' | 'groups'>
 
 /** From these versions on clients know PRODUCER_FENCED. */
 const FENCED_SINCE = { initProducerId: 4, others: 2 }
-/** From these versions on each transaction has an epoch of its own. */
+/** From this version of EndTxn and TxnOffsetCommit on, each transaction has its own epoch. */
 const OWN_EPOCH_SINCE = 5
 
 export function transactionHandlers(services: Services): readonly KafkaHandler[] {
@@ -75,7 +76,7 @@ function endHandler({ registered, older, connections }: TransactionServices): Ka
   })
 }
 
-/** Later versions are used only between Kafka brokers. */
+/** Handles AddPartitionsToTxn up to version 3. Later versions are used only between Kafka brokers. */
 function partitionsHandler({ older }: TransactionServices): KafkaHandler {
   return kafkaHandler(AddPartitionsToTxn, [0, 3], async (context, request) => {
     const topics = request.v3AndBelowTopics
@@ -102,7 +103,7 @@ function partitionsHandler({ older }: TransactionServices): KafkaHandler {
   })
 }
 
-/** Either all partitions are added or none. */
+/** The error code of each partition. If any partition fails, none is added: the others get OPERATION_NOT_ATTEMPTED. */
 function codesOf(faults: readonly (StratalogError | null)[]): readonly number[] {
   if (faults.every((fault) => fault === null)) return faults.map(() => 0)
   return faults.map((fault) => (fault === null ? KAFKA_ERRORS.OPERATION_NOT_ATTEMPTED : kafkaErrorCode(fault)))
@@ -146,13 +147,13 @@ function errorCodeOf(error: unknown, { apiVersion }: KafkaContext, fencedSince =
   return code === KAFKA_ERRORS.PRODUCER_FENCED && apiVersion < fencedSince ? KAFKA_ERRORS.INVALID_PRODUCER_EPOCH : code
 }
 
-/** Clients abort the transaction after ILLEGAL_GENERATION, but treat the other errors as fatal. */
+/** The error code for TxnOffsetCommit. Member epoch errors are fatal to clients, so they become ILLEGAL_GENERATION. */
 function offsetErrorCode(error: unknown): number {
   if (isStratalogError(error, 'PRODUCER_FENCED')) return KAFKA_ERRORS.INVALID_PRODUCER_EPOCH
   if (isStratalogError(error, 'STALE_MEMBER_EPOCH')) return KAFKA_ERRORS.ILLEGAL_GENERATION
   if (isStratalogError(error, 'FENCED_MEMBER_EPOCH')) return KAFKA_ERRORS.ILLEGAL_GENERATION
-  // Makes the client retry immediately without a coordinator lookup, because the error is not from the group
-  // coordinator.
+  // This error comes from the transaction coordinator, not the group's. COORDINATOR_LOAD_IN_PROGRESS makes the client
+  // retry without looking up the group coordinator again.
   if (isStratalogError(error, 'CONCURRENT_TRANSACTIONS')) return KAFKA_ERRORS.COORDINATOR_LOAD_IN_PROGRESS
   return transactionErrorCode(error)
 }

@@ -1,8 +1,8 @@
 /**
  * Parses the records of a write request.
  *
- * It works on the raw text instead of the result of `JSON.parse`, so JSON values keep all their digits and a duplicate
- * field is rejected instead of overwritten. Parsing yields to the event loop between steps.
+ * The parser works on the raw text instead of the result of `JSON.parse`. That way JSON values keep all their digits,
+ * and a duplicate field is rejected instead of overwritten. Parsing yields to the event loop every few hundred records.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { type JsonMember, jsonItems, jsonMembers, nearestName } from '@stratalog/proto'
@@ -19,7 +19,7 @@ export const NEW_RECORDS_MAX = 10_000
 const STEP_RECORDS = 500
 const BODY_FIELDS = ['records', 'acks']
 const RECORD_FIELDS = ['partition', 'key', 'keyBase64', 'value', 'valueBase64', 'headers', 'timestamp']
-/** Also accepts the fields of fetched records, which are ignored when writing. */
+/** The fields of an exported record. Those that describe its original position are accepted but ignored. */
 const READ_FIELDS = [...RECORD_FIELDS, 'topic', 'offset', 'leaderEpoch']
 const HEADER_FIELDS = ['key', 'value', 'valueBase64']
 const PARTITION_MAX = 2 ** 31 - 1

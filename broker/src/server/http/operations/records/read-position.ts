@@ -2,7 +2,7 @@
 import { invalidField } from '../../../../service/invalid-field.ts'
 import type { RecordQuery } from '../../../../service/plain-records/record-types.ts'
 
-/** RFC 3339, with optional seconds or time. An unescaped `+` in a query arrives as a space. */
+/** RFC 3339, where the seconds or the whole time may be omitted. An unescaped `+` in a query arrives as a space. */
 const TIME = /^(\d{4}-\d{2}-\d{2})(?:[T ](\d{2}:\d{2})(?::(\d{2})(?:\.(\d+))?)?(Z|[+ -]\d{2}:\d{2}))?$/i
 
 /** Errors: INVALID_REQUEST. */
@@ -18,7 +18,8 @@ export function readPosition(name: string, text: string): Pick<RecordQuery, 'off
 }
 
 /**
- * Milliseconds since 1970; finer digits are truncated, as in record timestamps. A date alone is midnight UTC. Errors: INVALID_REQUEST.
+ * Parses a time into milliseconds since 1970. Finer digits are truncated, as in record timestamps. A date alone means
+ * midnight UTC. Errors: INVALID_REQUEST.
  *
  * @param others the other valid forms, for the error message.
  */

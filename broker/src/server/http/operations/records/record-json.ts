@@ -1,4 +1,4 @@
-/** Records as JSON, in the form of `stratalog consume --format json`: base64 stands for binary data. */
+/** Records as JSON, in the format of `stratalog consume --format json`. Binary data is encoded as base64. */
 import { bytesAsJson } from '@stratalog/proto'
 import type { Record as JsonRecord, WrittenRecord } from '@stratalog/proto/http-api'
 import type { LogRecord } from '@stratalog/proto/records'

@@ -9,8 +9,9 @@ import type { PlainRecord } from '../../../../service/plain-records/record-types
 const TRACEPARENT = /^(?!ff)[\da-f]{2}-(?!0{32})[\da-f]{32}-(?!0{16})[\da-f]{16}-[\da-f]{2}(-.*)?$/
 
 /**
- * Returns the trace headers to add to a record with the headers `own`; none if it already has a trace context. An
- * invalid `traceparent` is ignored, as the standard requires.
+ * Returns the trace headers to add to a record; none if the record already has a trace context. An invalid
+ * `traceparent` is ignored, as the standard requires.
+ * @param own the record's existing headers.
  */
 export function traceHeaders(headers: IncomingHttpHeaders, own: readonly RecordHeader[] = []): RecordHeader[] {
   const { traceparent, tracestate } = headers

@@ -39,8 +39,8 @@ export function writingHandlers(
 }
 
 /**
- * Summarizes the results as one error, or null. A retry of the request can succeed only if none of its errors would
- * recur.
+ * Summarizes the results as one error, or null. A non-retriable error takes precedence, because retrying the request
+ * can succeed only if all its errors are retriable.
  */
 function errorOf(results: readonly RecordResult[]): StratalogError | null {
   const errors = results.flatMap(({ error }) => error ?? [])

@@ -2,7 +2,7 @@
  * Writes one record per line of a request body of any length, in sequential batches.
  *
  * ```
- *  body ── lines ── BATCH_LINES_MAX of them ── written ── the next ...
+ *  body ─► split into lines ─► collect up to BATCH_LINES_MAX ─► write the batch ─► repeat
  * ```
  * The body is read no faster than its records are written. An error response names the line from which to resume.
  */
@@ -26,7 +26,7 @@ const NEWLINE = 0x0a
 const RETURN = 0x0d
 
 interface Line {
-  /** 1-based. */
+  /** The line number, starting at 1. */
   readonly number: number
   readonly bytes: Buffer
 }
@@ -76,7 +76,7 @@ function sendFailure(call: HttpCall, error: StratalogError, nextLine: number, re
 
 type Write = (records: readonly PlainRecord[]) => Promise<readonly RecordResult[]>
 
-/** Splits an oversized batch in halves, stopping at the first record that is too large by itself. */
+/** Appends records. An oversized batch is split in halves, stopping at the first record that is too large by itself. */
 async function append(write: Write, records: readonly PlainRecord[]): Promise<readonly RecordResult[]> {
   const results = [...(await write(records))]
   const large = results.flatMap(({ error }, position) => (error?.code === 'MESSAGE_TOO_LARGE' ? position : []))

@@ -22,7 +22,7 @@ export async function writeValue(
   parameters: Readonly<WriteValueParameters>,
 ): Promise<WrittenRecord> {
   const { topic, partition, timestamp } = parameters
-  // A record that carries the content-encoding header must have the value that the header describes.
+  // If the `content-encoding` header is copied to the record, the value stays encoded so that the two match.
   const keepsEncoding = parameters.headers.toLowerCase().split(',').includes('content-encoding')
   const record: PlainRecord = {
     key: keyOf(parameters),
@@ -48,8 +48,8 @@ function keyOf({ key, keyBase64 }: Readonly<WriteValueParameters>): Buffer | nul
 }
 
 /**
- * @param names the headers to copy, spelled as the record should have them. Missing headers are omitted and repeated
- * ones are repeated.
+ * Copies request headers to record headers. A missing header is skipped, and a repeated one is copied each time.
+ * @param names the comma-separated names to copy, spelled as the record should have them.
  */
 function headersOf({ rawHeaders }: IncomingMessage, names: string): NonNullable<PlainRecord['headers']> {
   const headers: { key: string; value: Buffer }[] = []
