@@ -19,7 +19,7 @@ import {
 
 export interface BrokerDirectoryOptions {
   readonly brokerId: number
-  /** From this broker's settings. */
+  /** Peer addresses from this broker's settings, by broker id. */
   readonly configured: ReadonlyMap<number, PeerAddress>
   /** Addresses from the response to this broker's registration; empty once the image includes that registration. */
   readonly registrationRoutes: () => ReadonlyMap<number, PeerRoute>
@@ -83,7 +83,8 @@ export class BrokerDirectory {
    * Whether a peer's Raft messages are accepted.
    * - A broker whose data directory was wiped or restored from an old backup has lost votes and acknowledged records.
    *   It must register first, which gives its replicas new ids.
-   * - A broker that has only restarted is accepted. It presents the run id that this image records for it.
+   * - A broker that has only restarted is accepted. Its list of recent run ids (one per process start) contains the
+   *   id that this image records for it.
    * - A broker whose registration is newer than this image is accepted, because its messages may carry the missing
    *   part of the metadata log.
    * - A broker with a different founding id is never accepted, because its offsets are not comparable.

@@ -1,10 +1,10 @@
 /**
  * Tracks which brokers have free disk space. This broker measures its own disk, and the others report theirs.
  *
- * A broker that is low on space reports it to all others every two seconds. A report is valid until the next one or for
- * seven seconds, so a broker that is down or whose release sends no reports counts as having space. No reports are sent
- * while all disks have space.
- * Owner: the broker's core.
+ * A broker that is low on space reports its level to all others every two seconds. A report is valid until the next one
+ * arrives, for at most seven seconds. A broker without a valid report counts as having space; it may also be down, or
+ * run a release that sends no reports. No reports are sent while all disks have space.
+ * BrokerCore owns the instance.
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { Peers } from '../peer/peer-network.ts'

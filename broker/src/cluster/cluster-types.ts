@@ -41,9 +41,9 @@ export interface PartitionLeaders {
 export interface BrokerLiveness {
   /** True for this broker and for brokers that it is connected to. */
   readonly isUp: boolean
-  /** In maintenance. */
+  /** Whether the broker is drained for maintenance: it gives up its leaderships and receives no new replicas. */
   readonly isDrained: boolean
-  /** Being emptied for permanent removal. */
+  /** Whether the broker's replicas are being moved away so that it can be removed permanently. */
   readonly isDecommissioning: boolean
 }
 
@@ -52,7 +52,7 @@ export interface BrokerReport {
   readonly pid: number
   /** The broker's release, such as 0.1.0. */
   readonly version: string
-  /** ms since 1970. */
+  /** Start time of the broker, in ms since 1970. */
   readonly startedAtMs: number
   readonly leaderCount: number
   readonly replicaCount: number
@@ -71,7 +71,7 @@ export interface BrokerReport {
 /** A broker's own problems, and the brokers that it has lost contact with. */
 export interface BrokerHealth {
   readonly lost: readonly LostBroker[]
-  /** Null until the disk was measured. */
+  /** The state of the broker's free disk space; null until the disk was measured. */
   readonly room: DiskSpaceForecast | null
   /** Replicas that the broker should serve but cannot; truncated if there are many. */
   readonly damaged: readonly UnservedReplica[]
@@ -84,7 +84,7 @@ export interface BrokerHealth {
 
 export interface LostBroker {
   readonly brokerId: number
-  /** ms since 1970. */
+  /** Time at which contact was lost, in ms since 1970. */
   readonly sinceMs: number
 }
 
@@ -118,7 +118,7 @@ export interface ReplicaStatus {
   readonly generation: number
   /** `missing`: it should be a member of the Raft group but is not, or there is no leader to query. */
   readonly role: 'leader' | 'voter' | 'learner' | 'missing'
-  /** Exclusive, as known to the leader; null if unknown. */
+  /** End offset (exclusive) of the replica's log, as known to the leader; null if unknown. */
   readonly logEndOffset: number | null
   /** Lag behind the leader, in offsets; null if unknown. */
   readonly lagOffsets: number | null
@@ -159,7 +159,7 @@ export interface PartitionLogStatus {
   /** Bytes of segment files. */
   readonly logBytes: number
   readonly segmentCount: number
-  /** Averaged over the last hour or longer; omitted by release 0.1.0. */
+  /** Write rate, averaged over the last hour or longer; omitted by release 0.1.0. */
   readonly writtenBytesPerSecond?: number | undefined
 }
 

@@ -57,7 +57,10 @@ export interface ClusterViewOptions {
   readonly hostProblems: () => HostProblems
 }
 
-/** Longer than the default for METADATA_END, because no client waits for this query and links may be slow. */
+/**
+ * Timeout of {@link ClusterView.appliedOffsetOf}. It exceeds the default for METADATA_END, because no client waits for
+ * this query and links may be slow.
+ */
 const APPLIED_OFFSET_TIMEOUT_MS = 5000
 
 /** Each broker has one instance. */
@@ -97,7 +100,8 @@ export class ClusterView implements PartitionLeaders {
   }
 
   /**
-   * Returns the last leader that announced itself. Unlike a newly elected Raft leader, it is known to serve requests.
+   * Returns the last leader that announced itself. A leader announces itself only once it serves requests, whereas
+   * {@link leaderOf} may return a newly elected leader that does not serve yet.
    */
   servingLeaderOf(topicId: string, partition: number): PartitionLeader {
     return this.#ifUp(this.#options.leaders.get(topicId, partition))

@@ -2,7 +2,10 @@
 import type { Clock } from '../runtime/clock.ts'
 import type { PartitionLeaders } from './cluster-types.ts'
 
-/** Resolves with true once `condition` returns true, or with false on timeout. Checks immediately and after each change. */
+/**
+ * Resolves with true once `condition` returns true, or with false on timeout. The condition is checked immediately and
+ * after each change.
+ */
 export function waitForCluster(
   cluster: Pick<PartitionLeaders, 'onChange'>,
   clock: Pick<Clock, 'schedule'>,

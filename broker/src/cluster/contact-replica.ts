@@ -1,13 +1,14 @@
 /**
- * Selects the replica that clients are sent to while a dormant partition has no leader. Their first request makes it
- * start an election.
+ * Selects the replica that clients are sent to while a partition is dormant, that is, idle and without a leader. The
+ * first client request makes that replica start an election.
  */
 import { partitionForKey } from '@stratalog/proto'
 import type { PartitionImage } from '../metadata/metadata-image.ts'
 
 /**
- * Returns the preferred replica or, if that is down, another one, spreading a lost broker's partitions over the rest.
- * Brokers that agree on which brokers are up choose the same replica. Null if too few are up to elect a leader.
+ * Returns the broker of the preferred replica. If that broker is down, the choice is a hash of the partition, which
+ * spreads its partitions over the other brokers. All brokers with the same view of who is up choose the same replica.
+ * Returns null if too few replicas are up to elect a leader.
  */
 export function contactReplicaOf(
   topicId: string,

@@ -42,7 +42,10 @@ export class ControllerDuties {
   readonly #cancel: () => void
   /** When this broker first tried to write the cluster's first records. */
   #foundingSinceMs: number | null = null
-  /** Reused across attempts, because an earlier one may have succeeded without a response. */
+  /**
+   * The cluster id to propose. It is reused across attempts, because an earlier attempt may have succeeded without a
+   * response.
+   */
   #newClusterId: string | null = null
   #hasReportedExistingCluster = false
   #isBusy = false
@@ -60,7 +63,7 @@ export class ControllerDuties {
 
   /**
    * Writes the cluster's first records: its id, feature level and controllers. Does nothing while it has to wait for
-   * some controllers (see {@link foundingLevel}), or while one of them has the metadata of an earlier founding.
+   * some controllers (see {@link foundingLevel}), or while a controller still has the metadata of an earlier cluster.
    */
   async foundCluster(): Promise<void> {
     const { controller, controllers, identity, newClusterId, featureLevelMaxOf, neededLevel } = this.#options

@@ -1,8 +1,8 @@
 /**
  * Estimates when a disk will be full, from the trend of its free space.
  *
- * Retention deletes whole segments, so free space fluctuates. The disk counts as filling only if it has less space than
- * both an hour ago and at the oldest sample, and the slower of the two rates is used.
+ * Retention deletes whole segments, so free space fluctuates. Two rates are therefore computed: over the last hour, and
+ * since the oldest sample. The disk counts as filling only if both show a loss, and the slower rate is used.
  */
 interface Sample {
   readonly atMs: number
@@ -16,7 +16,7 @@ const KEPT_MS = 6 * RECENT_MS
 const OBSERVED_MS_MIN = 10 * 60_000
 
 export class DiskForecast {
-  /** The oldest first. */
+  /** Samples of the last KEPT_MS, oldest first. */
   #samples: Sample[] = []
 
   /** Adds a sample; call it once a minute. @param atMs monotonic time. */

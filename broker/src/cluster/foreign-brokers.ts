@@ -22,7 +22,10 @@ const BROKER_COUNT_MAX = 20
 interface Contact {
   readonly reason: string
   readonly atMs: number
-  /** First and last time that a foreign broker responded at the broker's own address; null if none did. */
+  /**
+   * First and last time that a foreign broker answered an outgoing connection to the address known for this broker id;
+   * null if that never happened.
+   */
   readonly replaced: { readonly firstMs: number; readonly lastMs: number; readonly isOtherFounding: boolean } | null
 }
 

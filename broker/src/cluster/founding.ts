@@ -1,5 +1,6 @@
 /**
- * Binds this broker's data directory to one founding of its cluster (see metadata/founding-id.ts).
+ * Binds this broker's data directory to one *founding* of its cluster, that is, one bootstrap from empty data
+ * directories. The founding id identifies that bootstrap (see metadata/founding-id.ts).
  *
  * Invariant: a broker that has applied metadata knows its founding id before it accepts or opens a peer connection,
  * unless the start of its metadata log is unreadable.
@@ -34,8 +35,8 @@ export class Founding {
   }
 
   /**
-   * Takes the founding id from the metadata log if none is stored: after an upgrade from a release without founding ids, or a
-   * crash before it was stored. Errors: those of MetadataStore.load.
+   * Reads the founding id from the metadata log if none is stored. That happens after an upgrade from a release without
+   * founding ids, or after a crash before the id was stored. Errors: those of MetadataStore.load.
    */
   async recover(): Promise<void> {
     const { identity, store, fileSystem, metadataDirectory, logger } = this.#options
@@ -53,7 +54,10 @@ export class Founding {
     else logger.warn({ directory }, 'the founding id is unknown until another broker reports it')
   }
 
-  /** Takes effect immediately. Errors: INCONSISTENT_CLUSTER_ID if this broker belongs to another founding. */
+  /**
+   * Stores the founding id; `identity` returns it immediately. Errors: INCONSISTENT_CLUSTER_ID if this broker already
+   * has a different one.
+   */
   async adopt(foundingId: string): Promise<void> {
     const { identity, storeFoundingId, logger } = this.#options
     const { foundingId: known, brokerId } = identity()

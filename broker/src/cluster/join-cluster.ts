@@ -54,14 +54,14 @@ export class JoinCluster {
       directoryId: image().brokers.get(brokerId)?.directoryId ?? null,
       controllerIds: image().controllers.map((each) => each.brokerId),
     }))
-    // The feature level comes from the peer handshake instead of the request, because a 0.1.0 leader would write an
-    // extra request field to the metadata log and then fail to read it.
+    // The feature level comes from the peer handshake, not from the request. A leader that runs release 0.1.0 would
+    // write an extra request field to the metadata log and then fail to read it.
     requests.serve(REGISTER, async (registration, from) => {
       this.#checkFoundingKnown(from)
       const response = await controller()
         .registerBroker(registration, from.featureLevelMax)
         .catch((error: unknown) => {
-          // The handshake accepts another cluster's broker until this one has stored its own cluster id.
+          // The handshake does not catch this case while this broker has not stored its own cluster id yet.
           if (isStratalogError(error, 'INCONSISTENT_CLUSTER_ID')) {
             options.onForeign({
               brokerId: from.brokerId,
@@ -112,8 +112,9 @@ export class JoinCluster {
     const { host, port } = clientAddress
     const { host: peerHost, port: peerPort } = peerAddress
     const request = { brokerId, host, port, rack, peerHost, peerPort, directoryId, runs, clusterId }
-    // A non-leader registers through another broker even if it knows the leader. A local response would wait until its
-    // replica has caught up, which a replica from an old backup never does.
+    // A broker that is not the leader registers through another broker, even if it knows the leader. A local request
+    // would complete only when the local replica has caught up, and a replica restored from an old backup never catches
+    // up.
     const registration = await this.#client.register(request, () =>
       isLeader() ? () => this.#context.requests.send(brokerId, REGISTER, request) : null,
     )

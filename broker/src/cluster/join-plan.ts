@@ -11,9 +11,10 @@
  *        │ no                                                  have lost theirs to register it
  *  bootstrap (`found`): start as a voter of the initial configuration
  * ```
- * A controller that lost its disk and cannot reach any other starts as an initial controller. This is safe: the others
- * ignore its Raft messages (BrokerDirectory.mayReplicate), and its subsequent registration gives it a new generation.
- * If a majority starts this way, it founds another cluster, which the brokers of the first one reject (founding.ts).
+ * A controller that lost its disk and cannot reach any other controller starts as an initial controller. This is safe:
+ * the others ignore its Raft messages (BrokerDirectory.mayReplicate), and its subsequent registration gives it a new
+ * generation. If a majority of the controllers start this way, they found a new cluster. The brokers of the original
+ * cluster reject the new one (founding.ts).
  */
 import { StratalogError } from '@stratalog/proto'
 import { quorumOf } from '../controller/commands.ts'
@@ -31,7 +32,7 @@ export interface JoinPlanInputs {
   readonly identity: PeerIdentity
   /** Generation of the stored replica; null when there is none. */
   readonly storedGeneration: number | null
-  /** From the settings. */
+  /** The initial controllers and their peer addresses, from the settings. */
   readonly controllers: ReadonlyMap<number, PeerAddress>
   /** Queries another controller for its record of this broker; null if it does not respond. */
   readonly queryController: (address: PeerAddress) => Promise<KnownBroker | null>
@@ -70,7 +71,7 @@ function isEmpty(controller: KnownBroker | null | undefined): boolean {
 
 /**
  * Fails if the controllers that still have their data are not a majority. Registration requires a majority, so the
- * others would wait indefinitely.
+ * controllers that lost their data would wait indefinitely.
  */
 function checkControllersLeft(
   { brokerId, directoryId }: PeerIdentity,

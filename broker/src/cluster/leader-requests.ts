@@ -36,7 +36,7 @@ export class LeaderRequests {
 
   /**
    * Sends a request to a partition's leader, which may be this broker. Errors: LEADER_NOT_AVAILABLE; those of
-   * PeerRequests.ask.
+   * PeerRequests.send.
    */
   async sendToLeader<Request, Response>(
     partition: TopicIdPartition,

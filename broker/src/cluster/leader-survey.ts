@@ -1,8 +1,8 @@
 /**
  * Queries the leaders to find out which partitions have a leader with a live majority.
  *
- * Local knowledge is not enough for a decision that replaces replicas. A leader announces its leadership but not the
- * loss of its majority, and a live broker may hold a replica that is still being rebuilt.
+ * Local knowledge is not enough to decide that replicas can be replaced. A leader announces that it leads, but does not
+ * announce when it loses its majority. Also, a live broker may hold a replica that is still being rebuilt.
  */
 import { raftGroupKey } from '../replication/raft-group-state-store.ts'
 import type { Clock } from '../runtime/clock.ts'

@@ -37,8 +37,8 @@ export class LocalLeaderships {
   }
 
   /**
-   * Reports all serving partitions of a topic. {@link report} misses those that began serving before they were added to
-   * the registry, such as single-replica ones.
+   * Reports all serving partitions of a topic. This is needed because {@link report} ignores a partition that began
+   * serving before it was added to the registry, as single-replica partitions do.
    * @param topic null for all topics.
    */
   reportTopic(topic: string | null): void {

@@ -14,14 +14,14 @@ import { LOG_POSITIONS, type LogPosition, type PositionQuery } from './peer-requ
 
 export type { LogPosition, PositionQuery } from './peer-requests.ts'
 
-/** Limited because each lookup may read from disk. */
+/** Maximum number of concurrent lookups, each of which may read from disk. */
 const CONCURRENT_READS_MAX = 8
 /** For a batch above this size, the first record's timestamp is used instead of decoding the batch. */
 const DECODED_BYTES_MAX = 1024 * 1024
 
 /** Each broker has one instance. */
 export class LogPositions {
-  /** Shared by all requests, because each read holds a batch in memory. */
+  /** Limits concurrent reads across all requests, because each read holds a batch in memory. */
   readonly #reads = new Semaphore(CONCURRENT_READS_MAX)
   readonly #context: Pick<BrokerContext, 'image' | 'registry' | 'requests'>
   readonly #leaders: Pick<PartitionLeaders, 'leaderOf'>

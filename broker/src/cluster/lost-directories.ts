@@ -1,9 +1,9 @@
 /**
  * Warns when a broker starts without the data directory that it was registered with.
  *
- * Its replicas are rebuilt from other brokers, which is correct for a replaced disk but wasteful for one that was just
- * not mounted. Both that broker and the active controller therefore log it, and it remains a health problem until the
- * last replica is rebuilt.
+ * The broker's replicas are then rebuilt from other brokers. That is correct if the disk was replaced, but wasteful if
+ * it was just not mounted. The affected broker and the active controller therefore both log a warning, and the broker
+ * reports a health problem until its last replica is rebuilt.
  */
 import type { BrokerImage, MetadataImage } from '../metadata/metadata-image.ts'
 import type { PartitionDescription } from '../partition/partition-types.ts'
@@ -22,7 +22,7 @@ export interface RebuildNoticeOptions {
 
 export class RebuildNotice {
   readonly #options: RebuildNoticeOptions
-  /** Null once all replicas are rebuilt, or if the directory was never lost. */
+  /** Number of replicas to rebuild at startup; null once all are rebuilt, or if the directory was never lost. */
   #startedCount: number | null = null
 
   constructor(options: RebuildNoticeOptions) {
@@ -76,7 +76,10 @@ export class RebuildNotice {
 /** Detects from the metadata that a broker has lost its data directory. The active controller logs it. */
 export class LostDirectoryDetector {
   readonly #logger: EventLog
-  /** The brokers of the previous image. Null before the first image, whose losses were logged earlier. */
+  /**
+   * The brokers of the previous image; null before the first image. Losses that the first image already contains were
+   * logged earlier.
+   */
   #seen: ReadonlyMap<number, BrokerImage> | null = null
 
   constructor(logger: EventLog) {

@@ -17,7 +17,10 @@ import { Listeners } from '../runtime/listeners.ts'
 export interface MetadataFreshnessOptions {
   readonly brokerId: number
   readonly image: () => Pick<MetadataImage, 'controllers' | 'metadataOffset'>
-  /** Returns the age at which the metadata is stale; 0 for no limit. Null if no access decision depends on the metadata. */
+  /**
+   * Returns the age at which the metadata is stale; 0 for no limit. The option is null if no access decision depends on
+   * the metadata.
+   */
   readonly ageMsMax: (() => number) | null
   /** Resolves with the metadata offset that a broker has applied; null if it does not respond. */
   readonly appliedOffsetOf: (brokerId: number) => Promise<number | null>
@@ -31,15 +34,15 @@ const HINT = 'Use another broker. If all of them refuse, see StratalogMetadataSt
 const TICK_MS = 500
 const POLL_INTERVAL_MS_MAX = 10_000
 const POLLS_PER_LIMIT = 5
-/** From this age on the health report has a warning. */
+/** Age of the metadata at which the health report starts to show a warning. */
 const WARNING_AGE_MS = 60_000
 
 export class MetadataFreshness {
   readonly #options: MetadataFreshnessOptions
   readonly #listeners = new Listeners()
-  /** Null before {@link start}, and if nothing is tracked. */
+  /** When the metadata was last known to be current; null before {@link start}, and if the age is not tracked. */
   #confirmedAtMs: number | null = null
-  /** The oldest result of a poll that this broker has not applied yet. */
+  /** The oldest poll result whose metadata offset this broker has not reached yet. */
   #pending: { readonly requestedAtMs: number; readonly metadataOffset: number } | null = null
   /** The last observed age limit, to detect changes of the setting. */
   #knownLimitMs = 0
@@ -85,8 +88,8 @@ export class MetadataFreshness {
   }
 
   /**
-   * The error for a stream or request in progress; null unless the metadata is stale. It is not BROKER_NOT_AVAILABLE,
-   * which producers take to mean that nothing was written.
+   * The error for a stream or request in progress; null unless the metadata is stale. The code is NETWORK_EXCEPTION,
+   * because producers take BROKER_NOT_AVAILABLE to mean that nothing was written.
    */
   interruption(): StratalogError | null {
     return this.isStale ? this.#error('NETWORK_EXCEPTION') : null
@@ -97,7 +100,7 @@ export class MetadataFreshness {
     return this.#listeners.add(listener)
   }
 
-  /** For the health report. */
+  /** Returns warnings about outdated metadata for the health report, one sentence each. */
   problems(): string[] {
     const ageMs = this.ageMs ?? 0
     if (this.isStale) return [`metadata is stale, so clients are refused: ${this.#cause()}`]
@@ -111,9 +114,9 @@ export class MetadataFreshness {
   }
 
   /**
-   * The time until the metadata is stale. A changed limit gets a grace period, because the last confirmation was polled
-   * at the interval of the previous limit. The grace period is the shorter of the new limit and the time that remained
-   * under the previous one.
+   * Returns the time until the metadata is stale. The polling interval depends on the age limit, so after the limit is
+   * lowered, the last confirmation may already be too old. A change of the limit therefore starts a grace period: the
+   * new limit, or the time that remained under the previous limit if that is shorter.
    */
   #remainingMs(): number {
     const { ageMs } = this

@@ -1,8 +1,9 @@
 /**
  * Detects that this broker was decommissioned.
  *
- * The other brokers disconnect it as soon as they apply its removal, so it may never receive that record. It then learns of the
- * removal when a peer refuses its next connection, also after a network partition, a pause or a restart.
+ * The other brokers disconnect a broker as soon as they apply its removal, so it may never receive the removal record.
+ * It then learns of the removal when a peer refuses its next connection. This also works after a network partition, a
+ * pause or a restart.
  */
 import { StratalogError } from '@stratalog/proto'
 import { isRemovedDirectory, type MetadataImage } from '../metadata/metadata-image.ts'

@@ -31,7 +31,7 @@ export interface Registration extends RegistrationResponse {
   readonly peers: readonly (readonly [brokerId: number, address: PeerRoute])[]
 }
 
-/** The responding broker's record of the requesting one. */
+/** What the responding broker knows about the requesting broker. */
 export interface KnownBroker {
   /** The responding broker's cluster; null while it has none. */
   readonly clusterId: string | null

@@ -105,7 +105,10 @@ export class QuorumMember {
     return this.#replica?.partition ?? null
   }
 
-  /** Opens the replica of the metadata log and registers, in the order of {@link planJoin}. Errors: as BrokerCore.start. */
+  /**
+   * Opens the replica of the metadata log and registers this broker. {@link planJoin} decides which comes first.
+   * Errors: as BrokerCore.start.
+   */
   async join(): Promise<Registration> {
     const { network, onRegistered, addresses, environment } = this.#options
     const plan = await this.#join.plan(MetadataReplica.storedGeneration(environment))
@@ -124,19 +127,21 @@ export class QuorumMember {
     return registration
   }
 
-  /** Aborts an {@link join} that waits for other brokers. It rejects with `reason` (default: SHUTTING_DOWN). */
+  /** Aborts a {@link join} that waits for other brokers. The join rejects with `reason` (default: SHUTTING_DOWN). */
   cancelJoin(reason?: StratalogError): void {
     this.#join.close(reason)
   }
 
   /**
-   * Gets the next generation for a lost replica of any partition. A new metadata log replica is opened immediately, and
-   * any other once it appears in the metadata. Errors: as ControllerClient.renewReplica.
+   * Gets the next generation for a lost replica of any partition. A new replica of the metadata log is opened
+   * immediately. Other replicas are opened once their new generation appears in the metadata. Errors: as
+   * ControllerClient.renewReplica.
    */
   async renew({ topicId, partition, brokerId, generation }: LostReplica): Promise<void> {
     const isOwnMetadata = topicId === METADATA_TOPIC_ID && brokerId === this.#context.brokerId
     if (isOwnMetadata && this.#join.hasOthers) {
-      // A regular command would not work, because it completes only when the lost replica has applied it.
+      // A regular command would never complete: it waits until this broker has applied it, which requires the lost
+      // replica.
       await this.#replaceReplica(await this.#join.renewMetadataReplica(generation))
     } else await this.controller.renewReplica(topicId, partition, { brokerId, generation })
   }
@@ -251,7 +256,7 @@ export class QuorumMember {
       const levels = { featureLevel: after.featureLevel, known: FEATURE_LEVEL_MAX }
       logger.info(levels, 'the feature level of the cluster has changed')
     }
-    // The leader of the metadata log has found that this replica lost acknowledged data.
+    // A higher generation means that the leader of the metadata log found that this replica lost acknowledged data.
     const generation = this.image.brokers.get(brokerId)?.metadataGeneration ?? 0
     if (generation > available(this.#replica).generation) this.#replaceReplica(generation).catch(onFatal)
   }
@@ -264,7 +269,10 @@ export class QuorumMember {
     return new StratalogError(openingError(cause, NAME).code, text, { cause })
   }
 
-  /** A controller that is drained or cannot store metadata should not be the active one. */
+  /**
+   * Transfers leadership of the metadata log if this broker is drained, is being decommissioned or cannot store
+   * metadata.
+   */
   #maybeTransferLeadership(): void {
     const { brokerId } = this.#context
     if (!isLeaving(this.image, brokerId) && this.#storeFault() === null) return

@@ -1,10 +1,11 @@
 /**
  * Registers this broker at every start, through any broker that responds, and retries until the cluster accepts it.
  *
- * A non-retriable error, such as for a removed broker, is final, with two exceptions. INCONSISTENT_CLUSTER_ID is final
- * only if all addresses return it, because one address may have been reassigned to another cluster.
- * DUPLICATE_BROKER_REGISTRATION is retried for a while, because the id may be held by this broker's previous process,
- * whose exit not every broker has detected yet.
+ * A non-retriable error, such as BROKER_DECOMMISSIONED, is final, with two exceptions:
+ * - INCONSISTENT_CLUSTER_ID is final only if all addresses return it, because one address may have been reassigned to
+ *   another cluster.
+ * - DUPLICATE_BROKER_REGISTRATION is retried for a while. The id may be held by this broker's previous process, and
+ *   other brokers may not have detected yet that the process exited.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type { BrokerRegistration } from '../controller/commands.ts'
@@ -16,7 +17,7 @@ import { REGISTER, RENEW_METADATA_REPLICA, type Registration } from './peer-requ
 
 const RETRY_MS = 250
 /**
- * How long a duplicate id is tolerated before it is final. It exceeds the time that brokers need to detect an exited
+ * How long DUPLICATE_BROKER_REGISTRATION is retried. This exceeds the time that brokers need to detect an exited
  * process.
  */
 const DUPLICATE_WAIT_MS = 10_000
@@ -40,7 +41,7 @@ export class RegistrationClient {
   /**
    * Resolves when the broker is registered.
    *
-   * @param localSender returns a function that registers locally if this broker leads the metadata log, and otherwise null.
+   * @param localSender returns a function that registers locally if this broker leads the metadata log; otherwise null.
    * Errors: INCONSISTENT_CLUSTER_ID, DUPLICATE_BROKER_REGISTRATION and other non-retriable errors; SHUTTING_DOWN.
    */
   register(

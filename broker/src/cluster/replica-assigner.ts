@@ -47,7 +47,8 @@ export class ReplicaAssigner implements MetadataSubscriber {
   }
 
   /**
-   * Returns the markers for removing the directories of deleted topics, which are stored atomically with the records.
+   * Returns a marker row for each deleted topic. The rows are stored atomically with the records, so that the topic's
+   * directories are removed even after a crash.
    */
   extraWrites(records: readonly MetadataRecord[], before: MetadataImage): readonly StoreOperation[] {
     return records

@@ -29,7 +29,7 @@ export interface ReplicaProblemsOptions {
 export class ReplicaProblems {
   readonly #context: Context
   readonly #options: ReplicaProblemsOptions
-  /** By Raft group: the last loss that this process has detected. */
+  /** The last replica loss that this process has detected, by Raft group key. */
   readonly #losses = new Map<string, LostReplica>()
 
   constructor(context: Context, options: ReplicaProblemsOptions) {

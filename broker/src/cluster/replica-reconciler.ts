@@ -2,9 +2,9 @@
  * Reconciles the Raft membership of each partition that this broker leads with the replicas in the metadata.
  *
  * The leader adds missing replicas as learners and, once they have caught up, swaps the voters in one joint change (see
- * RaftGroup.reconcile). If that completes a move, it reports it to the active controller. Each step starts from the
- * current state, so a new leader resumes where the previous one stopped. Only partitions with a recent or pending
- * change are checked.
+ * RaftGroup.reconcile). If that completes a move, the leader reports the completion to the active controller. Each step
+ * starts from the current state, so a new leader resumes where the previous one stopped. Only partitions with a recent
+ * or pending change are checked.
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { MetadataImage, PartitionImage } from '../metadata/metadata-image.ts'
@@ -80,7 +80,7 @@ export class ReplicaReconciler {
     this.#completing.add(partition)
     this.#completeMove(partition.topicId.toString('hex'), partition.partition, target)
       .catch((err: unknown) => {
-        // Retried in the next round, unless the move was cancelled.
+        // The report is retried in the next round, unless the move was cancelled.
         if (isStratalogError(err) && err.retriable) return
         const fields = { topic: partition.topic, partition: partition.partition, err }
         this.#context.logger.warn(fields, 'could not report a finished partition move to the controller')

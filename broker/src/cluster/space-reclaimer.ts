@@ -1,9 +1,9 @@
 /**
- * Frees disk space while this broker is low on it, by running deletions early that would happen later anyway.
+ * Frees disk space while this broker is low on it. It only brings forward deletions that would happen later anyway.
  *
- * Retention runs every few seconds, so that a lowered setting takes effect soon. Replicas also delete what their
- * leaders have deleted, because the deletion record may be stuck in the log behind records that the replica has no
- * space for.
+ * Retention runs every few seconds, so that a lowered setting takes effect soon. Followers also delete the records that
+ * their leaders have deleted. They do not wait for the deletion request in the log, because it may follow records that
+ * the follower has no space for.
  */
 import { isStratalogError } from '@stratalog/proto'
 import type { Partition } from '../partition/partition.ts'

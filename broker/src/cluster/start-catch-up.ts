@@ -1,6 +1,6 @@
 /**
- * Waits at startup until the broker has applied the metadata log up to its own registration, which determines the
- * replicas to hold. Other brokers must send the log, so this lasts as long as they are unreachable.
+ * Waits at startup until the broker has applied the metadata log up to its own registration. Only then does it know
+ * which replicas to hold. Other brokers must send the log, so the wait lasts as long as they are unreachable.
  */
 import { StratalogError, withResolvers } from '@stratalog/proto'
 import type { MetadataLog } from '../metadata/metadata-log.ts'

@@ -4,10 +4,10 @@
  * ```
  *  queue ─> decide on the image ─> append one batch ─> committed ─> applied ─> respond
  * ```
- * Invariant: a decision is made only when the image contains everything that can be committed before the decision's own
- * records: the whole log as of this broker's election, and all that it has appended since. Each decision therefore
- * waits until the previous batch is applied. If a batch's outcome is unknown, decisions wait until it is applied or a
- * new term has begun.
+ * Invariant: a decision is made only when the image contains every record that can be committed before the decision's
+ * own records. That is the whole log as of this broker's election, plus everything that this broker has appended since.
+ * Each decision therefore waits until the previous batch is applied. If a batch's outcome is unknown, decisions wait
+ * until the batch is applied or a new term has begun.
  * Commands that cannot depend on each other's results share a batch.
  */
 import { invariant, StratalogError, withResolvers } from '@stratalog/proto'
@@ -83,7 +83,7 @@ export class ActiveController {
   /** Commands in the queue and those whose commit is awaited. */
   readonly #pending = new Set<QueuedCommand>()
   #closed = false
-  /** In this term, no decision is made until the image has reached `endOffset`. */
+  /** While the term is `leaderEpoch`, no decision is made until the image has reached `endOffset`. */
   #barrier = { leaderEpoch: -1, endOffset: 0 }
 
   constructor(options: ActiveControllerOptions) {
@@ -209,7 +209,7 @@ export class ActiveController {
       }
       next = after
       bytes += addedBytes
-      // The last record marks the command as executed.
+      // The user is stored with the command's last record, `command-executed`.
       records.push(
         ...encoded.map((value, position) => ({
           value,
@@ -223,7 +223,10 @@ export class ActiveController {
   }
 }
 
-/** Errors are delivered together with results, because they may depend on decisions in the same batch. */
+/**
+ * Completes the commands of a batch. Errors are not delivered earlier than results, because an error may depend on
+ * another decision in the same batch.
+ */
 function settle(outcomes: readonly Outcome[], clusterId: string, metadataOffset: number): void {
   for (const outcome of outcomes) {
     if (outcome.kind === 'error') outcome.queued.reject(outcome.error)

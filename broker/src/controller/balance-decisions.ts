@@ -22,8 +22,8 @@ export function decidePauseBalancing(image: MetadataImage, { paused }: CommandOf
 }
 
 /**
- * Starts partition moves. Skips partitions that changed since the plan was made, and all of them if balancing is
- * paused.
+ * Starts the planned partition moves. Skips partitions that changed since the plan was made. Starts nothing if
+ * balancing is paused or no round is in progress.
  * Result: startedCount.
  */
 export function decideBalancePartitions(
@@ -51,7 +51,7 @@ export function decideBalancePartitions(
   return accepted(records, { startedCount: records.length })
 }
 
-/** Writes no records if another round was requested after the cluster was found to be balanced. */
+/** Ends the round. Writes no records if another round was requested after the cluster was found to be balanced. */
 export function decideCompleteBalancing(
   image: MetadataImage,
   { requestCount }: CommandOf<'complete-balancing'>,
@@ -61,7 +61,10 @@ export function decideCompleteBalancing(
   return accepted(isCurrent ? [{ type: 'balancing-completed' }] : [])
 }
 
-/** Decides on a manual move. It replaces a move of the current round, and that round does not undo it. */
+/**
+ * Decides on a manual move. During a balancing round, the manual move replaces any move of that partition in progress,
+ * and the partition is excluded from the rest of the round.
+ */
 export function decideManualMove(
   image: MetadataImage,
   command: CommandOf<'move-partition'>,

@@ -52,6 +52,9 @@ const FORMER_RUN_COUNT_MAX = 100
 /**
  * Decides whether a starting broker belongs to the cluster and still has its data. Result: storageLost.
  *
+ * A *run* is one start of a broker process. The broker sends the ids of its recent runs (its history), and these are
+ * compared with the run that was last registered. "Likewise" means the same error as for a restart.
+ *
  * ```
  *  data directory   last registered run   case              outcome
  *  same             in its history        a restart         accepted (DUPLICATE_BROKER_REGISTRATION while that run is up)
@@ -160,7 +163,8 @@ export function decideMaybeRemoveBroker(
   if (remainingCount > 0) {
     return accepted([...controller, ...movesOffBroker(image, brokerId, context)], { removed: false, remainingCount })
   }
-  // The metadata quorum may need the old controller's vote to remove it, so the broker leaves in a later step.
+  // The old controller's vote may be needed to remove it from the metadata quorum. The broker is therefore removed from
+  // the cluster in a later step.
   if (replicaOn(image.controllers, brokerId) !== undefined) {
     return accepted(controller, { removed: false, remainingCount })
   }
@@ -215,7 +219,7 @@ function repeated(known: BrokerImage, registration: BrokerRegistration): Decisio
   return accepted([{ type: 'broker-registered', ...broker, run, formerRuns, storageLost: false }], { storageLost })
 }
 
-/** All replicas on a broker, that of the metadata log included if it is a controller. */
+/** Returns all replicas on a broker. For a controller, this includes its replica of the metadata log. */
 function replicasOn(image: MetadataImage, brokerId: number): ReplicaId[] {
   const controller = replicaOn(image.controllers, brokerId)
   const found = controller === undefined ? [] : [controller]
@@ -263,8 +267,8 @@ export function checkQuorums(
 }
 
 /**
- * Returns an error if the broker cannot be emptied: a majority must have the data, and other brokers must accept the
- * replicas.
+ * Returns an error if the broker cannot be emptied. Each of its partitions needs a live majority to copy from, and
+ * another broker that can accept the replica.
  */
 function checkDecommission(image: MetadataImage, brokerId: number, context: DecisionContext): StratalogError | null {
   if (image.brokers.size === 1) return invalid(`broker ${brokerId} is the only one`)
@@ -343,8 +347,8 @@ function cancelMovesOffBroker(image: MetadataImage, brokerId: number): MetadataR
 }
 
 /**
- * Replaces the broker as a controller, preferably by one in a rack without a controller. Without a replacement the
- * quorum shrinks, but the last controller stays.
+ * Replaces the broker as a controller, preferably by a broker in a rack that has no controller. If there is no
+ * replacement, the quorum shrinks. The last controller is never removed.
  */
 function replaceController(image: MetadataImage, brokerId: number, { isBrokerUp }: DecisionContext): MetadataRecord[] {
   const { controllers, brokers } = image

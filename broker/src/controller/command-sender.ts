@@ -1,8 +1,8 @@
 /**
  * Sends a command to the active controller, which may be this broker, and retries until its deadline.
  *
- * The command id makes retries idempotent. A command completes once this broker has applied the change and, unless that
- * takes too long, has opened the replicas of the affected topic.
+ * The command id makes retries idempotent. A command completes once this broker has applied the change and has opened
+ * the replicas of the affected topic. If the deadline passes while the replicas are being opened, it still succeeds.
  */
 import { isStratalogError, StratalogError, withResolvers } from '@stratalog/proto'
 import type { MetadataLog } from '../metadata/metadata-log.ts'
@@ -98,7 +98,9 @@ export class CommandSender {
     }
   }
 
-  /** Forwards another broker's request, once. Errors: NOT_CONTROLLER, those of PeerRequests.ask and of the controller. */
+  /**
+   * Forwards another broker's request, once. Errors: NOT_CONTROLLER, those of PeerRequests.send and of the controller.
+   */
   async forward(request: ControllerRequest): Promise<ControllerResponse> {
     const { requests, metadataLog, brokerId, featureLevelMaxOf } = this.#options
     const { leaderId } = metadataLog

@@ -17,10 +17,10 @@ export const PARTITION_COUNT_MAX = 10_000
 /** Number of producer ids allocated at a time, so that one synced write serves this many producers. */
 export const PRODUCER_ID_BLOCK_COUNT = 1000
 
-/** Last epoch of a producer id (int16); the next one needs a new id. */
+/** The highest epoch of a producer id (int16). After it, the producer needs a new id. */
 export const PRODUCER_EPOCH_MAX = 0x7fff
 
-/** Maximum number of partition moves per record batch. The rest follow in the next one. */
+/** Maximum number of partition moves per record batch. The remaining moves follow in later batches. */
 export const MOVE_COUNT_MAX = 1000
 
 /** Brokers of each new partition, the preferred leader first. */
@@ -31,7 +31,7 @@ export interface CreateTopicCommand {
   readonly partitionCount: number
   readonly replicationFactor: number
   readonly configs: ReadonlyMap<string, string>
-  /** Without it the controller places the replicas. */
+  /** Explicit replica placement. If omitted, the controller places the replicas. */
   readonly assignments?: Assignments | undefined
 }
 
@@ -56,11 +56,17 @@ export interface BrokerRegistration {
   readonly peerPort: number
   /** Identifies its data directory. A wiped directory has a new id. */
   readonly directoryId: string
-  /** Ids of the directory's recent runs, the current one last. At least one, and the same in every retry. */
+  /**
+   * Ids of the recent runs (process starts) on this directory, the current run last. Never empty, and the same in every
+   * retry.
+   */
   readonly runs: readonly string[]
 }
 
-/** A move that applies only if the partition has not moved since. Each list has the preferred leader first. */
+/**
+ * A balancing move. It applies only if the partition is still on the brokers `from`. Each list has the preferred leader
+ * first.
+ */
 export interface PartitionStep {
   readonly topic: string
   readonly partition: number
@@ -143,7 +149,7 @@ export type Command =
       readonly partition: number
       readonly lost: ReplicaId
     }
-  /** Users, ACLs and quotas. A record that would change nothing is left out. */
+  /** Changes users, ACLs and quotas. Records that would change nothing are skipped. */
   | { readonly type: 'change-security'; readonly records: readonly SecurityRecord[] }
   | { readonly type: 'request-balancing' }
   | { readonly type: 'pause-balancing'; readonly paused: boolean }
@@ -184,11 +190,13 @@ export function topicOf(command: Command): string | null {
 }
 
 export interface DecisionContext {
-  /** Whether the registered process is up, as far as the controller knows. The controller's own broker always is. */
+  /**
+   * Whether the registered process is up, as far as the controller knows. Always true for the controller's own broker.
+   */
   readonly isBrokerUp: (broker: BrokerImage) => boolean
   /**
-   * Like `isBrokerUp`, but a former run of the controller's own broker is down, even if the new run has not registered
-   * yet.
+   * Like `isBrokerUp`, except for the controller's own broker: false if the registration belongs to an earlier process
+   * of that broker.
    */
   readonly isRunUp: (broker: BrokerImage) => boolean
   /** Whether the partition's leader reports a majority of voters, not counting `withoutBrokerId`. */

@@ -429,13 +429,16 @@ export class ControllerClient {
     return found
   }
 
-  /** Blocks do not overlap, so no id is issued twice in the cluster. */
+  /** Reserves the next block of producer ids. Blocks do not overlap, so no id is issued twice in the cluster. */
   async #reserveProducerIds(): Promise<void> {
     const { result } = await this.#execute({ type: 'allocate-producer-ids' })
     this.#producerIds = { next: Number(result['firstProducerId']), end: Number(result['endProducerId']) }
   }
 
-  /** Catches up before it returns false, because this broker may not have applied the id's reservation yet. */
+  /**
+   * Whether the id lies in a reserved block. Applies the latest metadata before returning false, because this broker
+   * may not have applied the reservation yet.
+   */
   async #wasIssued(producerId: number): Promise<boolean> {
     if (!Number.isSafeInteger(producerId) || producerId < 0) return false
     if (producerId < this.image.nextProducerId) return true

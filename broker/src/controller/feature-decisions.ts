@@ -22,8 +22,8 @@ import { accepted, type CommandOf, type Decision, type DecisionContext } from '.
 const LISTED_COUNT_MAX = 10
 
 /**
- * Decides on permanently raising the level. Every registered broker counts, whatever its state, as does every
- * controller that has not registered yet, because all of them read the metadata log. Result: featureLevel,
+ * Decides on permanently raising the level. All readers of the metadata log must support the new level: every
+ * registered broker, whatever its state, and every controller that has not registered yet. Result: featureLevel,
  * previousFeatureLevel.
  */
 export function decideUpgradeCluster(
@@ -74,7 +74,7 @@ function blockingReason(image: MetadataImage, brokerId: number, known: number | 
   return `broker ${brokerId} supports levels up to ${known}: install ${releaseFor(featureLevel)} on it`
 }
 
-/** Returns an error for a broker that could not read what the others write, otherwise null. */
+/** Returns an error if a joining broker does not support the cluster's feature level; otherwise null. */
 export function checkJoining(image: MetadataImage, brokerId: number, featureLevelMax: number): StratalogError | null {
   const { featureLevel } = image
   if (featureLevelMax >= featureLevel) return null
@@ -102,8 +102,8 @@ export function foundingLevel(known: readonly (number | null)[], waitedMs: numbe
 }
 
 /**
- * Returns an error if a record needs a higher level, otherwise null. Each record is checked at the level that its
- * predecessors set.
+ * Returns an error if a record needs a higher feature level; otherwise null. If a record changes the level, the new
+ * level applies from that record on.
  */
 export function checkRecords(image: MetadataImage, records: readonly MetadataRecord[]): StratalogError | null {
   let { featureLevel } = image

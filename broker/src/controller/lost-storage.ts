@@ -1,9 +1,9 @@
 /**
- * Decides whether a broker may register without its previous data, which is allowed only if other brokers have all of
- * it. Pure.
+ * Decides whether a broker may register without its previous data. That is allowed only if other brokers have all of
+ * the data. Pure.
  *
- * An unknown data directory usually means an unmounted disk. Registering the broker replaces each of its replicas by
- * one of the next generation, which invalidates the old directory even if it returns. A partition without a majority on
+ * An unknown data directory usually means an unmounted disk. Registering the broker gives each of its replicas a new
+ * generation. The old directory is then invalid, even if the disk is mounted later. A partition without a majority on
  * other brokers would thereby be lost, although its records still exist.
  *
  * ```
@@ -136,11 +136,11 @@ const LOST_STORAGE: ReadonlySet<string> = new Set(['QUORUM_WOULD_BE_LOST', 'NOT_
 /**
  * Tracks the brokers whose registration was rejected because they lost their storage.
  *
- * This is not persisted; a new active controller learns it from the brokers that still retry. At most one entry per
- * registered broker.
+ * The list is not persisted. A new active controller rebuilds it from the brokers that still retry. It has at most one
+ * entry per registered broker.
  */
 export class RefusedBrokers {
-  /** By broker id: its last run that had the storage. */
+  /** The id of each rejected broker's last registered run, which still had its storage, by broker id. */
   readonly #lastRuns = new Map<number, string>()
 
   /** Records the outcome of a decision, if it concerned a registration. */

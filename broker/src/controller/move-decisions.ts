@@ -19,7 +19,7 @@ import {
   findTopic,
 } from './commands.ts'
 
-/** Writes no records if the replicas are already on, or moving to, these brokers. */
+/** Starts moving a partition. Writes no records if the replicas are already on, or moving to, these brokers. */
 export function decideMovePartition(
   image: MetadataImage,
   command: CommandOf<'move-partition'>,
@@ -59,7 +59,7 @@ export function decideCancelMove(image: MetadataImage, command: CommandOf<'cance
   return accepted([{ type: 'reassignment-cancelled', topicId, partition: partition.partition }])
 }
 
-/** Writes no records if the target has changed in the meantime or the topic was deleted. */
+/** Completes a move. Writes no records if the target has changed in the meantime or the topic was deleted. */
 export function decideCompleteReassignment(
   image: MetadataImage,
   { topicId, partition, target }: CommandOf<'complete-reassignment'>,

@@ -43,10 +43,13 @@ export interface ControllerRequest {
 
 export interface ControllerResponse {
   readonly clusterId: string
-  /** End of the metadata log that contains the command's records, or that it was decided on. */
+  /**
+   * End offset of the command's records in the metadata log. If the command wrote none, the offset of the image on
+   * which it was decided.
+   */
   readonly metadataOffset: number
   readonly result: CommandResult
-  /** With `validateOnly`: the topic as it would be. */
+  /** The topic as it would be after the command. Set only with `validateOnly`. */
   readonly topic: TopicImage | null
 }
 

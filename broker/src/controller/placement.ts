@@ -1,11 +1,11 @@
 /**
  * Replica placement: rack-aware, balanced and deterministic for a given image.
  *
- * Invariant: a broker never has two replicas of a partition, and replicas are in different racks as long as there are
- * enough.
- * Among eligible brokers, the one with the fewest replicas of the topic is chosen, then the one with the fewest
- * replicas overall, so that a new broker does not receive all of a new topic. Preferred leaders are chosen the same
- * way.
+ * Invariant: a broker never has two replicas of a partition. The replicas of a partition are in different racks if
+ * there are enough racks.
+ * Among eligible brokers, the one with the fewest replicas of the topic is chosen. Ties go to the broker with the
+ * fewest replicas overall. The per-topic count comes first so that a new broker does not receive all of a new topic.
+ * Preferred leaders are chosen the same way.
  * A broker without a rack counts as its own rack. Drained and decommissioning brokers receive nothing.
  */
 import { invariant } from '@stratalog/proto'
@@ -83,7 +83,8 @@ export class ReplicaPlacer {
   }
 
   /**
-   * `brokerIds` with another broker in place of `leaving`, the preferred leader first; {@link canReplace} must hold.
+   * Returns `brokerIds` with another broker in place of `leaving`, the preferred leader first. Requires that {@link
+   * canReplace} is true.
    */
   replace(brokerIds: readonly number[], leaving: number): readonly number[] {
     const others = brokerIds.filter((brokerId) => brokerId !== leaving).map((brokerId) => this.#load(brokerId))

@@ -60,7 +60,7 @@ function wouldChange({ credentials, acls, quotas }: SecurityImage, record: Secur
       return quotas.get(quotaKey(record))?.value !== record.value
     case 'quota-removed':
       return quotas.has(quotaKey(record))
-    // Only this module creates that record.
+    // Callers cannot set the secret; only decideChangeSecurity creates this record.
     case 'secret-made':
       return false
   }

@@ -7,10 +7,13 @@ import { checkCompactionLags, TOPIC_DEFAULTS_PREFIX } from '../config/topic-conf
 import type { MetadataImage } from '../metadata/metadata-image.ts'
 import { accepted, type CommandOf, type Decision, findBroker } from './commands.ts'
 
-/** Limit per broker, and for the cluster-wide settings. Names of listener settings would otherwise be unbounded. */
+/**
+ * Maximum number of dynamic settings per broker, and of cluster-wide settings. A limit is needed because listener
+ * settings can have arbitrary names.
+ */
 const SETTING_COUNT_MAX = 1000
 
-/** Skips changes that have no effect. */
+/** Decides on changing the dynamic settings of one broker or of all. Skips changes that have no effect. */
 export function decideChangeBrokerSettings(
   image: MetadataImage,
   { broker, ...wanted }: CommandOf<'change-broker-settings'>,
@@ -33,7 +36,7 @@ export function decideChangeBrokerSettings(
   return conflict ?? accepted([{ type: 'broker-settings-changed', broker, set, unset }])
 }
 
-/** Replaces additions to and removals from the revoked certificates by the resulting list. */
+/** Converts a change that adds or removes revoked certificates into a change that sets the whole resulting list. */
 function withRevocationsApplied(
   change: SettingsChange,
   broker: number | 'all',

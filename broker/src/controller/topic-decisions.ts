@@ -207,8 +207,8 @@ function checkConfigs(configs: Readonly<Record<string, string>>): StratalogError
 }
 
 /**
- * Checks the compaction lags only if one of them changes, so that a conflict with the cluster's defaults does not block
- * changes to other configs.
+ * Checks the minimum compaction lag against the maximum. The check runs only if one of the two changes, so that an
+ * existing conflict with the cluster's defaults does not block changes to other configs.
  */
 function checkConflicts(
   image: MetadataImage,

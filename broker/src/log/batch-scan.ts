@@ -48,7 +48,7 @@ export async function* scanChunks(
 }
 
 /**
- * Visits the batches in bytes [start, end) of the file until `visit` returns a fault.
+ * Visits the batches in bytes [start, end) of the file, until `visit` returns the reason why a batch is invalid.
  * @returns the position and reason, as {@link scanChunks} does, and the size of the whole batches that were read.
  */
 export async function scanBatches(
@@ -72,7 +72,7 @@ export async function scanBatches(
   }
 }
 
-/** The first `sizeBytes` of a file, for the functions that search it after corruption. */
+/** Exposes the first `sizeBytes` of a file to the functions that search for the next valid batch after corruption. */
 export function segmentBytes(file: FileHandle, sizeBytes: number): SegmentBytes {
   return { sizeBytes, read: (buffer, position) => file.read(buffer, position) }
 }

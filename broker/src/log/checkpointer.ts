@@ -5,9 +5,12 @@
  * was written since the last one. Segments, epochs, log start and flushed end thus change together, in one rename. A
  * truncation is recorded in the checkpoint first, so that startup can complete it after a crash.
  *
+ * The checkpoint holds the *scan start*: the position from which recovery verifies the log. The *recovery point* is a
+ * separate small file that records the flushed end after each flush.
+ *
  * Write order: log bytes (synced by the caller), indexes, state snapshot, `leader-epoch-checkpoint`, `log-checkpoint`.
  * After a crash in between, the old checkpoint applies and everything newer is untrusted. Every method runs in a step
- * of the writer loop and may be retried after an error.
+ * of the writer loop (LogCore.steps) and may be retried after an error.
  */
 import { join } from 'node:path'
 import { invariant } from '@stratalog/proto'
@@ -33,7 +36,7 @@ import { type Segment, scanFrom } from './segment.ts'
 import type { StateSnapshotFiles } from './state-snapshot-files.ts'
 
 const SCAN_ALL: ScanStart = scanFrom(0)
-/** Shared by all logs, because it is written as soon as it is encoded. */
+/** Buffer for encoding a recovery point. All logs can share it, because it is written synchronously after encoding. */
 const RECOVERY_SLOT = Buffer.alloc(RECOVERY_SLOT_BYTES)
 
 export class Checkpointer {
@@ -85,7 +88,10 @@ export class Checkpointer {
     await this.write(this.#scan, segments, null)
   }
 
-  /** Cached at the first flush, because a new string would be rehashed for each lookup of the open file. */
+  /**
+   * Path of the recovery point file. The string is cached, because a new one would be hashed again for each lookup in
+   * the open-file cache.
+   */
   get #recoveryPointPath(): string {
     this.#knownRecoveryPointPath ??= join(this.#core.directory, RECOVERY_POINT_FILE)
     return this.#knownRecoveryPointPath
@@ -108,9 +114,10 @@ export class Checkpointer {
   }
 
   /**
-   * Records the flushed end after each flush. Recovery reports corruption below it and truncates a torn write above it.
-   * Durability: page cache, which takes microseconds; it survives a killed process, but not always a power loss. If the
-   * disk is full, the previous recovery point stays and the flush still succeeds.
+   * Records the flushed end after each flush. Recovery treats invalid bytes below that offset as corruption, and
+   * truncates those above it as a torn write.
+   * Durability: page cache. The write takes microseconds and survives a killed process, but not always a power loss. If
+   * the disk is full, the previous recovery point stays and the flush still succeeds.
    */
   async writeRecoveryPoint(): Promise<void> {
     const core = this.#core

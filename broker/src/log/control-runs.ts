@@ -1,7 +1,8 @@
 /**
  * Tracks the newest runs of consecutive control batches that readers never see: Raft's own batches and commit markers.
  *
- * It keeps all uncommitted runs and a few earlier ones, so that the visible end is exact for any future high watermark.
+ * All uncommitted runs and a few committed ones are kept, so that the visible end is exact for any future high
+ * watermark.
  * Invariant: runs are disjoint, not adjacent, and ascending. Changed by the writer loop only.
  */
 import type { Offset } from '@stratalog/proto'
@@ -38,7 +39,7 @@ export class ControlRuns {
     this.#runs.splice(0, Math.min(committedCount, this.#runs.length - RUN_COUNT_MAX))
   }
 
-  /** `endOffset`, or the start of the run of control batches that ends there or contains it. */
+  /** Returns the start of the run of control batches that contains or ends at `endOffset`; otherwise `endOffset`. */
   visibleEnd(endOffset: Offset): Offset {
     const run = this.#runs[lowerBound(0, this.#runs.length, (index) => this.#runs[index]!.start < endOffset) - 1]
     return run === undefined || run.end < endOffset ? endOffset : run.start

@@ -9,7 +9,7 @@
  *  [ batch | batch deleted in part   :   records                   |CTRL| ...
  * ```
  * Invariant: {@link DeletionRequests.deletedEnd} never decreases, as committed deletions are final.
- * Invariant: segments are deleted only below it, so a request that is later truncated has deleted nothing.
+ * Invariant: segments are deleted only below `deletedEnd`, so a request that is later truncated has deleted nothing.
  * Changed by the writer loop only; {@link DeletionRequests.takeEffect} may be called at any time.
  */
 import { type Offset, toOffset } from '@stratalog/proto'
@@ -79,7 +79,10 @@ export class DeletionRequests {
     this.#requests = this.#requests.filter((request) => request.endOffset <= endOffset)
   }
 
-  /** Requests for the checkpoint; recovery finds later ones in the scanned part. */
+  /**
+   * Returns the state to store in a checkpoint. Requests after `scanOffset` are omitted, because recovery rereads them
+   * from the log.
+   */
   stored(scanOffset: number): StoredDeletionRequests {
     const requests = this.#requests
       .filter(({ endOffset }) => endOffset <= scanOffset)

@@ -2,17 +2,22 @@
  * Evicts a follower's bulk writes from the page cache, except for the newest bytes.
  *
  * Consumers read from leaders, yet with a replication factor of 3, two thirds of a broker's writes are follower writes.
- * Evicting them lets the cache hold three times as much for lagging consumers. Later writes also reuse the same pages
- * instead of new ones, which a virtual machine may first have to get from its host. Logs with a low write rate are not
- * evicted, because they may fit in the cache entirely.
+ * Evicting those writes lets the cache hold three times as much data for lagging consumers. It also lets later writes
+ * reuse the same pages. New pages are slower in a virtual machine, which may first have to get them from its host. Logs
+ * with a low write rate are not evicted, because they may fit in the cache entirely.
  */
 import type { LogCore } from './log-core.ts'
 import type { Segment } from './segment.ts'
 
 const MIB = 1024 * 1024
-/** Bytes dropped per call, aligned to this size, because the kernel drops only whole folios. */
+/**
+ * Pages are dropped in aligned multiples of this size, because the kernel drops only whole folios (groups of pages).
+ */
 const STEP_BYTES = 2 * MIB
-/** Bytes that may be unsynced and so cannot be dropped: one write group. Keeping more would make reused pages cold. */
+/**
+ * The newest bytes that stay cached: one write group, which may be unsynced and so cannot be dropped. If more were
+ * kept, the pages would be cold by the time they are reused.
+ */
 const KEPT_BYTES = 4 * MIB
 /** Minimum growth rate at which a log counts as written in bulk. */
 const BULK_BYTES_PER_MS = (4 * MIB) / 1000
@@ -28,7 +33,10 @@ export class FollowerPageEviction {
     this.#core = core
   }
 
-  /** False for small logs, and for compacted ones, which every replica reads again. */
+  /**
+   * Whether eviction applies to the log. It does not for small logs, or for compacted ones, which every replica reads
+   * again to compact them.
+   */
   static isNeededBy({ activeSegment, config }: LogCore): boolean {
     return activeSegment.sizeBytes >= KEPT_BYTES && !config.isCompacted
   }

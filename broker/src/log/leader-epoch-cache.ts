@@ -1,9 +1,9 @@
 /**
  * Maps offsets to leader epochs (Raft terms).
  *
- * An entry means that the batches from `startOffset` up to the next entry have `epoch`. The cache serves Raft's
- * previous-term checks and the search for divergence without reading the log. The entry just below the log start is
- * kept for followers that begin there.
+ * An entry means that the batches from `startOffset` up to the next entry have `epoch`. With the cache, Raft can check
+ * the previous entry's term and find where two logs diverge without reading the log. The entry just below the log start
+ * is kept, because a follower that starts replicating there needs the preceding term.
  * Invariant: epochs and start offsets ascend strictly. Changed by the writer loop only. Source: Kafka
  * LeaderEpochFileCache.
  */

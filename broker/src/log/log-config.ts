@@ -15,7 +15,7 @@ export interface LogConfig extends Pick<PartitionConfig, TopicSetting> {
   readonly isCompacted: boolean
   /** Size limit of one write and fdatasync, unless a single batch is larger. Default 4 MiB. */
   readonly groupBytesMax: number
-  /** Groups up to this size are written on the main thread: the default of 128 KiB takes about 40 us at 3.5 GB/s. */
+  /** Groups up to this size are written on the main thread. Default 128 KiB, which takes about 40 us at 3.5 GB/s. */
   readonly inlineWriteBytesMax: number
   /** Log bytes between two checkpoints, which bounds what recovery reads after a crash. Default 64 MiB. */
   readonly checkpointIntervalBytes: number

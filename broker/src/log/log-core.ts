@@ -8,7 +8,8 @@
  * Invariant: logStartOffset <= flushedEndOffset <= writtenEndOffset <= logEndOffset; only a truncation moves an end
  * back.
  * Invariant: `segments` is never empty, contiguous, ascending; the last one is active and ends at writtenEndOffset.
- * Only the writer loop changes it, between awaits or in steps of `steps`.
+ * Only the *writer loop* changes this state. The writer loop is the serial queue `steps`, and a *step* is one task in
+ * it.
  */
 import { invariant, type Offset, toLeaderEpoch, toOffset } from '@stratalog/proto'
 import { type BatchHeader, isControl, isTransactional, leaderEpochOf } from '@stratalog/proto/records'
@@ -142,7 +143,7 @@ export class LogCore {
   undeletedSegments: Segment[] = []
   /** Incremented when compaction replaces a segment's file. Reads that began earlier may contain removed records. */
   replacementCount = 0
-  /** The segment that is being replaced. Its path may refer to the old or the new file. */
+  /** The segment whose file compaction is replacing. Meanwhile its path may refer to the old or the new file. */
   replacing: Segment | null = null
   /** Serialises replacements and repairs of the index files of sealed segments. */
   readonly indexWork: SerialQueue = new SerialQueue()

@@ -1,8 +1,8 @@
 /**
  * Errors of the log, for operators: stable codes and a hint.
  *
- * Clients get STORAGE_ERROR, DISK_FULL, PARTITION_DAMAGED or OFFSET_OUT_OF_RANGE instead. The log retries only after a
- * LOG_DISK_FULL.
+ * Clients never see these codes; they get STORAGE_ERROR, DISK_FULL, PARTITION_DAMAGED or OFFSET_OUT_OF_RANGE. The log
+ * retries an operation only after LOG_DISK_FULL.
  */
 import { messageOf, type Offset } from '@stratalog/proto'
 import { type Shortage, shortageOf } from '../storage/file-system.ts'

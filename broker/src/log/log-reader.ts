@@ -1,8 +1,8 @@
 /**
  * Reads a log by offset and by timestamp.
  *
- * The newest batches come from memory, older ones from a segment file, located by its offset index. An index entry that
- * contradicts the log costs a slower read and is repaired.
+ * The newest batches come from memory. Older ones come from a segment file, located by its offset index. If an index
+ * entry contradicts the log, the read scans the segment from its start, and the index of a sealed segment is rebuilt.
  *
  * Reads run concurrently with the writer loop. A read is retried if its segment is truncated, deleted or replaced by a
  * compacted file in the meantime.
@@ -107,7 +107,8 @@ export class LogReader {
       core.tail.deferEviction()
       const cached = core.tail.read(from, query.endOffset, maxBytes, enoughBytes)
       if (cached !== null) {
-        // Cached batches need admission too, because a response keeps them in memory after the cache has evicted them.
+        // Cached batches count against the read memory limit too, because a response keeps them in memory after the
+        // cache has evicted them.
         const result = resultOf(cached, from)
         return options.admission?.admit(result.sizeBytes) === false ? new ReadResult([], from) : result
       }
@@ -148,7 +149,10 @@ export class LogReader {
     return greatest
   }
 
-  /** Searches backwards in growing steps, until the time index shows that no earlier record exceeds the best so far. */
+  /**
+   * Returns the greatest timestamp in the segment, or `known` if that is greater. Searches backwards in growing steps,
+   * until the time index shows that no earlier record exceeds the greatest timestamp found.
+   */
   async #greatestInSegment(segment: Segment, endOffset: Offset, known: number): Promise<number> {
     let greatest = known
     let end = toOffset(Math.min(segment.endOffset, endOffset))

@@ -1,6 +1,7 @@
 /**
- * Opens a log and repairs it after a crash. After a clean stop it reads a few small files, after a crash also the
- * batches since the last checkpoint.
+ * Opens a log and repairs it after a crash. After a clean stop, recovery reads a few small files. After a crash, it
+ * also verifies the batches since the last checkpoint. The *scan segment* is the segment in which that verification
+ * starts.
  *
  * ```
  *  sealed segments   | scan segment                              (later segments, after a crash while rolling)
@@ -37,12 +38,17 @@ import { StateSnapshotFiles } from './state-snapshot-files.ts'
 
 /** Chunk size for rewriting scanned batches. */
 const REWRITE_BYTES = 1024 * 1024
-/** A longer scan is followed by a checkpoint, because repeating it would take longer than the checkpoint's syncs. */
+/**
+ * If recovery scans more than this, it writes a checkpoint. Repeating such a scan at the next startup would take longer
+ * than the checkpoint's syncs.
+ */
 const RESCANNED_BYTES_MAX = 8 * 1024 * 1024
 
 /**
- * The write that is due after the producer state is rebuilt and before the first append: a `checkpoint`; only the
- * `recovery-point`, if the scanned part is short; or `nothing`.
+ * The write that is due after the producer state is rebuilt and before the first append:
+ * - `checkpoint`: a full checkpoint.
+ * - `recovery-point`: only the recovery point, which is enough if the scanned part is short.
+ * - `nothing`: the files are already current.
  */
 export type DueWrite = 'checkpoint' | 'recovery-point' | 'nothing'
 
@@ -85,9 +91,15 @@ class Recovery {
   #scannedBytes = 0
   /** Position in each segment, by base offset, from which batches may not be synced. */
   readonly #unsyncedFrom = new Map<Offset, number>()
-  /** Whether files were created or removed. A checkpoint is then due, whose directory sync makes that durable. */
+  /**
+   * Whether files were created or removed. A checkpoint is then due, because its directory sync makes those changes
+   * durable.
+   */
   #namesChanged = false
-  /** Whether some records have an unknown age. It then counts from this startup, which the checkpoint must record. */
+  /**
+   * Whether some records have an unknown age. Their age then counts from this startup, and a checkpoint must record
+   * that time.
+   */
   #isAgeUnknown = false
   /** End of the batches in the scan segment whose times are known (exclusive). */
   #timedEnd = 0
@@ -136,9 +148,9 @@ class Recovery {
   }
 
   /**
-   * Whether a new checkpoint is needed because of unsynced directory entries, unsealed segments, untrusted index
-   * entries, an epoch file that contradicts the log, or, most importantly, a truncation that the next startup would
-   * repeat.
+   * Whether a new checkpoint is needed. The most important reason is a completed truncation, which the next startup
+   * would otherwise repeat. Others are unsynced directory entries, unsealed segments, untrusted index entries, and an
+   * epoch file that contradicts the log.
    */
   async #mustCheckpoint(): Promise<boolean> {
     const { redo, generation } = this.#checkpoint
@@ -202,8 +214,8 @@ class Recovery {
   }
 
   /**
-   * Determines from its size whether an interrupted replacement left the old or the compacted file. Deletes the
-   * indexes, because they may belong to the other one.
+   * Determines from the file size whether an interrupted compaction left the old or the compacted file. Deletes the
+   * indexes, because they may belong to the other file.
    */
   async #settleReplacement(sealed: SealedSegment, sizeBytes: number): Promise<SealedSegment> {
     const { replacement, ...before } = sealed

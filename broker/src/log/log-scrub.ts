@@ -2,8 +2,8 @@
  * Verifies a log in the background by reading the batches below the flushed end in chunks, so that corruption is found
  * while other replicas are still intact.
  *
- * It makes the same checks as a read (no gaps, epochs, CRCs), and checks that each segment ends where the next one
- * begins. Indexes are not checked, because they can be rebuilt.
+ * The scrub makes the same checks as a read (no gaps, epochs, CRCs). It also checks that each segment ends where the
+ * next one begins. Indexes are not checked, because they can be rebuilt.
  *
  * Runs concurrently with the writer loop and readers, but not during a truncation.
  * Invariant: corruption is reported only if it is found twice, in data that was flushed before the read, without a

@@ -33,7 +33,8 @@ export async function deleteLog(core: LogCore, checkpointer: Checkpointer, write
 }
 
 /**
- * Runs `work` unless the log has failed or is closed. A disk error aborts it and is recorded only in the log's state.
+ * Runs `work` unless the log has failed or is closed. A disk error aborts `work` but is not thrown; it is recorded only
+ * in the log's state.
  */
 async function ignoreDiskErrors(core: LogCore, work: () => Promise<void>): Promise<void> {
   const { kind } = core.state

@@ -1,5 +1,5 @@
 /**
- * Tracks a log's undecided transactions, and so the last stable offset that limits readers of committed records.
+ * Tracks a log's undecided transactions. They determine the last stable offset, at which read-committed consumers stop.
  *
  * ```
  *  offset       100           120           140            160
@@ -39,7 +39,7 @@ interface EndedTransaction extends OpenTransaction {
 
 const NOT_ENDED = -1
 
-/** Created at the first transactional batch, because most logs have none. */
+/** A log creates its instance at its first transactional batch, because most logs have no transactions. */
 export class LogTransactions {
   /** By producer id. */
   #open = new Map<number, OpenTransaction>()
@@ -107,7 +107,10 @@ export class LogTransactions {
     return this.#ended.flatMap(({ aborted }) => aborted ?? [])
   }
 
-  /** Drops transactions whose marker is below `endOffset`, up to which the log is committed and written. */
+  /**
+   * Drops the ended transactions whose marker is below `endOffset`. The log must be committed and written up to that
+   * offset.
+   */
   settle(endOffset: number): void {
     let count = 0
     while (count < this.#ended.length && this.#ended[count]!.markerOffset < endOffset) count++

@@ -25,8 +25,8 @@ export class LogTrimming {
   }
 
   /**
-   * Executes the deletion requests below `committedEnd`, up to which the log is committed and flushed. Records them in
-   * the checkpoint and deletes their segments. Durable when it resolves.
+   * Executes the deletion requests below `committedEnd`: records them in the checkpoint and deletes their segments. The
+   * log must be committed and flushed up to `committedEnd`. Durable when it resolves.
    */
   executeDeletions(committedEnd: Offset): Promise<RetentionResult> {
     const core = this.#core
@@ -70,7 +70,7 @@ export class LogTrimming {
     return startIf(highWatermark) !== startIf(0)
   }
 
-  /** Rolls unless the disk is full. In that case the active segment stays until older ones are deleted. */
+  /** Starts a new segment. If the disk is full, does nothing: the active segment stays until older ones are deleted. */
   async #rollUnlessDiskFull(): Promise<void> {
     if (this.#core.state.kind !== 'open') return
     try {
@@ -107,7 +107,8 @@ export class LogTrimming {
     core.tail.dropBelow(logStartOffset)
     core.segments = core.segments.slice(removed.length)
     core.undeletedSegments.push(...removed)
-    // Recovery scans from the checkpoint's offset and needs the epochs from there on, as in the recovery point.
+    // Keep the epochs from the checkpoint's scan start on. Recovery compares them with the digest in the recovery
+    // point.
     core.epochs.dropBelow(toOffset(Math.min(logStartOffset, this.#checkpointer.scanOffset)))
     const freed = await this.#writer.guard(() => this.#removeFiles())
     this.#writer.probe()

@@ -24,7 +24,7 @@ export async function truncateLog(core: LogCore, checkpointer: Checkpointer, end
   core.cleanedEnd = toOffset(Math.min(core.cleanedEnd, endOffset))
   core.truncationCount++
   if (endOffset >= core.writtenEndOffset) {
-    // Snapshots cover pending batches too, whose offsets will be reused.
+    // A snapshot may cover batches that were not written yet. It must go, because their offsets will be reused.
     if (await checkpointer.snapshots.removeBeyond(endOffset)) await core.fileSystem.syncDirectory(core.directory)
     return
   }
@@ -58,7 +58,8 @@ export async function truncateLog(core: LogCore, checkpointer: Checkpointer, end
 }
 
 /**
- * Reads the batches from the last index entry below `endOffset` to `endOffset`, which are added to the segment again.
+ * Reads the batches between the last index entry below `endOffset` and `endOffset`. The caller rewinds the segment to
+ * that entry and adds these batches again.
  */
 async function readKept(
   core: LogCore,

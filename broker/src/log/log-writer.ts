@@ -1,12 +1,14 @@
 /**
  * Writes and syncs the appended batches of a log, with group commit, and starts new segments.
  *
- * Batches that are appended during an fdatasync wait in memory and share the next write and fdatasync. Small groups are
- * written on the main thread (microseconds into the page cache, cheaper than the thread pool), large ones on the pool
- * and during the sync of the previous group, so that the disk is always syncing.
- * Invariant: a flush resolves only after the fdatasync of all batches before it (`replicated`: after their write).
- * Invariant: after a failed write or sync, nothing is acknowledged and no sync is retried. Only a write that failed for
- * lack of disk space, file handles or memory is retried, after its bytes were truncated.
+ * Batches that are appended during an fdatasync wait in memory and form a *group*, which shares the next write and
+ * fdatasync. Small groups are written on the main thread, because a write into the page cache takes microseconds and is
+ * cheaper than using the thread pool. Large groups are written on the thread pool while the previous group is being
+ * synced, so that the disk is always syncing.
+ * Invariant: a flush resolves only after the fdatasync of all batches before it (with `flush.policy=replicated`: after
+ * their write).
+ * Invariant: after a failed write or sync, nothing is acknowledged and no sync is retried. The only exception is a
+ * write that failed for lack of disk space, file handles or memory: it is retried after its bytes were truncated.
  * Steps run one at a time in `core.steps`.
  */
 import { InvariantError, type Offset, toOffset } from '@stratalog/proto'
@@ -27,7 +29,7 @@ interface FlushWaiter {
 export class LogWriter {
   readonly #core: LogCore
   readonly #checkpointer: Checkpointer
-  /** Ascending by target; one for each waiting append. */
+  /** The waiting flushes, in ascending order of target offset. */
   #waiters: FlushWaiter[] = []
   #pumping = false
   /**
@@ -368,7 +370,8 @@ export class LogWriter {
     this.#cancelTimer = core.options.clock.schedule(core.config.diskFullRetryMs, () => {
       this.#cancelTimer = null
       this.probe()
-      // A write that succeeded before this probe could not schedule its sync, as both use one timer.
+      // The probe and the background sync share one timer. A write that succeeded before this probe could therefore not
+      // schedule its sync.
       if (core.state.kind === 'open' && core.flushedEndOffset < core.writtenEndOffset) this.#syncInBackground()
     })
     return error

@@ -1,9 +1,10 @@
 /**
  * A bounded set of open files, shared by all partitions.
  *
- * A file is leased for a read, or for a write and its sync. It then stays open until it is evicted in LRU order. Leased
- * files are never closed, so operations in progress may exceed the limit. Writers hold their lease until the sync,
- * because write-back errors are reported only to descriptors that were open at the time.
+ * A file is leased for a read, or for a write and its sync. After the lease it stays open until it is evicted in LRU
+ * order. Leased files are never closed, so the number of open files may exceed the limit while operations are in
+ * progress. Writers hold their lease until the sync, because write-back errors are reported only to descriptors that
+ * were open at the time.
  */
 import { dirname } from 'node:path'
 import { type FileHandle, type FileSystem, readIfExists } from '../storage/file-system.ts'
@@ -153,8 +154,8 @@ export class OpenFileCache {
 }
 
 /**
- * Files without a lease, least recently used first. A linked list, because finding the first entry of a Map skips over
- * all deleted ones.
+ * Files without a lease, least recently used first. This is a linked list instead of a Map, because finding the first
+ * entry of a Map has to skip all deleted entries.
  */
 class IdleFiles {
   oldest: Entry | null = null

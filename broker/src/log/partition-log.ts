@@ -98,8 +98,8 @@ export class PartitionLog {
   }
 
   /**
-   * The offset where a reader at `offset` resumes: at {@link readableFrom} if only control batches were deleted in
-   * between, else at `offset`.
+   * Returns the offset at which a reader at `offset` resumes. That is {@link readableFrom} if the deleted offsets in
+   * between held only control batches; otherwise `offset`.
    */
   resumeOffset(offset: number): number {
     const { readableFrom, controlRuns } = this.#core
@@ -185,10 +185,11 @@ export class PartitionLog {
   }
 
   /**
-   * Resolves once everything appended before the call is durable (policy `replicated`: in the page cache, with a sync
-   * within `backgroundSyncDelayMs`). Concurrent calls share one write and fdatasync.
-   * @returns the end (exclusive) up to which that holds. On a full disk it waits for space. Errors: LOG_IO_FAILED
-   * (final), LOG_FLUSH_SUPERSEDED after a truncation, LOG_CLOSED.
+   * Resolves once everything appended before the call is durable. With `flush.policy=replicated`, it resolves once the
+   * data is in the page cache, and a sync follows within `backgroundSyncDelayMs`. Concurrent calls share one write and
+   * fdatasync. On a full disk it waits for space.
+   * @returns the end offset (exclusive) of the flushed data.
+   * Errors: LOG_IO_FAILED (final), LOG_FLUSH_SUPERSEDED after a truncation, LOG_CLOSED.
    */
   flush(): Promise<Offset> {
     return this.#writer.flush()
@@ -271,8 +272,8 @@ export class PartitionLog {
   }
 
   /**
-   * The end of the log as clients see it if the high watermark is `endOffset`, excluding the control batches directly
-   * below it. O(1); exact for any high watermark since the last few leader changes.
+   * Returns the end of the log as clients see it when the high watermark is `endOffset`. Control batches directly below
+   * the high watermark are excluded. O(1); exact for any high watermark since the last few leader changes.
    */
   visibleEnd(endOffset: Offset): Offset {
     return toOffset(Math.max(this.#core.logStartOffset, this.#core.controlRuns.visibleEnd(endOffset)))
@@ -285,9 +286,9 @@ export class PartitionLog {
   }
 
   /**
-   * The range of records below `endOffset` for Kafka clients, excluding leading and trailing control batches. The start
-   * never exceeds the end, even if retention has left only control batches, so neither decreases when the next record
-   * is appended. O(1).
+   * Returns the range of records below `endOffset` for Kafka clients, excluding leading and trailing control batches.
+   * The start never exceeds the end, even if retention has left only control batches. This ensures that neither value
+   * decreases when the next record is appended. O(1).
    */
   recordRange(endOffset: Offset): { readonly start: Offset; readonly end: Offset } {
     const { readableFrom, controlRuns } = this.#core
@@ -297,8 +298,8 @@ export class PartitionLog {
 
   /**
    * Drops everything at or beyond `endOffset`, a batch boundary (asserted); nothing may be appended until it resolves.
-   * Flushes that wait for dropped batches are rejected immediately, and no flush later resolves with an offset beyond
-   * it.
+   * Flushes that wait for dropped batches are rejected immediately. No pending flush resolves with an offset beyond
+   * `endOffset`.
    *
    * Durable when it resolves; on a full disk it waits for space. Errors: LOG_IO_FAILED, LOG_CLOSED.
    * @param options.replay rebuilds the derived state, as at open. Default false: the caller adjusts its state itself.

@@ -1,6 +1,6 @@
 /**
- * Reads the small files that recovery needs before it scans a log. For a directory without a checkpoint, such as one
- * copied from Kafka, it synthesizes one.
+ * Reads the small files that recovery needs before it scans a log. If the directory has no checkpoint, for example
+ * because it was copied from Kafka, a checkpoint is synthesized.
  */
 import { join } from 'node:path'
 import {
@@ -42,7 +42,7 @@ export interface RecoveryInputs {
   readonly snapshots: StateSnapshotFiles
 }
 
-/** Also deletes leftovers of interrupted atomic writes. */
+/** Reads the inputs of recovery, and deletes the temporary files of interrupted atomic writes. */
 export async function readRecoveryInputs(directory: string, fileSystem: FileSystem): Promise<RecoveryInputs> {
   const names = await fileSystem.readDirectory(directory)
   for (const name of names) {

@@ -5,11 +5,11 @@ import type { LogConfig } from './log-config.ts'
 export interface RetentionSegment {
   readonly endOffset: Offset
   readonly sizeBytes: number
-  /** ms; -1 if none. */
+  /** Greatest record timestamp, in ms; -1 if none. */
   readonly maxTimestamp: number
-  /** ms; null for the active segment. */
+  /** When the segment was sealed, in ms; null for the active segment. */
   readonly sealedAtMs: number | null
-  /** See {@link writtenMs}; null while it has no records. */
+  /** Effective time of the newest record (see {@link writtenMs}); null while the segment has no records. */
   readonly newestMs: number | null
 }
 
@@ -23,9 +23,9 @@ export interface RetentionResult {
 const AHEAD_MS_MAX = 60 * 60 * 1000
 
 /**
- * The effective time of a record for retention and compaction: its timestamp or its arrival time, whichever is later.
- * Old timestamps belong to copied records, or are not in ms. A timestamp far in the future is a mistake that would
- * retain the segment too long, so the arrival time is used instead.
+ * Returns the effective time of a record for retention and compaction: its timestamp or its arrival time, whichever is
+ * later. An earlier timestamp is ignored, because it usually belongs to a copied record or is not in ms. A timestamp
+ * far in the future is ignored too, because it is a mistake that would retain the segment too long.
  */
 export function writtenMs(timestamp: number, arrivedMs: number): number {
   return timestamp > arrivedMs && timestamp - arrivedMs <= AHEAD_MS_MAX ? timestamp : arrivedMs
@@ -34,10 +34,10 @@ export function writtenMs(timestamp: number, arrivedMs: number): number {
 /**
  * The log start after retention, or null if nothing expires.
  *
- * A segment expires with all older ones if its newest record is older than `retentionMs`, or if the log without it
- * still has `retentionBytes`.
- * @param leaderStart the leader's log start; 0 if unknown. On a new replica all records have a recent arrival time.
- * Those that the leader has deleted therefore expire by their timestamps, so that a reassignment does not double the
+ * A segment expires if its newest record is older than `retentionMs`, or if the log without it still has
+ * `retentionBytes`. Segments expire oldest first.
+ * @param leaderStart the leader's log start; 0 if unknown. Segments below it expire by their timestamps instead of
+ * their arrival time. On a new replica all records have just arrived, so a reassignment would otherwise double the
  * retention.
  * Source: Kafka UnifiedLog.deleteRetentionMsBreachedSegments, deleteRetentionSizeBreachedSegments.
  */

@@ -84,7 +84,10 @@ export class NotASegmentError extends Error {
   }
 }
 
-/** The path itself, or the directory's files by base offset, `.log` first. Errors: NOT_A_SEGMENT; the file system's. */
+/**
+ * Returns `path` if it is a segment file, or else the directory's segment files, sorted by base offset with `.log`
+ * first. Errors: NOT_A_SEGMENT; those of the file system.
+ */
 export async function segmentPaths(path: string, fileSystem: FileSystem): Promise<SegmentPath[]> {
   const own = parseSegmentFileName(basename(path))
   if (own !== null && own.kind !== 'snapshot') return [{ path, baseOffset: own.offset, kind: own.kind }]

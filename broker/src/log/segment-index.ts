@@ -5,9 +5,9 @@
  *  file   [ entry 0 | entry 1 | ... | entry persisted-1 ]      read through the IndexCache
  *  memory                                                 [ tail entries ]
  * ```
- * Entries are written at checkpoints and when the segment is sealed, so an append costs no I/O, memory holds at most
- * the entries of one checkpoint interval, and files need no preallocated zeros. Entries in the file past the persisted
- * count are not trusted; the next persist removes them.
+ * Entries are written at checkpoints and when the segment is sealed. An append therefore costs no I/O, and files need
+ * no preallocated zeros. Memory holds at most the entries of one checkpoint interval. Entries in the file past the
+ * persisted count are not trusted; the next persist removes them.
  * Invariant: keys ascend. The writer loop appends; readers may look up at the same time.
  */
 import { invariant } from '@stratalog/proto'
@@ -56,7 +56,7 @@ class IndexFile<Entry> {
   readonly #format: EntryFormat<Entry>
   readonly #openFiles: OpenFileCache
   /**
-   * Number of trusted entries in the file. Null for a sealed segment whose entries, all trusted, are not counted yet.
+   * Number of trusted entries in the file. Null for a sealed segment until they are counted; all of them are trusted.
    */
   #persistedCount: number | null
   #tail = NO_ENTRIES
@@ -101,8 +101,8 @@ class IndexFile<Entry> {
   }
 
   /**
-   * As {@link persist}, but leaves the file unchanged if a truncation left no entries in memory, because the last
-   * checkpoint may depend on entries that have since been dropped.
+   * As {@link persist}, but does nothing if there are no entries in memory. After a truncation, the last checkpoint may
+   * still depend on file entries that were dropped, so the file must not be shortened yet.
    */
   async persistTail(): Promise<void> {
     if (this.#tailCount > 0) await this.persist()
@@ -114,7 +114,7 @@ class IndexFile<Entry> {
     await this.#write(entries, 0)
   }
 
-  /** Counts the entries of the file if needed. */
+  /** Returns the number of trusted entries in the file, and counts them first if necessary. */
   async settle(): Promise<number> {
     this.#persistedCount ??= (await this.#persistedBytes()).length / this.#format.sizeBytes
     return this.#persistedCount
@@ -279,7 +279,7 @@ export class OffsetIndex extends IndexFile<OffsetIndexEntry> {
  * sealed segment has its largest timestamp.
  */
 export class TimeIndex extends IndexFile<TimeIndexEntry> {
-  /** Timestamp of the last entry, -1 for none; only for writers. */
+  /** Timestamp of the last entry; -1 if there is none. Used only when appending. */
   #lastTimestamp: number
 
   /** @param persistedCount as for {@link OffsetIndex}. */

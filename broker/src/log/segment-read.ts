@@ -20,7 +20,7 @@ import type { LogCore } from './log-core.ts'
 import { LogSegmentCorruptError } from './log-errors.ts'
 import type { ReadStart, Segment } from './segment.ts'
 
-/** Supplies read buffers instead of the heap. Each call invalidates the previous buffer. */
+/** Supplies reusable read buffers, so that reads need not allocate. Each call invalidates the previous buffer. */
 export interface ReadMemory {
   /** @returns a buffer of exactly `bytes`, with any content. */
   take(bytes: number): Buffer
@@ -71,7 +71,10 @@ export class SegmentRead {
     return toOffset(this.#expectedBaseOffset!)
   }
 
-  /** Null if the limits leave no batch, or its memory is not admitted. */
+  /**
+   * Reads the batches. Returns null if the query's limits leave no batch or `admission` denies the memory, and
+   * `anchor-mismatch` if the first batch contradicts its index entry.
+   */
   async run(start: ReadStart): Promise<Buffer | null | 'anchor-mismatch'> {
     const { baseOffset = this.#segment.baseOffset } = start
     this.#expectedBaseOffset = start.anchorLastOffset === null ? baseOffset : null

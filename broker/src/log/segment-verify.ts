@@ -1,10 +1,10 @@
 /**
  * Verifies segment files for `stratalog segment verify`.
  *
- * In the log it checks sizes, magic bytes, contiguous offsets, CRCs, that epochs match the checkpoint, and that nothing
- * is missing before the next segment or the synced end. Every index entry must refer to an existing batch, and the
- * epoch file must match the batches. Read-only. An incomplete last batch is accepted if it may be a torn or ongoing
- * write.
+ * The checks of the `.log` file are: sizes, magic bytes, contiguous offsets, CRCs, and epochs against the checkpoint.
+ * Nothing may be missing before the next segment or the synced end. Every index entry must refer to an existing batch,
+ * and the epoch file must match the batches. Read-only. An incomplete last batch is accepted if it may be a torn or
+ * ongoing write.
  */
 import { basename, dirname, join } from 'node:path'
 import { toLeaderEpoch, toOffset } from '@stratalog/proto'
@@ -151,7 +151,9 @@ class SegmentCheck {
   readonly #epochStarts: Map<number, number>
   readonly #path: string
   readonly #problems: SegmentProblem[] = []
-  /** Index entries not yet confirmed by the log, by position and by lastOffset. */
+  /**
+   * Index entries that no batch has matched yet: offset index entries by position, time index entries by last offset.
+   */
   readonly #unconfirmedPositions = new Map<number, number>()
   readonly #unconfirmedTimestamps = new Map<number, number>()
   #endOffset: number

@@ -24,8 +24,8 @@ export interface ReadStart {
   /** lastOffset of the batch at `position` according to the index; null if its base offset is known. */
   readonly anchorLastOffset: number | null
   /**
-   * Base offset of the batch at `position`, where an earlier read ended. If absent, it is the segment's or is found
-   * from the anchor.
+   * Base offset of the batch at `position`, if an earlier read ended there. If absent, the base offset comes from the
+   * batch that matches `anchorLastOffset` or, without an anchor, from the segment.
    */
   readonly baseOffset?: number
 }
@@ -48,7 +48,7 @@ export class Segment {
   endOffset: Offset
   /** Size of the completely written batches. During a write the file may be longer. */
   sizeBytes: number
-  /** ms; -1 if none. */
+  /** Greatest record timestamp, in ms; -1 if none. */
   maxTimestamp: number
   /** Last offset of the first batch that has {@link maxTimestamp}. */
   maxTimestampOffset: number
@@ -148,9 +148,9 @@ export class Segment {
   }
 
   /**
-   * Arrival time of the first record in ms; null without records. After a restart, the active segment knows only the
-   * time of its first batch, which may be an earlier control batch. A segment sealed by an older release uses its
-   * newest record.
+   * Arrival time of the first record in ms; null without records. The value is approximate in two cases. After a
+   * restart, the active segment uses the time of its first batch, which may be an earlier control batch. A segment
+   * sealed by an older release uses the time of its newest record.
    */
   get oldestMs(): number | null {
     return this.newestMs === null ? null : (this.#oldestMs ?? this.firstAppendMs ?? this.newestMs)
@@ -191,8 +191,9 @@ export class Segment {
 
   /**
    * Adds a written batch, and index entries when due.
-   * @param buffer holds the batch at `at`. @param arrivedMs upper bound of its arrival by the broker's clock; null if
-   * the segment's times are known.
+   * @param buffer holds the batch at `at`.
+   * @param arrivedMs the time by which the batch had arrived, on the broker's clock; null to leave the segment's
+   * arrival times unchanged.
    */
   addBatch(buffer: Buffer, at: number, indexIntervalBytes: number, arrivedMs: number | null): void {
     const lastOffset = lastOffsetOf(buffer, at)
@@ -371,7 +372,10 @@ export class Segment {
 
 /** Minimum size at which a sealed segment is expected to have index entries. */
 const INDEXED_BYTES_MIN = 256 * 1024
-/** Index entries further apart than this do not indicate a batch's size, because some are missing. */
+/**
+ * If the next index entry is further away than this, entries are assumed to be missing, so the distance is not taken as
+ * the size of one batch.
+ */
 const INDEXED_BATCH_BYTES_MAX = 16 * 1024 * 1024
 const SEGMENT_START: ReadStart = { position: 0, anchorLastOffset: null }
 

@@ -53,7 +53,7 @@ export async function splitPoints(core: LogCore, start: Offset, end: Offset, tar
     for (;;) {
       const last = cuts.at(-1)!
       const wanted = last.position + stepBytes
-      // Avoids a much smaller last piece.
+      // Stop if the remainder would be less than half a step, to avoid a much smaller last piece.
       if (wanted > segmentPosition + sizeBytes || wanted + stepBytes / 2 > to) break
       const cut = await cutAt(core, segment, wanted - segmentPosition)
       if (cut === null || cut.offset <= last.offset || cut.offset >= end) break

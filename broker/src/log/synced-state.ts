@@ -26,7 +26,8 @@ export class SyncedState {
   }
 
   /**
-   * Call it before reading the segments, to which a running broker may append. Missing or invalid files are ignored.
+   * Reads the checkpoint and the recovery point. Call it before reading the segments, because a running broker may
+   * append to them. Missing or invalid files are ignored.
    */
   static async read(directory: string, fileSystem: FileSystem): Promise<SyncedState> {
     const read = async (name: string) => (await readIfExists(fileSystem, join(directory, name))) ?? NOTHING
@@ -61,7 +62,8 @@ export class SyncedState {
     if (checkpoint === null || point === null) return null
     const from = checkpoint.scan.offset
     if (startOffset > from || endOffset < point.flushedEndOffset) return null
-    // Deleting records moves the start of the oldest epoch, which the batches do not show.
+    // Deleting records moves the recorded start of the oldest epoch. The batches do not show that, so the digest cannot
+    // be compared.
     if (checkpoint.logStartOffset > 0 && checkpoint.logStartOffset >= from) return null
     const [epochBefore] = checkpoint.epochs.at(-1) ?? []
     const begun = found.filter(({ epoch }) => epoch !== epochBefore)

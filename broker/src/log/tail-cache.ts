@@ -1,5 +1,6 @@
 /**
- * Keeps the newest batches in memory: pending ones, and written ones for followers and consumers at the end of the log.
+ * Keeps the newest batches in memory. *Pending* batches are appended but not written yet. Written batches are cached
+ * for followers and consumers that read at the end of the log.
  *
  * ```
  *  batches   [ evicted ... | written, cached ... | pending ... ]
@@ -15,7 +16,7 @@ import { lowerBound } from './lower-bound.ts'
 
 /** Number of free slots at the front of an array at which it is compacted. */
 const COMPACT_SLOT_COUNT = 1024
-/** Limit on pending batches that one trim skips. */
+/** Maximum number of pending batches that one call of `trim` skips before it gives up. */
 const PENDING_SEEN_MAX = 64
 /** Number of {@link TailCache.evictUnread} calls that are skipped after {@link TailCache.deferEviction}. */
 const DEFERRED_EVICTION_COUNT = 64

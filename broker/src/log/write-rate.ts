@@ -1,8 +1,8 @@
 /**
  * Estimates a partition's recent write rate from the timestamps and sizes of its segments. Pure.
  *
- * All replicas compute about the same value, regardless of their role and age, so moving a replica to balance this rate
- * does not change the rate.
+ * All replicas compute about the same value, regardless of their role and age. The balancer relies on this: moving a
+ * replica does not change the partition's rate.
  */
 
 export interface DatedSegment {
@@ -11,7 +11,7 @@ export interface DatedSegment {
   readonly maxTimestamp: number
 }
 
-/** A shorter window would fluctuate with every burst. */
+/** Minimum averaging window. Over a shorter one, the rate would fluctuate with every burst. */
 const WINDOW_MS = 3_600_000
 
 /**

@@ -1,7 +1,8 @@
 /**
  * Applies metadata records to the image. Pure: the same records give the same image on every broker.
  *
- * Records were validated when they were decided, so one that is inconsistent with its predecessors breaks an invariant.
+ * Records were validated when they were decided. A record that is inconsistent with earlier ones is therefore a bug,
+ * and fails an invariant.
  */
 import { invariant } from '@stratalog/proto'
 import { featureGate } from '../config/feature-levels.ts'
@@ -202,8 +203,8 @@ function register(draft: Draft, record: RecordOf<'broker-registered'>): void {
 }
 
 /**
- * Returns a new broker's metadata generation: its generation as a controller if it is one, or the next one after that
- * of a removed broker with the same id.
+ * Returns a new broker's metadata generation. A controller has the generation that is listed for it. A broker that
+ * reuses the id of a removed broker gets that broker's generation plus one. Otherwise the generation is 0.
  */
 function firstMetadataGeneration(draft: Draft, brokerId: number): number {
   const controller = replicaOn(draft.controllers, brokerId)
@@ -280,9 +281,9 @@ function renewed(
 }
 
 /**
- * Returns `moved` for a partition that starts moving or has lost a replica. Release 0.1.0 needs it to be true from then
- * on; otherwise it treats the current `replicas` as the initial voters and could bootstrap the Raft group a second
- * time.
+ * Returns the `moved` flag for a partition that starts moving or has lost a replica. While the cluster may contain
+ * release 0.1.0, the flag must be set. That release would otherwise treat the current `replicas` as the initial voters,
+ * and could bootstrap the Raft group a second time.
  */
 function movedFlagAfterChange({ featureLevel }: Draft, { moved }: PartitionImage): boolean {
   return moved || !featureGate(() => featureLevel).allows('late-first-votes')
@@ -296,7 +297,7 @@ function retiredGenerationAfter(partition: PartitionImage, stay: readonly Replic
   return leaving.reduce((highest, { generation }) => Math.max(highest, generation), partition.retiredGeneration)
 }
 
-/** Replaces the broker's replica, in both lists, by one of the next generation. */
+/** Gives the broker's replica the next generation, in both `replicas` and `target`. */
 function withLostReplica(draft: Draft, partition: PartitionImage, brokerId: number): PartitionImage {
   const { replicas, target } = partition
   return {

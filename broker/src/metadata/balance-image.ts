@@ -26,7 +26,10 @@ export interface BalanceImage {
   /** Number of rounds requested so far. */
   readonly requestCount: number
   readonly isUnderWay: boolean
-  /** By {@link partitionKey}; empty between rounds. */
+  /**
+   * The partitions that an operator moved during this round and that balancing leaves alone, by {@link partitionKey}.
+   * Empty between rounds.
+   */
   readonly kept: ReadonlyMap<string, KeptPartition>
 }
 

@@ -3,8 +3,8 @@
  *
  * The cluster id cannot distinguish two bootstraps, because `cluster.id` may set the same value for both. The founding
  * id is derived from the id of the command that wrote `cluster-founded`. Every release generates that command id at
- * random and stores it next to the record, and the metadata log is never trimmed. So clusters of earlier releases have
- * a founding id too, and it needs neither a new record type nor a feature level.
+ * random and stores it next to the record, and the metadata log is never trimmed. Clusters created by earlier releases
+ * therefore have a founding id too, and no new record type or feature level is needed.
  */
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'

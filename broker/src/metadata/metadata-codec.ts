@@ -1,8 +1,8 @@
 /**
  * Encodes metadata records and rows as one version byte followed by UTF-8 JSON.
  *
- * JSON is used because records are few and people read them when debugging. The version byte is needed because they are
- * kept indefinitely. A reader rejects unknown content, because skipping it would lose information.
+ * JSON is used because records are few and people read them when debugging. The version byte is needed because records
+ * are kept indefinitely. A reader rejects unknown content, because skipping it would lose information.
  */
 import * as v from '@badrap/valita'
 import { MetadataError } from './metadata-error.ts'

@@ -17,8 +17,8 @@ export const REMEMBERED_COMMAND_COUNT = 1000
 export type PartitionImage = PartitionRecord
 
 /**
- * A leader can announce a topic before its metadata arrives. A topic that is still missing after this time counts as
- * deleted.
+ * How long an announced topic may be missing from the metadata before it counts as deleted. A leader can announce a new
+ * topic before this broker has received its metadata.
  */
 export const TOPIC_DELETED_AFTER_MS = 60_000
 
@@ -35,9 +35,9 @@ export interface TopicImage {
 export interface BrokerImage extends BrokerRun {
   /** Generation of its replica of the metadata log. */
   readonly metadataGeneration: number
-  /** Kept free of leaders and new replicas, for maintenance. */
+  /** Whether the broker is drained for maintenance: it gives up its leaderships and receives no new replicas. */
   readonly isDrained: boolean
-  /** Being emptied for permanent removal. */
+  /** Whether the broker's replicas are being moved away so that it can be removed permanently. */
   readonly isDecommissioning: boolean
 }
 

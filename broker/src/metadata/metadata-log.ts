@@ -6,8 +6,8 @@
  *                                                                                      └─> subscriber
  * ```
  * Invariant: a batch is applied atomically, and `image` shows only durable state.
- * Changes do not wait for the subscriber or its start, because opening thousands of partitions takes a minute or two,
- * during which brokers must register and producers must get ids.
+ * Applying a change does not wait for the subscriber, which opens the replicas. Opening thousands of partitions takes a
+ * minute or two, and meanwhile brokers must register and producers must get ids.
  * A record that cannot be read or stored fails the log (`onFailed`). The broker must then stop, because its image would
  * be wrong.
  */
@@ -48,7 +48,7 @@ export interface MetadataChange {
 export interface MetadataSubscriber {
   /** Called with the current image. Later changes go to `apply` without waiting for this call. */
   start(image: MetadataImage): Promise<void>
-  /** Called for the next change without waiting for this one. */
+  /** Called for each change. The next call may come before the previous one has resolved. */
   apply(change: MetadataChange): Promise<void>
   /** Resolves when all changes so far are applied to the named topic. */
   settled(topic: string): Promise<void>
@@ -61,7 +61,7 @@ export interface MetadataLogOptions {
   readonly extraWrites?: (records: readonly MetadataRecord[], before: MetadataImage) => readonly StoreOperation[]
   /** Returns the error that currently delays storing changes, or null. Default: always null. */
   readonly storeFault?: () => StratalogError | null
-  /** MetadataError, StoreError or InvariantError. Called once; the broker must stop. */
+  /** Called once, with a MetadataError, StoreError or InvariantError. The broker must then stop. */
   readonly onFailed: (error: unknown) => void
 }
 

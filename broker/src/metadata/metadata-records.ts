@@ -10,7 +10,7 @@ import type { SecurityRecord } from './security-image.ts'
 export interface PartitionRecord {
   /** 0..n-1 in its topic. */
   readonly partition: number
-  /** The preferred leader first; at least one, each on another broker. */
+  /** The current replicas, the preferred leader first. There is at least one, and each is on a different broker. */
   readonly replicas: readonly ReplicaId[]
   /** The target replicas of the move in progress, the preferred leader first; null if there is no move. */
   readonly target: readonly ReplicaId[] | null
@@ -99,7 +99,9 @@ export interface BrokerRun {
   readonly peerPort: number
   /** Identifies its data directory. */
   readonly directoryId: string
-  /** Identifies the run that registered. An old backup of the directory does not contain this id. */
+  /**
+   * Identifies the run (process start) that registered. An old backup of the data directory does not contain this id.
+   */
   readonly run: string
   /** The broker's recent earlier runs, from any directory. None of them can register again. */
   readonly formerRuns: readonly string[]

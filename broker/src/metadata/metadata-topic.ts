@@ -13,7 +13,10 @@ export const METADATA_TOPIC_ID = '00000000000000000000000000000001'
 
 export const METADATA_PARTITION = 0
 
-/** Largest batch of metadata records, header included: a topic of 10,000 partitions is one record of about 3 MiB. */
+/**
+ * Maximum size of a batch of metadata records, including its header. For comparison, a topic of 10,000 partitions is
+ * one record of about 3 MiB.
+ */
 export const METADATA_BATCH_BYTES_MAX: number = 16 * 1024 * 1024
 
 /** The log is never trimmed, because new brokers replay it to learn the cluster state. */

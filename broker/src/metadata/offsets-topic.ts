@@ -7,7 +7,7 @@
 
 export const OFFSETS_TOPIC = '__consumer_offsets'
 
-/** Replicas of each partition; one on each broker while there are fewer brokers. */
+/** Number of replicas per partition. A cluster with fewer brokers has one replica on each broker. */
 export const OFFSETS_REPLICATION_FACTOR = 3
 
 /**

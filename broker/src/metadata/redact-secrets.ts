@@ -1,6 +1,6 @@
 /** Redacts password verifiers and secrets from metadata records before they are displayed. */
 
-/** Matches the JSON after the version byte. */
+/** Matches the start of a record that contains a secret, after its version byte. */
 const SECRET_RECORD = /^\{"type":"(credential-set|secret-made)"/
 const SECRET_FIELDS: ReadonlySet<string> = new Set(['salt', 'storedKey', 'serverKey', 'secret'])
 const HIDDEN = '(hidden)'

@@ -23,7 +23,7 @@ export type Operation =
   | 'create-tokens'
   | 'describe-tokens'
 
-/** A password verifier. It is secret, as is anything that stores it. Bytes are in base64. */
+/** A password verifier, with binary values in base64. It is secret, and so is anything that stores it. */
 export interface Credential {
   readonly user: string
   readonly mechanism: ScramMechanism
@@ -49,8 +49,8 @@ export interface Acl {
 }
 
 /**
- * The entity of a quota: either an address, or a user, a client id or both. A null name selects the default quota,
- * which applies to every user, client id or address without its own.
+ * The entity that a quota applies to: an address, a user, a client id, or a user together with a client id. A null name
+ * selects the default quota, which applies to every user, client id or address that has no quota of its own.
  */
 export interface QuotaEntity {
   readonly user?: string | null | undefined
@@ -66,7 +66,7 @@ export interface Quota {
 }
 
 export type SecurityRecord =
-  /** Replaces one of the same user and mechanism. */
+  /** Replaces any credential with the same user and mechanism. */
   | ({ readonly type: 'credential-set' } & Credential)
   | ({ readonly type: 'credential-removed' } & Pick<Credential, 'user' | 'mechanism'>)
   | ({ readonly type: 'acl-added' } & Acl)

@@ -2,7 +2,9 @@
 import { StratalogError } from '@stratalog/proto'
 import type { Feature } from '../config/feature-levels.ts'
 
-/** Longest topic name: with a partition number it stays below the 255 bytes of a file name. */
+/**
+ * Maximum length of a topic name. With a partition number appended, it stays below the file name limit of 255 bytes.
+ */
 export const TOPIC_NAME_CHARS_MAX = 249
 
 const UNDERSCORES = '__'

@@ -10,5 +10,8 @@ export const TRANSACTIONS_TOPIC = '__transaction_state'
 
 export const TRANSACTIONS_PARTITION_COUNT = 6
 
-/** As for the offsets topic: retention is off, and the coordinators delete records that they have rewritten. */
+/**
+ * The same configs as the offsets topic: retention is off, because the coordinators delete old records after appending
+ * the live ones again.
+ */
 export const TRANSACTIONS_TOPIC_CONFIGS: Readonly<Record<string, string>> = OFFSETS_TOPIC_CONFIGS

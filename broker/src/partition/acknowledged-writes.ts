@@ -1,16 +1,16 @@
 /**
  * Read-your-writes for `acks=leader` on a partition with one replica.
  *
- * Such a batch is acknowledged when it is written and committed when it is synced, whereas Kafka commits it
- * immediately. Readers must not see records that a crash can lose, so requests that depend on the end offset wait for
- * the sync. Producers do not.
+ * Such a batch is acknowledged when it is written, but committed only when it is synced. Kafka commits it immediately.
+ * Readers here must not see records that a crash can lose, so requests that depend on the end offset wait for the sync.
+ * Producers do not wait.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { Listeners } from '../runtime/listeners.ts'
 import type { ReplicaParts } from './partition-types.ts'
 import { awaitProposal } from './proposal-wait.ts'
 
-/** Longest delay that a slow disk can add to a request. After it, the request sees the current committed end. */
+/** Longest delay that a slow disk can add to a request. The request then proceeds with the current committed end. */
 const WAIT_MS_MAX = 5000
 
 /**

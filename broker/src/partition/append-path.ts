@@ -4,8 +4,9 @@
  * ```
  *  produce ─> checkClientBatch ─> ProducerState.check ─> RaftGroup.propose ─> waiters ── onWritten / onCommitted ──> done
  * ```
- * Allocates no promise per batch, and does no per-record work for trusted encoders. Calls with the same `acks` and kind
- * of encoder complete in order, including those that fail. Invariant: `done` of every call is called exactly once.
+ * Allocates no promise per batch. Batches from a *trusted encoder*, Stratalog's own client, need no per-record work.
+ * Calls complete in order, even if they fail, provided that they have the same `acks` and are all trusted or all
+ * untrusted. Invariant: `done` of every call is called exactly once.
  */
 import { StratalogError } from '@stratalog/proto'
 import { type BatchHeader, stampAppendTime } from '@stratalog/proto/records'
@@ -99,9 +100,9 @@ export class AppendPath implements Tickable {
   }
 
   /**
-   * Proposes the batches that waited for this election, which saves each replica a flush. The new leader does not know
-   * the high watermark yet, so this covers only batches that its log alone can validate and that are acknowledged after
-   * their commit.
+   * Proposes the batches that waited for this election right away, which saves each replica a flush. The new leader
+   * does not know the high watermark yet. A batch therefore qualifies only if it can be validated without the high
+   * watermark and has `acks=all`.
    */
   onElected(): void {
     const { producers, errors } = this.#parts

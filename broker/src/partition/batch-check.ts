@@ -46,8 +46,7 @@ const RECORDS_PER_STEP_MAX = 50_000
 const NO_LIMIT = Number.POSITIVE_INFINITY
 
 /**
- * Decompresses one batch at a time per process, because a batch may expand to 256 MiB, the maximum that a consumer
- * accepts.
+ * Allows one decompression at a time per process. A batch may expand to 256 MiB, the maximum that a consumer accepts.
  */
 const decompression = new Semaphore(1)
 
@@ -126,7 +125,7 @@ function passesSkim({ batch, header, limits }: Candidate): boolean {
   return skimRecords(batch, header, limits.needsKeys) === maxTimestamp
 }
 
-/** The uncompressed records, if all are valid. */
+/** Validates the records and returns them uncompressed, or returns the error that rejects the batch. */
 async function readChecked(candidate: Candidate): Promise<Buffer | StratalogError> {
   const { batch, header, limits, target } = candidate
   const isCompressed = header.codec !== 'none'

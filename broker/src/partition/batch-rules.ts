@@ -21,7 +21,7 @@ export interface BatchRules {
   readonly needsKeys: boolean
   readonly timestampBeforeMaxMs: number
   readonly timestampAfterMaxMs: number
-  /** Applies to each record of a compressed batch. */
+  /** Maximum decompressed size of each record in a compressed batch. */
   readonly decompressedRecordBytesMax: number
   /** Null if batches keep the producer's codec. */
   readonly compression: CompressionRule | null
@@ -48,8 +48,8 @@ export function batchRulesOf(config: PartitionConfig, features: FeatureGate, clo
 }
 
 /**
- * The rules for one batch. They are relaxed for records that the broker writes, because these were already accepted
- * and no client could correct and resend them.
+ * Returns the rules for one batch. The rules are relaxed for records that the broker itself writes. Those records were
+ * already accepted, and no client could correct and resend them.
  */
 export function rulesFor(rules: BatchRules, { origin = 'client', extraBytes = 0 }: ProduceOptions): BatchRules {
   if (origin === 'client') return rules

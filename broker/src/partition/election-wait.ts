@@ -1,8 +1,9 @@
 /**
  * Holds produced batches while their partition elects a leader.
  *
- * A broker with very many partitions elects the leader of an idle one only on demand (dormant-groups.ts). Rejecting the
- * batch that triggers the election would cost a leader lookup and a retry, for each of thousands of partitions.
+ * A broker with very many partitions elects the leader of an idle partition only on demand (dormant-groups.ts).
+ * Rejecting the batch that triggers the election would cost a leader lookup and a retry, for each of thousands of
+ * partitions.
  * Invariant: batches leave in arrival order. The queue is bounded because waiting batches still count against the
  * limits of their connection.
  */
@@ -30,7 +31,10 @@ export class ElectionWait<Batch> {
     this.#proceed = proceed
   }
 
-  /** Whether a batch must be passed to {@link add}. Even a batch that may not wait is queued behind waiting ones. */
+  /**
+   * Whether a batch must be passed to {@link add}. While other batches are waiting, the result is true even if
+   * `mayWait` is false, to preserve the order.
+   */
   mustWait(mayWait: boolean): boolean {
     return (this.#waiting !== null && this.#waiting.length > 0) || (mayWait && this.#mayBecomeLeader())
   }

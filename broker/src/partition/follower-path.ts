@@ -1,10 +1,12 @@
 /**
  * Serves one client from a follower (KIP-392), up to the follower's high watermark.
  *
- * Invariant: a follower never responds with OFFSET_OUT_OF_RANGE, which makes clients reset their position. Its log may
- * start later and end earlier than the leader's, so it redirects the client to the leader with NOT_LEADER_OR_FOLLOWER.
- * It does the same when it lags, and after an election, because only the leader that redirected a client sends each
- * commit to that follower immediately.
+ * Invariant: a follower never responds with OFFSET_OUT_OF_RANGE, because that error makes clients reset their position.
+ * The follower's log may start later and end earlier than the leader's. For an offset that it lacks, it therefore
+ * redirects the client to the leader with NOT_LEADER_OR_FOLLOWER.
+ *
+ * The follower also redirects the client when it lags, and after an election. The leader that sent the client here
+ * announces each commit to this follower immediately, but a new leader does not.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { brokerOfNode } from '../replication/raft-ids.ts'
@@ -48,15 +50,16 @@ export class FollowerPath implements FetchedRecords {
   }
 
   /**
-   * See KafkaReadPath.fault. A follower that cannot serve skips the epoch check, because clients would wait for it to
-   * learn their epoch.
+   * See KafkaReadPath.fault. If this follower cannot serve, that error takes precedence over the epoch check. After an
+   * epoch error, clients would keep waiting for this follower instead of going to the leader.
    */
   fault(knownEpoch = -1): StratalogError | null {
     return this.#servingError() ?? this.#records.fault(knownEpoch)
   }
 
   /**
-   * Null if `offset` is in this log or is known to arrive soon, else the error that redirects the client to the leader.
+   * Returns null if `offset` is in this log or is known to arrive soon. Otherwise returns the error that redirects the
+   * client to the leader.
    */
   rangeFault(offset: number): StratalogError | null {
     const { log, group } = this.#parts

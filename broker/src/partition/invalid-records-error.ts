@@ -1,4 +1,6 @@
-/** The error for a batch with invalid records. It identifies each of them, so that a client can resend the others. */
+/**
+ * The error for a batch with invalid records. It lists the invalid records, so that a client can resend the valid ones.
+ */
 import { StratalogError } from '@stratalog/proto'
 import type { RecordCheckOptions, RecordFault } from '@stratalog/proto/records'
 import type { PartitionName } from './partition-errors.ts'
@@ -21,7 +23,10 @@ const LISTED_MAX = 100
  * `invalidRecordCount`.
  */
 export class InvalidRecordsError extends StratalogError {
-  /** Typed arrays use five bytes per record, which matters because a request may have thousands of such errors. */
+  /**
+   * The index and reason of each invalid record. Typed arrays need only five bytes per record, which matters because
+   * one request may produce thousands of these errors.
+   */
   readonly #indexes: Uint32Array
   readonly #reasonIds: Uint8Array
   readonly #messages: readonly string[]

@@ -76,7 +76,7 @@ export class KafkaReadPath {
   readonly #changes: Listeners
   readonly #servingError: (() => StratalogError | null) | null
 
-  /** @param servingError returns the error that prevents serving clients; null if only the leader serves them. */
+  /** @param servingError returns the error that prevents serving clients. Pass null to serve only on the leader. */
   constructor(parts: ReplicaParts, changes: Listeners, servingError: (() => StratalogError | null) | null = null) {
     this.#servingError = servingError
     this.#parts = parts
@@ -122,8 +122,9 @@ export class KafkaReadPath {
   }
 
   /**
-   * The error for a read from `offset`, or null. OFFSET_OUT_OF_RANGE makes clients reset their position, so it is
-   * returned only when certain. A deposed leader may not know that it lacks records written by its successor.
+   * Returns the error for a read from `offset`, or null. OFFSET_OUT_OF_RANGE makes clients reset their position, so it
+   * is returned only when certain. For an offset beyond the log end, this broker first confirms that it is still the
+   * leader, because a deposed leader lacks the records that its successor wrote.
    */
   async positionFault(offset: number): Promise<StratalogError | null> {
     const { log, group } = this.#parts
@@ -175,8 +176,10 @@ export class KafkaReadPath {
   }
 
   /**
-   * The largest known epoch up to `epoch`, and the offset of the first record after it or the high watermark, because a
-   * reader that finished an epoch may be anywhere before the next record. Null for -1 and for a future epoch.
+   * Returns the largest known epoch up to `epoch`, and its end offset; null for -1 and for a future epoch.
+   *
+   * The end offset is that of the first record after the epoch, or the high watermark if there is none. Hidden batches
+   * may lie in between, and a reader that has finished the epoch may be positioned anywhere among them.
    */
   async endOfEpoch(epoch: number): Promise<EpochEnd | null> {
     const { log, group } = this.#parts

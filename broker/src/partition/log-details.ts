@@ -134,8 +134,8 @@ async function detailsOf({ log }: Pick<ReplicaParts, 'log'>): Promise<LogDetails
 }
 
 /**
- * Reads the leader's id from its first batch. The partition's first leader writes no such batch, and retention may have
- * removed it.
+ * Reads a leader's id from the control batch that begins its epoch. Returns null if there is no such batch: the
+ * partition's first leader writes none, and retention may have removed it.
  */
 async function leaderAt(log: PartitionLog, startOffset: Offset): Promise<number | null> {
   if (startOffset < log.logStartOffset || startOffset >= log.writtenEndOffset) return null

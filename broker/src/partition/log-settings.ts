@@ -1,8 +1,9 @@
 /**
  * Applies the topic's settings to the log of an open replica.
  *
- * Invariant: entries are acknowledged from memory (`flush.policy=replicated`) only after this mode is recorded in the
- * stored Raft state, because after a power loss the replica must know that it may have lost some of them.
+ * Invariant: with `flush.policy=replicated`, entries are acknowledged before they are synced. That starts only after
+ * the mode is recorded in the stored Raft state, so that after a power loss the replica knows that it may have lost
+ * acknowledged entries.
  */
 import type { PartitionConfig } from '../config/partition-config.ts'
 import { logConfigOf } from '../log/log-config.ts'

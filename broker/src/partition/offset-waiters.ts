@@ -14,7 +14,7 @@ import type { ProduceFailure, ProduceOutcome } from './produce-outcome.ts'
 export type ProduceCallback = (outcome: ProduceOutcome) => void
 
 interface Waiter {
-  /** Exclusive. Infinite while held, see {@link OffsetWaiters.hold}. */
+  /** Exclusive end offset to wait for. Infinite until a waiter queued by {@link OffsetWaiters.hold} is released. */
   endOffset: number
   /** Monotonic time. */
   readonly startMs: number
@@ -58,8 +58,9 @@ export class OffsetWaiters {
   }
 
   /**
-   * Queues a waiter without an offset, which blocks later waiters. It completes once the returned function has released
-   * it and all earlier waiters have completed. Call {@link advanceTo} after releasing it.
+   * Queues a waiter that has no offset to wait for, and returns a function that releases it. Until then it blocks all
+   * later waiters. It completes once it is released and all earlier waiters have completed. Call {@link advanceTo}
+   * after releasing it.
    */
   hold(startMs: number, timeoutMs: number, outcome: ProduceOutcome, done: ProduceCallback): () => void {
     this.add(Number.POSITIVE_INFINITY, startMs, timeoutMs, outcome, done)
@@ -88,8 +89,8 @@ export class OffsetWaiters {
 
   /**
    * Completes waiters in order, up to the first whose offset is not reached yet.
-   * @param flushedEndOffset end of the data that this broker has synced. No response beyond it claims durability, even
-   * if the flush policy has changed.
+   * @param flushedEndOffset end of the data that this broker has synced. A batch beyond it is never reported as
+   * `fsynced`, even if the flush policy has changed.
    */
   advanceTo(endOffset: number, flushedEndOffset: number): void {
     if (this.#count === 0) return

@@ -131,8 +131,8 @@ class LogEvents implements LogListener {
     invariant(this.#state !== null, 'a log is written before its group is open')
     const { fileSystem } = this.#context
     await claimDirectory(fileSystem, this.#spec, true)
-    // Not awaited, because the store may reject writes for a while. The only risk until it is stored is that a removal
-    // of the directory goes undetected.
+    // Not awaited, because the store may reject writes for a while. Until the flag is stored, the only risk is that a
+    // removal of the directory goes undetected.
     this.#state.markDirectoryCreated().catch(() => undefined)
   }
 }

@@ -2,17 +2,18 @@
  * Compaction of one replica: decides whether it is due, runs a round, and detects tombstones that this replica missed.
  *
  * Replicas compact independently: each keeps the last record of every key. A tombstone is removed only when every
- * member of the group has it, and after the records that it deletes. So a learner that joins later and copies the whole
- * log from one leader keeps no deleted record. It may keep one if the leader changes during the copy:
+ * member of the group has it, and only after the records that it deletes were removed. A learner that joins later and
+ * copies the whole log from one leader therefore keeps no deleted record. If the leader changes during the copy, it may
+ * keep one:
  * ```
  *  offset       100        200
  *  old leader   k=v        k=null       not compacted yet: the learner copies 100 to 199
  *  new leader   removed    removed      the learner copies the rest
  *  learner      k=v        missing      k is not deleted
  * ```
- * Batches that lost tombstones are therefore marked. A learner that receives one from the new leader is rebuilt,
- * because it cannot know which records to delete. The same applies to transaction markers: if the learner missed one,
- * that transaction would stay open.
+ * Batches from which tombstones were removed are therefore marked. A learner that receives such a batch from the new
+ * leader is rebuilt, because it cannot know which records to delete. The same applies to transaction markers: if the
+ * learner missed a marker, that transaction would stay open.
  */
 import { type Offset, toOffset } from '@stratalog/proto'
 import { lacksTombstones } from '@stratalog/proto/records'
@@ -35,8 +36,8 @@ export interface CompactionNeed {
 export interface PartitionRound
   extends Omit<CompactionRound, 'config' | 'committedEnd' | 'isReplicated' | 'remembered'> {
   /**
-   * Whether to merge empty batches; see compaction-merge.ts. Replicas of the first release cannot resume inside a
-   * merged batch.
+   * Whether to merge empty batches; see compaction-merge.ts. This must be off while release 0.1.0 may be running,
+   * because its replicas cannot resume replication inside a merged batch.
    */
   readonly mergesEmpty: boolean
 }
@@ -114,7 +115,7 @@ export class PartitionCompaction {
   #compactableEnd(): Offset {
     const { decidedEnd } = this.#reads
     if (this.#config.unfinishedJobs === 'expire') return decidedEnd
-    // A round also rewrites the clean part of the log, so it cannot end inside that part.
+    // A round also rewrites the clean part of the log, so the compactable end must not lie inside that part.
     const { cleanedEnd } = this.#parts.log.compactionPlan(this.#config, decidedEnd)
     return toOffset(Math.min(decidedEnd, Math.max(cleanedEnd, this.#finishedEnd)))
   }

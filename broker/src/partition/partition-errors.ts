@@ -35,7 +35,8 @@ export function publicError(error: unknown, name: PartitionName): StratalogError
 }
 
 /**
- * The error for a replica that could not be opened. A shortage of disk space, file handles or memory is retried later.
+ * Returns the error for a replica that could not be opened. A shortage of disk space, file handles or memory becomes
+ * DISK_FULL, so that opening is retried later.
  */
 export function openingError(error: unknown, name: PartitionName): StratalogError {
   const opened = publicError(error, name)
@@ -103,8 +104,8 @@ export class ServingErrors {
   }
 
   /**
-   * Null while clients are served. Call it only for a client that needs the partition, because it makes a dormant group
-   * elect a leader.
+   * Returns the error for clients; null while this replica serves them. Call it only for a client that needs the
+   * partition, because it makes a dormant group elect a leader.
    */
   current(): StratalogError | null {
     if (this.#group.isServing) return this.finalForClients()

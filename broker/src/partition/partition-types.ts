@@ -35,7 +35,9 @@ export interface PartitionContext extends RaftGroupContext {
   readonly onReplicaLost: (lost: LostReplica) => void
   /** Called when the role, leader or readiness of a local partition changes. Must not throw. */
   readonly onLeadership: (partition: LedPartition) => void
-  /** Like Partition.onAdvance, but shared by all partitions to save the memory of thousands of listeners. */
+  /**
+   * Like Partition.onAdvance, but one callback for all partitions, which saves the memory of thousands of listeners.
+   */
   readonly onAdvance?: (replica: CommittedReplica) => void
   /** A replica adds itself to this set when it gets a transactional batch. */
   readonly withTransactions?: { add(replica: LedPartition): unknown }
@@ -157,7 +159,7 @@ export interface PartitionDescription {
   readonly leaderEpoch: number
   readonly logBytes: number
   readonly segmentCount: number
-  /** Over the last hour or longer; see write-rate.ts. */
+  /** Write rate, averaged over the last hour or longer; see write-rate.ts. */
   readonly writtenBytesPerSecond: number
   readonly producerCount: number
   /** Writing has stopped because the disk is full. */

@@ -1,8 +1,8 @@
 /**
  * One replica of a partition: its log, its Raft group, and the operations that clients use.
  *
- * A replica serves clients while it is the leader and has committed an entry of its own term; otherwise they get an
- * error. Corrupt, failed, closed and deleted are final states; see replica-failures.ts for the first two.
+ * A replica serves clients while it is the leader and has committed an entry of its own term. Otherwise clients get an
+ * error. Corrupt, failed, closed and deleted are final states; replica-failures.ts handles corrupt and failed replicas.
  * Invariant: logStartOffset <= visibleEnd <= highWatermark <= logEndOffset; the high watermark never decreases.
  * ReplicaRegistry opens and closes it.
  */
@@ -432,8 +432,8 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
   }
 
   /**
-   * Batches that are pending during a leader change may or may not be committed, so their producers get a retriable
-   * error.
+   * Handles a change of role, leader or term. Batches that are pending during a leader change may or may not be
+   * committed, so their producers get a retriable error.
    */
   onLeadership(): void {
     this.inspection.onLeadership()
@@ -467,7 +467,7 @@ export class Partition implements LogEventHandler, RaftGroupListener, DeletionLi
     this.#producers.state.noteDurable(endOffset)
     this.#group.flushed()
     this.#deletion.onCommitted()
-    // With `flush.policy=replicated`, reads from followers wait for the disk although acknowledgements do not.
+    // With `flush.policy=replicated`, the committed end of this replica can advance at a flush, after the commit.
     if (this.committedEnd > this.#announcedEnd) this.#notify()
   }
 

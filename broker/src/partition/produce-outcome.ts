@@ -17,9 +17,11 @@ export interface ProduceOptions {
    */
   readonly isEncoderTrusted?: boolean
   /**
-   * The source of the batch; default `client`. Other origins are exempt from the limits on timestamps and decompressed
-   * size. `queue`: jobs that the broker moves. `coordinator`: records of internal topics, which are never recompressed,
-   * because their writer reads the stamped offset.
+   * The source of the batch; default `client`. The other origins are exempt from the limits on timestamps and
+   * decompressed size.
+   * - `queue`: jobs that the broker moves.
+   * - `coordinator`: records of internal topics. They are never recompressed, because the caller reads the assigned
+   *   offset from the buffer that it passed in.
    */
   readonly origin?: 'client' | 'queue' | 'coordinator'
   /**

@@ -2,10 +2,10 @@
  * Updates the producer state when the log changes.
  *
  * The state keeps only the last batches of each producer, so after a truncation it is rebuilt from the log, as at
- * startup. The rebuild happens after Raft reports the truncation, and batches that Raft appends in between are buffered
- * here.
- * Invariant: when no truncation is pending, the state matches the log's batches. Invariant: the buffer is bounded by
- * the data that a leader may have in flight.
+ * startup. The rebuild happens some time after Raft reports the truncation. Batches that Raft appends in between are
+ * buffered here.
+ * Invariant: when no truncation is pending, the state matches the log's batches.
+ * Invariant: the buffer is bounded by the data that a leader may have in flight.
  */
 import { type BatchHeader, readBatchHeader } from '@stratalog/proto/records'
 import type { Entry } from 'raft-ts'

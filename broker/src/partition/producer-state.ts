@@ -1,10 +1,10 @@
 /**
  * Tracks a partition's idempotent producers in order to detect duplicate batches.
  *
- * Pure: replaying the headers of the log's batches gives the same state. For each producer id it holds the epoch and
- * the last five batches, because producers have at most five in flight. Transaction markers are stored among them as
- * batches without records; a marker's higher epoch fences late writes. Batches that are not durable yet are kept in
- * addition to those five, so that the state is exact after any possible truncation.
+ * Pure: replaying the headers of the log's batches gives the same state. For each producer id, the state holds the
+ * epoch and the last five batches, because producers have at most five in flight. Transaction markers are stored among
+ * these as batches without records. A marker with a higher epoch fences late writes. Batches that are not durable yet
+ * are kept in addition to those five, so that the state is exact after any possible truncation.
  *
  * Invariant: a producer's batches ascend in offset and, within an epoch, are consecutive in sequence.
  * Invariant: at most {@link BATCH_COUNT_MAX} durable batches of a producer are kept once another one arrives.
@@ -81,7 +81,8 @@ export type SequenceCheck =
     }
 
 /**
- * Always empty. Shared by all idle partitions, the majority in a large cluster, because an empty map takes 200 bytes.
+ * An empty map that all idle partitions share; never modified. Most partitions of a large cluster are idle, and an
+ * empty map takes 200 bytes.
  */
 const NO_PRODUCERS: Map<number, ProducerEntry> = new Map()
 const NEW_BATCH: SequenceCheck = { kind: 'new' }
@@ -219,8 +220,8 @@ export class ProducerState {
   }
 
   /**
-   * Drops batches at or beyond `endOffset`, where the log was truncated. The result is exact if that is at or above the
-   * durable end.
+   * Drops batches at or beyond `endOffset`, where the log was truncated. The result is exact if `endOffset` is at or
+   * above the durable end.
    */
   truncateTo(endOffset: number): void {
     if (endOffset >= this.#endOffset) return
@@ -316,7 +317,10 @@ export class ProducerState {
     this.#producers.set(producerId, entry)
   }
 
-  /** Producers with an open transaction are kept beyond the limit; new transactions are then rejected. */
+  /**
+   * Adds a producer and, if the limit is exceeded, evicts the least recently active one. A producer with an open
+   * transaction is never evicted. The append path instead rejects new transactions at the limit.
+   */
   #insert(entry: ProducerEntry): void {
     if (this.#producers === NO_PRODUCERS) this.#producers = new Map()
     this.#producers.set(entry.producerId, entry)

@@ -14,7 +14,7 @@ import type { LogSplit } from '../log/split-points.ts'
 import { outOfRange, publicError } from './partition-errors.ts'
 import type { Isolation, PartitionBounds, ReplicaParts } from './partition-types.ts'
 
-/** Per broker; see `PartitionContext.lookups`. */
+/** Maximum number of concurrent lookups by timestamp or epoch on one broker; see `PartitionContext.lookups`. */
 export const CONCURRENT_LOOKUPS_MAX = 4
 
 export interface PartitionReadOptions extends ReadOptions {
@@ -79,8 +79,8 @@ export class ReadPath {
 
   /**
    * Detects truncation (KIP-320) for a reader that last saw a record of `lastEpoch` and continues at `offset`. Returns
-   * null if this log still contains the records that it read. Errors: UNKNOWN_LEADER_EPOCH for an epoch that this
-   * broker does not know yet; OFFSET_OUT_OF_RANGE if the log was truncated below the offset.
+   * null if this log still contains the records that the reader saw. Errors: UNKNOWN_LEADER_EPOCH for an epoch that
+   * this broker does not know yet; OFFSET_OUT_OF_RANGE if the log was truncated below the offset.
    */
   checkEpoch(lastEpoch: number, offset: number): StratalogError | null {
     const { topic, partition, log, group } = this.#parts
@@ -219,7 +219,7 @@ export async function readData(
     })
     if (hasTransactions && !isAll) {
       const aborted = new AbortedBatches(await log.transactions.aborted(next, nextOffset))
-      // Retention or compaction may have removed the abort information; the next read fails or returns other batches.
+      // Retention or compaction may have removed the abort information during the read, so read again.
       if (next < log.logStartOffset || log.replacementCount !== replacementCount) continue
       visible = piecesOf(visible, (chunk, at) => !aborted.has(chunk, at))
     }

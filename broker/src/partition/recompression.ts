@@ -1,8 +1,9 @@
 /**
  * Recompresses validated batches for topics whose `compression.type` differs from the producer's codec.
  *
- * Memory: the produce budgets count a batch at the size it was sent, and a small batch may grow a thousandfold. So a
- * separate, process-wide limit bounds the growth of all batches in flight.
+ * Memory: the limits on produce requests count a batch at the size at which it was sent, but recompression can make a
+ * small batch a thousand times larger. A separate, process-wide limit therefore bounds the growth of all batches in
+ * flight.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { type BatchHeader, readBatchHeader, recompressBatch } from '@stratalog/proto/records'
@@ -13,8 +14,8 @@ import type { PartitionName } from './partition-errors.ts'
 const GROWTH_BYTES_MAX = 256 * 1024 * 1024
 
 /**
- * Concurrency limits by input. A compressed batch may expand to 256 MiB, so only one is processed at a time. Together
- * the two limits leave one thread of the pool free for disk I/O.
+ * Limits on concurrent recompressions, by whether the producer's batch is compressed. A compressed batch may expand to
+ * 256 MiB, so only one is processed at a time. Together the two limits leave one thread of the pool free for disk I/O.
  */
 const CONCURRENCY_LIMITS = { compressed: new Semaphore(1), uncompressed: new Semaphore(2) }
 

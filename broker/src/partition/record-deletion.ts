@@ -41,8 +41,8 @@ export class RecordDeletion {
   readonly #changes: Listeners
   readonly #listener: DeletionListener
   /**
-   * Requests in Raft's log that are not known to be committed. PartitionLog's own list cannot be used, because it
-   * learns of appends and truncations later than Raft reports commits.
+   * Requests in Raft's log that are not known to be committed. PartitionLog's own list cannot be used: Raft may report
+   * a commit before PartitionLog has seen the preceding appends and truncations.
    */
   #uncommitted: DeletionRequest[]
   #isDeletingSegments = false

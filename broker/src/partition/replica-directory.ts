@@ -31,8 +31,8 @@ import type { PartitionContext, PartitionSpec } from './partition-types.ts'
 const PARTITION_DIRECTORY = /-\d+$/
 
 export function partitionDirectory(topicsDirectory: string, topic: string, partition: number): string {
-  // Builds a flat string, because thousands of idle partitions retain it. `path.join` or a template would also retain
-  // its parts.
+  // `Array.join` builds a flat string. A string from `path.join` or a template would also keep its parts in memory, for
+  // each of thousands of idle partitions.
   return [topicsDirectory, topicPartitionKey(topic, partition)].join(sep)
 }
 
@@ -144,7 +144,8 @@ export async function claimReplica(spec: PartitionSpec, context: PartitionContex
   const row = groupStates.get(key)
   const mayLackDirectory = isUnwritten(row) && context.features.allows('late-folders')
   if (mayLackDirectory && !(spec.hasDirectory ?? (await fileSystem.exists(directory)))) return false
-  // If the first write was a snapshot, a crash may have come between storing its position and creating the directory.
+  // If the first write was a snapshot, the broker may have crashed after storing the snapshot's position and before
+  // creating the directory.
   await claimDirectory(fileSystem, spec, row === null || row.isUnwritten === true)
   return true
 }

@@ -84,7 +84,8 @@ export class ReplicaFailures {
   }
 
   /**
-   * Deletes the directories of this replica's older generations. Called once it is a voter and so has replaced them.
+   * Deletes the directories of this replica's older generations. Called once the replica is a voter, when they are no
+   * longer needed.
    */
   removeStale(): void {
     if (!this.#hasStale) return

@@ -37,8 +37,7 @@ export async function enforceRetention(
 }
 
 /**
- * See PartitionLog.scrub, which reports corruption itself. Disk errors are logged and end the scrub without a
- * rejection.
+ * See PartitionLog.scrub, which reports corruption itself. A disk error is logged and ends the scrub; it is not thrown.
  */
 export async function scrubReplica(
   { topic, partition, log, context }: ReplicaParts,

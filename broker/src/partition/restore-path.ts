@@ -6,9 +6,9 @@
  *  batches         [ . . . ]      [ . . ]                   as they were stored
  *  log             [ . . . ][empty][ . . ][ empty ]         gaps are filled with empty batches, as after compaction
  * ```
- * Producer ids are removed, because they were assigned by the source cluster: a producer of this cluster may have the
- * same id, and its batches could be mistaken for duplicates. A backup contains no aborted or undecided records, so
- * transactional batches become ordinary ones. All other fields and the records are unchanged.
+ * Producer ids are removed, because the source cluster assigned them. A producer of this cluster may have the same id,
+ * and its batches could be mistaken for duplicates. A backup contains no aborted or undecided records, so transactional
+ * batches become ordinary ones. All other fields and the records are unchanged.
  */
 import { type Offset, StratalogError } from '@stratalog/proto'
 import {

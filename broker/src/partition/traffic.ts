@@ -15,7 +15,7 @@ export interface TrafficCounts {
 
 /** Counters with earlier samples, for computing rates: see service/statistics/traffic-rates.ts. */
 export interface SampledCounts extends TrafficCounts {
-  /** Null while nothing was counted. */
+  /** Earlier samples of the counters; null while nothing was counted. */
   marks: number[] | null
 }
 

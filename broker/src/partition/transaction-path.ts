@@ -2,7 +2,7 @@
  * Ends transactions in this partition, on the leader, by appending the marker that their coordinator has decided on.
  *
  * A marker identifies the transaction by its epoch and carries the producer's next epoch. A late or duplicate marker
- * therefore ends only that transaction, and further writes to it are rejected.
+ * therefore cannot end a later transaction. After the marker, further writes to the ended transaction are rejected.
  */
 import { StratalogError } from '@stratalog/proto'
 import { encodeTransactionMarker, isTransactional } from '@stratalog/proto/records'
@@ -45,7 +45,10 @@ export class TransactionPath {
     return this.#parts.log.transactions.open
   }
 
-  /** Whether a transaction is open, or may be because a truncation or an append is still waiting for the disk. */
+  /**
+   * Whether a transaction may be open. Also true while a truncation or an append is waiting for the disk, because that
+   * could open one.
+   */
   get mayBeOpen(): boolean {
     const { log, group } = this.#parts
     if (log.state.kind === 'closed') return false
@@ -85,7 +88,7 @@ export class TransactionPath {
     const batch = encodeTransactionMarker({
       producerId,
       producerEpoch: nextEpoch,
-      // Records left open by an earlier transaction of the producer were never committed.
+      // If the open records belong to an earlier transaction of the producer, abort them: they were never committed.
       isCommit: request.isCommit && (open === null || open.producerEpoch === producerEpoch),
       coordinatorEpoch,
       firstOffset: open?.openFrom ?? null,

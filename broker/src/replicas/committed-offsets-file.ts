@@ -2,8 +2,8 @@
  * Stores the committed end of every replica of this broker in one file, for programs that read the data directory
  * without a broker. Format: proto/src/committed-offsets.ts.
  *
- * The file is replaced at most once a second, when a replica has advanced, and at a clean shutdown. It is not synced:
- * after a power loss it is the old one, the new one, or malformed, which readers detect.
+ * The file is replaced at most once a second, when a replica has advanced, and at a clean shutdown. It is not synced.
+ * After a power loss it has the old content, the new content, or malformed content that readers detect.
  * Invariant: a line covers only records that are committed, durable on this replica, and not part of an undecided
  * transaction. Closed replicas keep their line.
  */
@@ -49,8 +49,8 @@ export class CommittedOffsetsFile {
   }
 
   /**
-   * Reads the lines of the last run whose directories still exist. Call it before any replica is opened. Never rejects: an
-   * unreadable file counts as empty.
+   * Loads the file that the previous process wrote, keeping the lines whose partition directories still exist. Call it
+   * before any replica is opened. Never rejects: an unreadable file counts as empty.
    */
   async load(): Promise<void> {
     const { fileSystem, topicsDirectory, logger } = this.#options
@@ -83,7 +83,7 @@ export class CommittedOffsetsFile {
     let hasLine = false
     for (const partition of partitions) if (this.#lines.delete(topicPartitionKey(topic, partition))) hasLine = true
     if (!hasLine) return
-    // Rewrite the file, because readers take a line without a directory for a lost replica (unless it had no commits).
+    // Rewrite the file. Readers treat a line whose directory is missing as a lost replica, unless it had no commits.
     this.#hasChanged = true
     this.#schedule()
   }

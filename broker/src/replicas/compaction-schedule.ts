@@ -1,14 +1,15 @@
 /**
- * Chooses the replica to compact next: the most overdue one, else the one with the largest dirty part, else one with
- * expired tombstones.
- * A replica backs off after a failure, longer each time. One whose tombstones could not all be removed is not chosen
- * again immediately. Pure.
+ * Chooses the replica to compact next: the most overdue one, else the one with the highest dirty ratio, else one with
+ * expired tombstones. Pure.
+ *
+ * After a failure, a replica backs off exponentially. After a successful round, a replica is not chosen for its
+ * tombstones alone for a while, because the round may have been unable to remove them.
  */
 import { current, type Live } from '../runtime/live.ts'
 
 export interface CompactionCandidate<Replica extends object> {
   readonly replica: Replica
-  /** 0 to 1. */
+  /** Fraction of the compactable bytes that are dirty, 0 to 1. */
   readonly dirtyRatio: number
   /** See CompactionPlan. */
   readonly overdueMs: number | null

@@ -63,7 +63,7 @@ export class Compactor {
     const { clock, backoffMs } = this.#options
     let preparedAtMs = Number.NEGATIVE_INFINITY
     while (!this.#stopped) {
-      // Busy partitions can keep this loop running indefinitely.
+      // Prepare inside the loop, because busy partitions can keep it running indefinitely.
       if (clock.monotonicMs() - preparedAtMs >= current(backoffMs)) {
         await this.#prepare()
         preparedAtMs = clock.monotonicMs()

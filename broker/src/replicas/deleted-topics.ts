@@ -1,8 +1,8 @@
 /**
  * Tracks deleted topics whose directories may still exist, with one row each: `local/deleted/<topic id>`.
  *
- * The row is written in the batch that deletes the topic, and removed after the last directory. So after a crash at any
- * moment every directory belongs to a topic or to such a row.
+ * The row is written in the batch that deletes the topic, and is removed after the topic's last directory. After a
+ * crash at any moment, every directory therefore belongs to an existing topic or to such a row.
  */
 import { DELETED_DIRECTORY_SUFFIX } from '../log/file-names.ts'
 import {
@@ -60,7 +60,7 @@ export async function cleanUpTopic(deleted: DeletedTopic, cleanUp: CleanUpContex
   await runBounded(written, CONCURRENT_REMOVALS_MAX, ([partition, directories]) =>
     removeDirectories({ topic, topicId, partition }, directories, cleanUp),
   )
-  // Also syncs the removal of directories before this call.
+  // This sync also covers directories that were removed before this call.
   await fileSystem.syncDirectory(topicsDirectory)
   const keys = Array.from({ length: partitionCount }, (_, partition) => raftGroupKey(topicId, partition))
   await Promise.all(keys.map((key) => groupStates.put(key, null)))

@@ -12,10 +12,11 @@ export function replicaOn(
 }
 
 /**
- * The initial voters of the partition's Raft group if `own` is one of them; null for a replica that joins later.
+ * Returns the initial voters of the partition's Raft group if `own` is one of them; null for a replica that joins
+ * later.
  *
- * Invariant: every replica gets the same voters, however late it opens, so that any two majorities overlap. They
- * therefore include an initial replica that has since been lost; the leader replaces it.
+ * Invariant: every replica gets the same initial voters, however late it opens, so that any two majorities overlap. The
+ * list therefore includes an initial replica that has since been lost; the leader replaces that replica later.
  */
 export function initialVotersFor(own: ReplicaId, replicas: readonly ReplicaId[]): readonly ReplicaId[] | null {
   const isFirst = replicas.every(({ generation }) => generation === 0)

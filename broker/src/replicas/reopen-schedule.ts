@@ -1,7 +1,7 @@
 /**
  * Schedules the reopening of failed replicas with exponential backoff, doubling from 1 s up to a minute. Jitter
- * shortens each delay by up to half, so that the replicas of one disk do not all reopen together. The delay is reset to
- * 1 s ten minutes after the last attempt. Pure.
+ * shortens each delay by up to half, so that the replicas of one disk do not all reopen together. Ten minutes after the
+ * last attempt, the delay is reset to 1 s. Pure.
  */
 
 const FIRST_DELAY_MS = 1000

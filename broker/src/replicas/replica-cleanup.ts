@@ -19,7 +19,7 @@ export interface ReplicaCleanupOptions {
   readonly context: PartitionContext
 }
 
-/** Call it at startup, before any replica is opened. */
+/** Finishes the interrupted deletions of topics and replicas. Call it at startup, before any replica is opened. */
 export async function finishDeletions(
   assignments: readonly TopicAssignment[],
   options: ReplicaCleanupOptions,
@@ -56,7 +56,7 @@ export function cleanUpContext({ store, topicsDirectory, context }: ReplicaClean
   return { store, groupStates, fileSystem, topicsDirectory }
 }
 
-/** Runs a step that the next startup repeats if it fails. Logs any error except an InvariantError, which it rethrows. */
+/** Runs a step and logs its failure; the next startup repeats a failed step. Only an InvariantError is rethrown. */
 export async function logOnFailure(
   logger: EventLog,
   about: { readonly topic: string },

@@ -11,9 +11,9 @@ import type { PartitionAssignment, TopicAssignment } from './topic-assignment.ts
 
 /** A replica that is not open. */
 export interface ClosedReplica {
-  /** For operators. */
+  /** Why the replica is not open, as reported to operators. */
   readonly error: StratalogError
-  /** For clients: NOT_LEADER_OR_FOLLOWER if the partition has other replicas. */
+  /** The error for clients: NOT_LEADER_OR_FOLLOWER if the partition has other replicas, otherwise `error`. */
   readonly clientError: StratalogError
   /** Whether another attempt to open it may succeed. */
   readonly isTransient: boolean
@@ -31,7 +31,7 @@ export interface ReplicaToOpen {
   readonly hasDirectory: boolean | undefined
 }
 
-/** Logs a failure and returns it as a {@link ClosedReplica} instead of throwing. */
+/** Opens the replica. A failure is logged and returned as a {@link ClosedReplica} instead of being thrown. */
 export async function openAssignedReplica(
   { assignment, partitionAssignment, topicIdBytes, own, failed, hasDirectory }: ReplicaToOpen,
   topicsDirectory: string,

@@ -42,12 +42,12 @@ const OPENING_COUNT_PER_TOPIC_MAX = 12
 const OPENING_NEW_COUNT_MAX = 50
 
 /**
- * If more partitions than this were never written, startup defers them: about a second's work, during which active
- * partitions can be served.
+ * If more partitions than this were never written, startup defers opening them. Opening this many takes about a second,
+ * in which active partitions could already be served.
  */
 const NEW_AT_START_MAX = 1000
 
-/** From this number of new replicas on, one directory listing replaces individual checks. */
+/** Minimum number of new replicas for which one directory listing is used instead of checking each directory. */
 const LISTED_COUNT_MIN = 50
 
 const NOT_CLOSED = 'the partition was not closed cleanly'
@@ -193,8 +193,8 @@ export class ReplicaRegistry {
   }
 
   /**
-   * Removes replicas that are no longer assigned to this broker, replaces those of older generations, opens missing ones,
-   * and passes the topic's configuration to all.
+   * Brings a topic's replicas in line with the assignment. Removes those that are no longer assigned to this broker,
+   * replaces those of older generations, and opens missing ones. Then passes the topic's configuration to all of them.
    */
   converge(assignment: TopicAssignment): Promise<void> {
     return this.#changes.run(assignment.topic, () => this.#converge(assignment))
@@ -259,8 +259,8 @@ export class ReplicaRegistry {
   }
 
   /**
-   * Stops all replicas together, so that none holds elections while others are being closed, and their last rows share
-   * one write to the store. Their logs stay open until {@link close}.
+   * Stops all replicas together. No replica then holds an election while others are being closed, and their final Raft
+   * states share one write to the store. The logs stay open until {@link close}.
    */
   stop(): Promise<void> {
     const reason = new StratalogError('SHUTTING_DOWN')
@@ -353,7 +353,8 @@ export class ReplicaRegistry {
     while (unopened.length > 0) {
       const chunk = unopened.splice(0, OPENING_NEW_COUNT_MAX)
       await runBounded(chunk, OPENING_NEW_COUNT_MAX, (replica) => this.#openPending(replica, directories))
-      // Yield, because these opens do no I/O and would block the event loop until other brokers consider this one dead.
+      // Yield to the event loop. These opens do no I/O, so they could block it until other brokers consider this broker
+      // dead.
       if (unopened.length > 0) await sleepOn(context.ticks.clock, 0)
     }
     await runBounded(written, OPENING_COUNT_PER_TOPIC_MAX, (replica) =>

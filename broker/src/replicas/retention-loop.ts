@@ -12,8 +12,8 @@ export class RetentionLoop {
 
   /**
    * @param intervalMs the time between the starts of two runs; a longer run delays the next.
-   * @param leaderStart see Partition.enforceRetention.
-   * @param finishedEnd see Partition.enforceRetention.
+   * @param leaderStart returns the log start of the partition's leader; see `retentionStart` in log/retention.ts.
+   * @param finishedEnd returns the offset below which all jobs are finished; see partition/unfinished-jobs.ts.
    */
   constructor(
     partitions: () => Iterable<Partition>,

@@ -5,7 +5,9 @@
 
 import { current, type Live } from '../runtime/live.ts'
 
-/** Maximum length of the list of planned checks, which keeps closed replicas from being garbage-collected. */
+/**
+ * Maximum number of planned checks. The list is limited because it keeps closed replicas from being garbage-collected.
+ */
 const PLANNED_MAX = 1000
 
 export interface ScheduledReplica {

@@ -22,11 +22,11 @@ export interface ScrubberOptions {
   readonly rate: TokenBucket
   /** Whether scrubbing is enabled. Default true. */
   readonly isOn?: Live<boolean>
-  /** From the end of a check to the start of the next one, ms. */
+  /** Time from the end of a replica's check to the start of its next one, in ms. */
   readonly intervalMs: Live<number>
 }
 
-/** Small enough that the CRC takes a fraction of a millisecond. */
+/** Bytes per read; small enough that computing their CRC takes a fraction of a millisecond. */
 const CHUNK_BYTES = 256 * 1024
 /** Interval between searches for a due check, ms. Each search scans all replicas. */
 const IDLE_MS_MAX = 5000

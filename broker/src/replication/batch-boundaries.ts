@@ -1,8 +1,8 @@
 /**
  * Caches the end offsets of a log's batches, so that Raft can round positions to batch boundaries without a read.
  *
- * It holds a ring of the last {@link BOUNDARY_COUNT_MAX} ends, plus a few older batches that were looked up. For other
- * positions, callers fall back to the starts of leader epochs.
+ * The cache holds the last {@link BOUNDARY_COUNT_MAX} end offsets in a ring, plus a few older batches that were looked
+ * up. For other positions, callers fall back to the starts of leader epochs.
  */
 import { lowerBound } from '../log/lower-bound.ts'
 

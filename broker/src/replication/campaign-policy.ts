@@ -2,9 +2,10 @@
  * Decides when the local replica of one Raft group campaigns for leadership.
  *
  * A replica campaigns only if it can reach a majority and the broker's ElectionLimiter has a free slot. On a broker
- * with very many groups, an idle one defers its election; see dormant-groups.ts. The preferred leader of a new group
- * campaigns repeatedly during its first ticks, without waiting for the election timeout, because other replicas may
- * open the group later.
+ * with very many groups, an idle group defers its election; see dormant-groups.ts.
+ *
+ * The preferred leader of a new group campaigns without waiting for the election timeout. It repeats the campaign
+ * during its first ticks, because other replicas may open the group later.
  */
 import type { RawNode } from 'raft-ts'
 import type { DormantGroup } from './dormant-groups.ts'
@@ -65,8 +66,8 @@ export class CampaignPolicy {
   }
 
   /**
-   * Makes the group dormant if the loss of a broker has just woken it as a follower, and the broker defers elections.
-   * @returns whether it did.
+   * Makes the group dormant if the broker defers elections and the loss of another broker has just woken this follower.
+   * @returns whether the group became dormant.
    */
   deferAfterLoss(wasQuiescent: boolean): boolean {
     const isWokenFollower = wasQuiescent && !this.#node.quiescent && !this.#node.isLeader

@@ -1,6 +1,6 @@
 /**
- * Caches entries that were read from files for lagging followers. Each page holds the entries of one message and is
- * dropped once Raft has taken them.
+ * Caches entries that were read from files for lagging followers. Each page holds the entries of one message. A page is
+ * dropped once Raft has taken its entries.
  */
 import { type Entry, limitEntries, type Position } from 'raft-ts'
 

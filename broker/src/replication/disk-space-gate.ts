@@ -1,8 +1,9 @@
 /**
  * Stops replicating client records to brokers that are low on disk space.
  *
- * A broker that is low on space rejects records from clients, and also from leaders once its reserve is nearly used.
- * Control batches are always replicated: a new leader needs one to serve reads, and a deletion request frees space.
+ * A broker that is low on space rejects records from clients. Once it has used half of its reserve, it also rejects
+ * replicated records. Control batches are always replicated: a new leader needs one to serve reads, and a deletion
+ * request frees space.
  */
 import { isControl } from '@stratalog/proto/records'
 import type { Entry, Message, NodeId, RawNode } from 'raft-ts'
@@ -24,7 +25,7 @@ export interface ReplicaDiskSpace {
   acceptsReplicatedRecords(brokerId: number): boolean
 }
 
-/** For logs that may use the reserve: metadata and consumer groups. */
+/** Reports that there is always space. Used by logs that may use the reserve: metadata and consumer groups. */
 export const AMPLE_DISK_SPACE: ReplicaDiskSpace = {
   isAmple: true,
   spend: () => undefined,
@@ -64,9 +65,9 @@ const NONE: readonly NodeId[] = []
 /**
  * Drops the messages of one Raft group whose receiver lacks disk space for their records.
  *
- * A leader sends no records to a broker that reported low space until it recovers. A replica drops those that arrive
- * anyway, which Raft treats as lost messages. Records therefore do not accumulate in memory, and a replica with a full
- * disk still votes, learns of commits and counts as live.
+ * A leader sends no records to a broker that reported exhausted space, until that broker has space again. A replica
+ * drops records that arrive anyway, and Raft treats them as lost messages. Records therefore do not accumulate in
+ * memory, and a replica with a full disk still votes, learns of commits and counts as live.
  */
 export class DiskSpaceGate {
   readonly #node: RawNode<Buffer>

@@ -3,11 +3,13 @@
  *
  * When a whole cluster starts, no partition has a leader; when a broker fails, many lose theirs. Thousands of
  * concurrent elections would saturate the CPU for many seconds, and active partitions would queue behind ones that have
- * been idle for days. A broker with very many groups therefore leaves idle ones dormant. A client request starts the
- * election of its partition, and a message from a leader or candidate also wakes a group. The rest are woken in the
- * background at a low rate, beginning with those whose preferred replica is on this broker. Background wake-ups pause
- * while clients wake many groups, because a replica woken in the background would compete with the one that the clients
- * contact.
+ * been idle for days. A broker with very many groups therefore leaves idle groups *dormant*: they have no leader and do
+ * not campaign.
+ *
+ * A client request wakes the group of its partition, as does a message from a leader or candidate. The remaining groups
+ * are woken in the background at a low rate, beginning with those whose preferred replica is on this broker. Background
+ * wake-ups pause while clients wake many groups. A replica woken in the background would otherwise compete in the
+ * election with the replica that the clients contact.
  */
 import type { Tickable, TickLoop } from '../runtime/tick-loop.ts'
 
@@ -16,8 +18,8 @@ const AWAKE_COUNT_MAX = 1000
 /** Groups woken in the background per tick. */
 const WAKEUPS_PER_TICK = 10
 /**
- * Limit on skipped wake-ups. Background wake-ups begin after ten ticks, during which clients discover which broker to
- * contact, and pause for at most as long after a burst of client requests.
+ * Maximum number of background wake-ups to skip, equal to ten ticks. That is the initial delay, in which clients
+ * discover which broker to contact. It is also the longest pause after a burst of client requests.
  */
 const SKIPPED_WAKEUPS_MAX = 10 * WAKEUPS_PER_TICK
 

@@ -1,8 +1,8 @@
 /**
  * Limits the number of concurrent elections on a broker.
  *
- * When a broker fails, thousands of groups lose their leader together. If all held elections concurrently, they would
- * exceed the election timeout and repeat indefinitely; a few at a time are each decided within milliseconds. Waiting
+ * When a broker fails, thousands of groups lose their leader together. If all of them held elections concurrently, the
+ * elections would time out and repeat indefinitely. With a few at a time, each is decided within milliseconds. Waiting
  * groups start as soon as a slot is free, without waiting for their timers. While this broker cannot store votes, none
  * of its groups starts an election.
  */
@@ -14,7 +14,7 @@ export interface Candidate {
   startDeferredElection(): boolean
 }
 
-/** Enough elections to keep the disks busy with votes, and few enough to finish within a tick or two. */
+/** Maximum number of concurrent elections: enough to keep the disks busy, and few enough to finish in a tick or two. */
 const ELECTION_COUNT_MAX = 128
 
 export class ElectionLimiter {

@@ -54,7 +54,8 @@ interface BatchMaker {
 export class EntryBatches {
   readonly #node: BatchMaker
   /**
-   * Keyed by identity, because entries are shared by reference until they are read back from the log. Created lazily.
+   * The batches encoded for Raft's own entries; created lazily. The key is the entry object, because entries are shared
+   * by reference until they are read back from the log.
    */
   #made: WeakMap<Entry<Buffer>, Buffer> | null = null
 
@@ -87,10 +88,15 @@ export class EntryBatches {
   }
 }
 
-/** Cached, because a broker that takes over from another needs the same batch for thousands of partitions. */
+/**
+ * The last encoded leader-change batch. A broker that takes over from another needs the same batch for thousands of
+ * partitions.
+ */
 let lastLeaderBatch: { readonly key: string; readonly batch: Buffer } | null = null
 
-/** Control batches have no timestamp, so that retention and searches by time ignore them. */
+/**
+ * Encodes a leader-change batch. Control batches have no timestamp, so that retention and searches by time ignore them.
+ */
 function leaderBatch({ nodeId: leaderId, members: { voters, votersOutgoing } }: BatchMaker): Buffer {
   const key = `${leaderId} of ${voters} and ${votersOutgoing}`
   if (lastLeaderBatch?.key !== key) {
@@ -131,8 +137,8 @@ export function entriesIn(bytes: Buffer): Entry<Buffer>[] {
 }
 
 /**
- * Returns the entries for a replica whose log ends at `from`. Compaction may have merged several of the replica's
- * batches into one here; the remainder of that batch becomes an entry too.
+ * Returns the entries for a replica whose log ends at `from`. If `from` lies inside a batch that compaction has merged,
+ * the first entry is replaced by the part of that batch from `from` on.
  */
 export function beginAt(from: Position, entries: Entry<Buffer>[]): Entry<Buffer>[] {
   const first = entries[0]

@@ -3,8 +3,9 @@ import type { Entry, Message, Position } from 'raft-ts'
 import { holdMemory, isAdopted, releaseMemory } from '../runtime/frame-memory.ts'
 
 /**
- * Called when the node knows that the entries are persisted and a drain is scheduled; until then its unsent messages
- * may reference them. Other kinds of entries are not released, because membership changes outlive their entries.
+ * Releases the batches of persisted data entries. Call it after the node was told that they are persisted and a drain
+ * is scheduled, because until that drain the node's unsent messages may reference them. Other kinds of entries are not
+ * released, because membership changes outlive their entries.
  * @param persistedPosition the node's persisted position; it now reads entries below it only from the log.
  */
 export function releasePersisted(entries: readonly Entry<Buffer>[], persistedPosition: Position): void {

@@ -1,10 +1,12 @@
 /**
  * Stores each log's flushed end about once per second, in rotation if very many logs are busy.
  *
- * After a power loss, recovery truncates an invalid batch at the end of a log as a torn write, but reports corruption
- * below the stored end. One flipped bit can therefore cost a replica at most the last second of writes, or the last
- * five with 1,000 busy logs. Idle groups cause neither writes nor timers. All groups share one synced write to the
- * store, and nothing is queued while the store is stalled.
+ * After a power loss, recovery treats an invalid batch beyond the stored end as a torn write and truncates it. Below
+ * the stored end it reports corruption. One flipped bit can therefore silently cost a replica at most the last second
+ * of writes, or the last five seconds with 1,000 busy logs.
+ *
+ * Idle groups cause neither writes nor timers. All groups share one synced write to the store, and nothing is queued
+ * while the store is stalled.
  */
 import type { Clock } from '../runtime/clock.ts'
 import { NEVER_STALLED, type WriteStall } from '../storage/recovering-store.ts'

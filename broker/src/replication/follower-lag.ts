@@ -5,7 +5,10 @@
  * constant load reaches each target within milliseconds, although it is almost always slightly behind its leader.
  */
 
-/** Longer than a leader considers a follower caught up, so that clients are not redirected to one that rejects them. */
+/**
+ * Lag at which a follower stops serving clients. A leader stops regarding the follower as caught up earlier than this,
+ * so it does not redirect clients to a follower that would reject them.
+ */
 export const FOLLOWER_LAG_MS_MAX = 3000
 
 export class FollowerLag {

@@ -69,8 +69,9 @@ export class GroupMembers {
   }
 
   /**
-   * Reports the reachable members to the node at startup. A member that was never reached may never be, so the group
-   * becomes quiescent without it. @param mayCampaign whether the node campaigns as soon as a majority is reachable.
+   * Tells the node at startup which members are reachable. Unreachable members are reported as lost. They may never
+   * connect, and the group must be able to become quiescent without them.
+   * @param mayCampaign whether the node campaigns as soon as a majority is reachable.
    */
   reportReachability(groups: RaftGroupTable, mayCampaign: boolean): void {
     for (const node of this.others()) {
@@ -104,13 +105,17 @@ const NONE: readonly NodeId[] = []
  * Tracks which members are live, and the position from which a log counts as caught up.
  *
  * Time is divided into periods of one election timeout. A node is live if it sent a message in the current or the
- * previous period. A log is caught up if it contains the leader's log as of the start of the previous period, which is
- * close enough for a leadership transfer. Two lists replace a timestamp per node, so that a message costs one lookup.
+ * previous period. A log is caught up if it contains the leader's log as of the start of the previous period; that is
+ * close enough for a leadership transfer. Each period has a list of senders instead of a timestamp per node, so that a
+ * message costs only one lookup.
  */
 export class ReplicaLiveness {
   readonly #periodTicks: number
   #ticks = 0
-  /** Exactly sized arrays, because most groups of a large cluster are idle and an empty Set takes 150 bytes. */
+  /**
+   * The nodes that sent a message in this period. An array is used because most groups of a large cluster are idle, and
+   * an empty Set takes 150 bytes.
+   */
   #heard: readonly NodeId[] = NONE
   #heardBefore: readonly NodeId[] = NONE
   #periodStart: Position

@@ -33,8 +33,8 @@ export interface ReplicatedState {
   /** Advances to `offset` past a range that has only control batches. The new position need not be stored. */
   skipTo(offset: number): void
   /**
-   * Discards the state, because the log now begins at `logStartOffset`. If absent, a log start beyond appliedEnd is an
-   * error.
+   * Discards the state, because the log now begins at `logStartOffset`. If this method is absent, a log start beyond
+   * appliedEnd is an error.
    */
   restartAt?(logStartOffset: number): Promise<void>
 }

@@ -1,17 +1,17 @@
 /**
  * Persists the requests of one Raft group: entries into the log, the rest into the group's stored state.
  *
- * Group commit: requests that arrive during a flush share the next one. Once enough bytes are queued they are appended
+ * Group commit: requests that arrive during a flush share the next one. Once enough bytes are queued, they are appended
  * to the log without waiting for the running flush, so that the log always has a full group to write next. Requests are
  * reported in order, each once it is fully durable. A full disk delays requests; any other failure is final. Requests
- * that truncate the log or change the membership are flushed alone.
+ * that truncate the log or change the membership are *exclusive*: they are flushed alone.
  *
  * The commit position has no sync of its own. It is stored with the next term or vote, and at close; after a restart
  * the node learns it from the leader.
  * Invariant: a commit position is stored only after the log below it is durable. Otherwise, after a crash, entries that
  * should have been truncated could look committed. Term and vote may be ahead of the log.
- * Invariant: a membership change is stored before its entry is in the log, and its request's commit position is stored
- * before the request is reported, so that a restarted node misses at most one committed change.
+ * Invariant: a membership change is stored before its entry is in the log. The commit position of its request is stored
+ * before the request is reported. A restarted node therefore misses at most one committed change.
  */
 import { invariant } from '@stratalog/proto'
 import type { HardState, PersistRequest, Position } from 'raft-ts'
@@ -135,7 +135,7 @@ export class LogPersister {
   /**
    * Stores the log's flushed end. Durable when it resolves.
    *
-   * Skipped during a truncation or reset, which has lowered the stored end beforehand. Call it only while the store
+   * Does nothing during a truncation or reset, which lowers the stored end beforehand. Call it only while the store
    * accepts writes, because the number of waiting calls is not bounded.
    */
   async storeFlushedEnd(): Promise<void> {

@@ -1,9 +1,10 @@
 /**
  * Detects replicas that lost acknowledged data, for example because an old backup of the data directory was restored.
  *
- * The leader knows how far each follower's log matched. If the log got shorter, the follower learns of commits beyond
- * its end, and rejects appends at positions that it had accepted. Delayed messages briefly cause the same symptoms, so
- * such a contradiction counts only if it persists and the follower accepts nothing beyond it.
+ * The leader knows how far each follower's log matched. If a follower's log got shorter, the follower learns of commits
+ * beyond its end, and rejects appends at positions that it had accepted. Either symptom is a *contradiction*. Delayed
+ * messages briefly cause the same symptoms. A contradiction therefore counts only if it persists and the follower
+ * accepts nothing beyond the position that it reported.
  */
 import type { Message, NodeId, Position, RawNode, StepResult } from 'raft-ts'
 import type { Clock } from '../runtime/clock.ts'
@@ -30,7 +31,10 @@ interface Contradiction {
 
 export class LostLogDetector {
   readonly #clock: Pick<Clock, 'monotonicMs'>
-  /** Keyed by message type for this node's own log, and by node for its followers. */
+  /**
+   * The current contradictions. Those about this node's own log are keyed by message type, those about a follower by
+   * its node id.
+   */
   #contradictions: Map<string | NodeId, Contradiction> | null = null
 
   constructor(clock: Pick<Clock, 'monotonicMs'>) {
@@ -57,7 +61,7 @@ export class LostLogDetector {
   #checkFollower(message: Message<Buffer>, node: RawNode<Buffer>): LostLog | null {
     const { from, term } = message
     if (message.type === 'append-accepted') {
-      // A replica that lost data accepts nothing beyond the matched position.
+      // A follower that accepts entries beyond the position that it reported has not lost data.
       const seen = this.#contradictions?.get(from)
       if (seen !== undefined && message.end > seen.agreedEnd) this.#contradictions?.delete(from)
       return null

@@ -5,8 +5,9 @@
  * every change in its log.
  * Invariant: neither the commit position nor `flushedEnd` exceeds the durable end of the log; `flushedEnd` is lowered
  * before the log is truncated.
- * Invariant: `memoryBoot` is durable before an unsynced entry is acknowledged. It keeps an earlier boot id until the
- * node has recovered everything that it may have acknowledged.
+ * Invariant: `memoryBoot`, the host's boot id while unsynced entries are acknowledged, is durable before the first such
+ * acknowledgement. After a reboot it keeps the earlier boot id until the node has recovered everything that it may have
+ * acknowledged.
  */
 import { StratalogError, toOffset } from '@stratalog/proto'
 import { type ConfState, changeMembership, confStateOf, type Entry, type InitialState, type NodeId } from 'raft-ts'
@@ -162,8 +163,8 @@ export class RaftGroupState {
   }
 
   /**
-   * Raft's state at startup. The stored values are adjusted, because the log may have been synced with a later term
-   * than the stored one, and retention may have moved the log start past the commit position.
+   * Returns Raft's state at startup. The stored values are adjusted in two cases: the log was synced with a later term
+   * than the stored one, or retention has moved the log start past the stored commit position.
    */
   initialState(log: PartitionLog): InitialState<Buffer> {
     const { hardState, conf } = this.#row

@@ -1,8 +1,9 @@
 /**
  * Looks up a broker's Raft groups by key, to route messages from other brokers.
  *
- * Groups are notified of a lost broker in slices, active groups first, because notifying thousands at once would block
- * this broker long enough for others to consider it lost too. A group that is needed earlier is notified on demand.
+ * When a broker is lost, the groups are notified a few hundred at a time, active groups first. Notifying thousands at
+ * once would block this broker for so long that others would consider it lost too. A group that is needed earlier is
+ * notified on demand.
  */
 import type { Message, StepResult } from 'raft-ts'
 import { type Clock, sleepOn } from '../runtime/clock.ts'

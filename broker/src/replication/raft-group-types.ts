@@ -65,7 +65,7 @@ export interface RaftGroupOptions {
   readonly uncommittedBytesMax: number
   /**
    * When followers learn of a commit: immediately (`at-once`), or with the next message, within 300 ms (`carried`).
-   * `at-once` costs two more messages per follower and batch.
+   * `at-once` costs two more messages per follower for each batch.
    */
   readonly commitNews: 'at-once' | 'carried'
   /** Whether this replica is the preferred leader. */

@@ -7,7 +7,8 @@
  *                             │        └──> committed, role ──> listener                │
  *                             └───────────────── persisted ─────────────────────────────┘
  * ```
- * All proposals of one turn of the event loop become one Ready. `#drain` handles it without waiting for I/O.
+ * All proposals of one turn of the event loop become one Ready. A *drain* handles all pending Readies, without waiting
+ * for I/O. A *quiescent* group is idle and runs no timers. A *dormant* group also has no leader (dormant-groups.ts).
  * Invariant: only this class and its helpers call the node, and never after a failure, so that a failed replica neither
  * votes nor acknowledges.
  */
@@ -51,8 +52,8 @@ import { ResignationNotice } from './resignation-notice.ts'
 /** Proposals of this many bytes are persisted immediately instead of at the end of the turn. */
 const DRAIN_BYTES = 512 * 1024
 /**
- * Batches of at least this size are evicted from the cache once all replicas have them, unless consumers are reading,
- * because long-lived buffers are freed only by a full GC.
+ * Batches of at least this size are evicted from the cache once all replicas have them, unless consumers are reading.
+ * Buffers that stay cached for long are freed only by a full GC.
  */
 const BULK_BYTES = 64 * 1024
 
@@ -396,8 +397,8 @@ export class RaftGroup implements Tickable, AddressedGroup, RecordedGroup, Candi
   }
 
   #step(message: Message<Buffer>): StepResult {
-    // Drain first, because the message may truncate entries that the listener has not seen yet, and because a node that
-    // is about to lead must apply the entries that the previous message committed.
+    // Drain first in two cases. The message may truncate proposed entries that the listener has not seen yet. Or the
+    // node is about to lead, and must first apply the entries that the previous message committed.
     if (this.#undrainedBytes > 0 || message.type === 'timeout-now') this.#drain()
     this.#liveness.heard(message.from)
     const result = this.#node.step(message)

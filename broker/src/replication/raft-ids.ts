@@ -1,9 +1,10 @@
 /**
- * Converts between Raft's positions, terms and node ids and the log's offsets, epochs and replicas. No other file does.
+ * Converts between Raft's positions, terms and node ids and the log's offsets, epochs and replicas. All such
+ * conversions belong in this file.
  *
- * A Raft position is the exclusive end of a prefix of the log: position p is the log that ends at offset p, the commit
- * position is the high watermark, and an entry [base, end) is the batch of the offsets base..end-1. A term is a leader
- * epoch. Only the type changes, never the value.
+ * A Raft position is the exclusive end of a prefix of the log: position p is the log that ends at offset p. The commit
+ * position is thus the high watermark, and an entry [base, end) is the batch of the offsets base..end-1. A term is a
+ * leader epoch. Conversions change only the type, never the value.
  *
  * A Raft node is one replica of a partition: its broker and its generation. A replica that has lost data (a wiped,
  * corrupt or restored disk) may have cast votes and acknowledged entries that it no longer knows, so it never returns

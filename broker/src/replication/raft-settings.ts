@@ -5,8 +5,8 @@ import type { RaftGroupContext, RaftGroupOptions } from './raft-group-types.ts'
 /** Ticks without a message from the leader before an election: one second at the default tick of 100 ms. */
 export const ELECTION_TICKS = 10
 /**
- * Heartbeats can be infrequent, because followers detect a failed leader by its closed connection. With 1,000 busy
- * partitions, a heartbeat at every tick caused 40 times as many messages as appends.
+ * Ticks between heartbeats. They can be infrequent, because followers detect a failed leader by its closed connection.
+ * With 1,000 busy partitions, a heartbeat at every tick caused 40 times as many messages as appends.
  */
 const HEARTBEAT_TICKS = 3
 /**
@@ -15,8 +15,8 @@ const HEARTBEAT_TICKS = 3
  */
 const CONTACT_TICKS = 4
 /**
- * An idle group becomes quiescent after this many ticks. Waking it costs only two messages when it becomes idle again,
- * the same as one heartbeat.
+ * An idle group becomes quiescent after this many ticks. Quiescing early is cheap: waking the group and quiescing it
+ * again costs two messages, the same as one heartbeat.
  */
 const QUIESCE_AFTER_TICKS = 1
 /** Size limit of one append message: large enough to use disk and socket efficiently, small enough to resend. */

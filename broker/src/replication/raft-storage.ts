@@ -1,8 +1,8 @@
 /**
  * Implements Raft's storage interface on top of {@link PartitionLog}.
  *
- * The interface is synchronous, so it returns only entries that are in memory. Others, which only lagging followers
- * need, are reported as `pending` and read from files within the catch-up limit; `onLoaded` then makes the Raft core
+ * The interface is synchronous, so it returns only entries that are in memory. Older entries, which only lagging
+ * followers need, are reported as `pending` and read from files, at a limited rate. `onLoaded` then makes the Raft core
  * retry.
  *
  * The boundaries of old batches are not in memory. Those that a message needs are looked up before the core handles it
@@ -112,8 +112,9 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
   }
 
   /**
-   * The term of the entry that ends at `position`. At the log start this term is known, unless the log was reset there.
-   * In that case the first batch's epoch is used, because no matching log can have a later one at that position.
+   * Returns the term of the entry that ends at `position`. At the log start this term is known, unless the log was
+   * reset there. After a reset the epoch of the first batch is used, because no matching log can have a later term at
+   * that position.
    */
   termAt(position: Position): Term | 'compacted' | 'unavailable' {
     if (position < this.startPosition()) return 'compacted'
@@ -144,7 +145,8 @@ export class RaftStorage implements RaftStoragePort<Buffer> {
     if (position <= this.startPosition() || position >= this.endPosition()) return true
     if (this.#boundaries.atOrBelow(position) === position || log.epochs.startOffsetAt(position) === position)
       return true
-    // An end that is not a boundary here lies in a merged batch, or the logs differ before it.
+    // A follower's log end needs a lookup even in the cached range: if it is not a boundary here, it lies inside a
+    // merged batch, or the logs differ before it.
     if (!isEnd && this.#boundaries.covers(position)) return true
     const cached = log.readCached(toOffset(position), log.logEndOffset, 1)
     if (cached === null) return false
@@ -246,8 +248,8 @@ const at = (position: Position): BoundaryLookup => ({ position, isEnd: false })
 /**
  * Positions that the node will round to a batch boundary when it handles the message; usually none.
  *
- * With a coarser boundary, the node could reject an append that replaces the end of the log, or the response of a
- * lagging follower, because the position would seem to fall inside an entry.
+ * The exact boundaries must be known first. Otherwise the position could seem to fall inside an entry, and the node
+ * would reject a valid message: an append that replaces the end of the log, or the response of a lagging follower.
  */
 export function positionsToLookUp(
   message: Message<Buffer>,

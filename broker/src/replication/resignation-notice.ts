@@ -1,9 +1,10 @@
 /**
  * Notifies the members of a Raft group that this broker's replica has failed, so that they elect a new leader.
  *
- * Quiescent groups run no timers, and the broker is still connected, so followers would not notice. One last heartbeat
- * starts their timers, and since no other follows, they hold an election. The heartbeat may be lost, so it is resent
- * until the replica is closed, at an interval long enough for an election. Nodes in later terms ignore it.
+ * A quiescent (idle) group runs no timers, and the broker is still connected, so the followers would not notice the
+ * failure. One last heartbeat restarts their election timers. No further heartbeat arrives in time, so they hold an
+ * election. The heartbeat may be lost, so it is resent until the replica is closed, at an interval long enough for an
+ * election. Nodes in later terms ignore it.
  */
 import type { Message, NodeId, Term } from 'raft-ts'
 import type { Clock } from '../runtime/clock.ts'

@@ -4,8 +4,8 @@
  * Invariant: at most one process has a directory open. LevelDB's lock ensures this and is released when the process
  * exits; `broker.pid` only identifies the holder.
  *
- * Within a process, open directories are tracked here. LevelDB also rejects a second store, but only after opening and
- * closing the lock file, which releases the lock that the process held.
+ * This module tracks the directories that are open within the process, instead of relying on LevelDB. LevelDB would
+ * also reject a second store, but it opens and closes the lock file to do so, which releases the process's lock.
  */
 import { randomUUID } from 'node:crypto'
 import { constants } from 'node:fs'
@@ -35,7 +35,8 @@ const DATA_FORMAT_VERSION = 1
  * Identifies the broker and cluster that own the directory, as `key=value` lines.
  *
  * Written at the first start; the cluster id and the founding id are added once they are known. The directory id
- * identifies the data. A wiped disk gets a new one, so that it is never mistaken for its former voter (Kafka KIP-853).
+ * identifies the data. A wiped disk gets a new directory id, so that the broker is never mistaken for the voter that it
+ * was before (Kafka KIP-853).
  */
 const META_PROPERTIES_FILE = 'meta.properties'
 const PID_FILE = 'broker.pid'

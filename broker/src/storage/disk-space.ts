@@ -6,9 +6,11 @@
  *                               a warning  no client records         no replicated ones either: metadata, groups, store
  * ```
  * Freeing space requires writes: a deletion is a batch in a log, a lower retention is a metadata record, and both write
- * to the key-value store. The reserve is kept for those. The file system is queried once per second, and immediately
- * when the bytes accepted since the last query could reach the next level. Accepted bytes that are not written yet
- * count as used. Levels have hysteresis: each is left only slightly above its limit, so that the level does not flap.
+ * to the key-value store. The reserve is kept for those writes.
+ *
+ * The file system is queried once per second, and immediately when the bytes accepted since the last query could reach
+ * the next level. Accepted bytes that are not written yet count as used. Levels have hysteresis, so that they do not
+ * flap: free space must rise slightly above a level's limit before the level is left.
  */
 import type { DiskSpace } from './file-system.ts'
 
@@ -39,7 +41,7 @@ const QUERY_INTERVAL_MS = 1000
 const MEBIBYTE = 1024 * 1024
 const GIBIBYTE = 1024 * MEBIBYTE
 const RESERVE_SHARE = 0.05
-/** Even on a small disk, the key-value store writes 4 MiB logs and then copies them into tables. */
+/** Minimum reserve. Even on a small disk, the key-value store writes 4 MiB logs and then copies them into tables. */
 const RESERVE_BYTES_MIN = 8 * MEBIBYTE
 const RESERVE_SHARE_MAX = 0.25
 const RESERVE_BYTES_MAX = GIBIBYTE
@@ -47,7 +49,7 @@ const LOW_SHARE = 0.1
 /** The `low` level begins at no less than this multiple of the reserve. */
 const LOW_RESERVES = 1.5
 const LOW_BYTES_MAX = 5 * GIBIBYTE
-/** Share of the reserve that replicated records must leave free. */
+/** Fraction of the reserve that replicated records must leave free. */
 const EXHAUSTED_SHARE = 0.5
 /** A level is left when free space exceeds its limit by this factor. */
 const RETURN_FACTOR = 1.125

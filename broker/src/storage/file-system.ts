@@ -40,8 +40,8 @@ export interface FileSystem {
    */
   readonly boot?: string
   /**
-   * Whether the file system limits and shares the syncs in flight itself, so callers may request all of them
-   * concurrently. Default false.
+   * Whether the file system itself limits and combines concurrent syncs. If so, callers may request all their syncs at
+   * once. Default false.
    */
   readonly queuesSyncs?: boolean
   open(path: string, options?: OpenOptions): Promise<FileHandle>

@@ -1,16 +1,20 @@
 /**
- * Gives each start of a broker on a data directory an id, so that a restored backup of the directory is detected.
+ * Gives an id to each *run* (incarnation), that is, each start of a broker on a data directory. The ids reveal when the
+ * directory was restored from a backup.
  *
  * Each start generates a random id, stores it and registers it with the cluster. The directory must contain the last
- * registered id; a restored backup lacks it. A counter would not work: a backup that is started twice has a higher
- * count than the original. A backup remains undetected only if the running brokers have not seen any later start.
+ * registered id; a restored backup lacks it. A counter would not work, because a backup that is started repeatedly can
+ * reach a higher count than the original. A backup remains undetected only if the running brokers have not seen any
+ * later start.
  */
 import { invariant } from '@stratalog/proto'
 import type { KeyValueStore } from './key-value-store.ts'
 
 const KEY = 'local/runs'
 const NAME_BYTES = 6
-/** Number of ids kept, which is how many registrations another broker's metadata may lag. */
+/**
+ * Number of ids kept. Another broker's metadata may lag by up to this many restarts and still recognize this broker.
+ */
 const RUN_COUNT_MAX = 64
 
 /** @returns the ids of the most recent starts, ending with this one. Durable when it resolves. Errors: the store's. */

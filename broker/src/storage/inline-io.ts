@@ -1,10 +1,10 @@
 /**
- * Runs small disk calls synchronously on the main thread as long as they are fast. They take microseconds while the
- * kernel has the data cached. Through the thread pool each costs 0.1 ms of CPU time, and opening a partition or writing
- * to it for the first time takes twenty calls.
+ * Runs small disk calls synchronously on the main thread as long as they are fast. Such a call takes microseconds while
+ * the kernel has the data cached, but costs 0.1 ms of CPU time through the thread pool. That adds up: opening a
+ * partition or writing to it for the first time takes twenty calls.
  *
- * A slow call means that the disk has to be read or is busy, so for a while calls run concurrently in the pool. When a
- * turn of the event loop has run long, calls wait for the next one.
+ * A slow call means that the disk has to be read or is busy. Calls then run concurrently in the thread pool for a
+ * while. When a turn of the event loop has used up its time budget, further calls wait for the next turn.
  */
 import { performance } from 'node:perf_hooks'
 

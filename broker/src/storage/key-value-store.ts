@@ -2,8 +2,8 @@
  * The key-value store interface for small data with atomic updates: Raft state and metadata.
  *
  * Keys are text, ordered by their UTF-8 bytes; each kind of data has a prefix (`raft/`, `meta/`, `local/`). Batches are
- * atomic, also across a crash. With `sync` they are durable when the promise resolves; without, a power loss may lose
- * one and keep later ones.
+ * atomic, also across a crash. With `sync`, a batch is durable when the promise resolves. Without it, a power loss may
+ * lose a batch and keep later ones.
  */
 
 export type StoreOperation =

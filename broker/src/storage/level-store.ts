@@ -1,10 +1,10 @@
 /**
  * Implements the key-value store with `level` (LevelDB 1.20). LevelDB's lock file admits one process at a time.
  *
- * After a failed append to its log, LevelDB continues, but drops everything after the torn record at the next startup.
- * So after a failed write this class rejects all others until {@link LevelStore.reopen} has started a new log. Writes
- * run one at a time, because a write queued in LevelDB behind a failing one could succeed before the failure is known
- * here.
+ * After a failed append to its log, LevelDB keeps accepting writes, but at the next startup it drops everything after
+ * the torn record. After a failed write, this class therefore rejects further writes until {@link LevelStore.reopen}
+ * has started a new log. Writes run one at a time, because a write queued in LevelDB behind a failing one could succeed
+ * before the failure is known here.
  *
  * When a log is full, LevelDB starts the next one without syncing the old, and copies the old one into a table in
  * parallel. Until that is done a power loss may lose unsynced writes of the old log and keep later ones.
@@ -238,8 +238,8 @@ async function removeProbe(path: string): Promise<void> {
  * Resolves if there is enough disk space to reopen the store. Errors: those of the file system, mostly ENOSPC.
  *
  * When LevelDB opens, it writes the content of its logs into a table and creates a log and a manifest. On a full disk
- * that fails, and then nothing can be read either. So a file of that size is written, synced and deleted first, because
- * the reported free space does not reflect quotas or file size limits.
+ * that fails, and then nothing can be read either. This check writes, syncs and deletes a file of the required size. It
+ * does not use the reported free space, which ignores quotas and file size limits.
  */
 async function checkSpaceToReopen(path: string): Promise<void> {
   const neededBytes = (await logSizes(path)).reduce((sum, size) => sum + size, SPARE_BYTES)

@@ -19,9 +19,10 @@ import { InlineIo } from './inline-io.ts'
 import type { Sync, SyncQueue } from './sync-queue.ts'
 
 /**
- * Maximum bytes per write to the page cache, which keeps its folios at 512 KiB or less. Linux allocates larger ones by
- * clearing or claiming unused memory: writes of 4 MiB took 1.0 s of system time per GB and 10 times as long as writes
- * of 512 KiB, which took 0.28 s (ext4, Linux 6.18, a guest that reports free pages to its host).
+ * Maximum bytes per write, which keeps the page cache's folios (groups of pages) at 512 KiB or less. Linux allocates
+ * larger folios by clearing or claiming unused memory, which is slow. Writes of 4 MiB used 1.0 s of system time per GB,
+ * compared with 0.28 s for writes of 512 KiB, and took 10 times as long. Measured on ext4 and Linux 6.18, in a guest
+ * that reports free pages to its host.
  */
 const WRITE_BYTES_MAX = 1024 * 1024 - 1
 
@@ -129,8 +130,8 @@ export class NodeFileSystem implements FileSystem {
   }
 
   /**
-   * Calls made during a sync of the directory share the next sync, which matters when 1,000 new partitions are created
-   * in one directory.
+   * Syncs a directory. Calls that arrive during a sync of the same directory share the next sync. This matters when
+   * 1,000 new partitions are created in one directory.
    */
   async syncDirectory(path: string): Promise<void> {
     const syncs = this.#directorySyncs.get(path) ?? new CoalescedTask(() => this.#fsyncDirectory(path))

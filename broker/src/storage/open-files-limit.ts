@@ -1,9 +1,9 @@
 /** Determines how many files this process may have open. */
 
-/** The limit of the C runtime, used on Windows, which reports none. */
+/** The limit to assume on Windows, which reports none. It is the limit of the C runtime. */
 const UNREPORTED_LIMIT = 8192
 
-/** The soft limit on open files; infinite if there is none. Takes milliseconds. */
+/** Returns the soft limit on open files; infinite if there is none. The call takes several milliseconds. */
 export function openFilesLimit(): number {
   const { userLimits } = process.report.getReport() as { userLimits?: { open_files?: { soft: number | string } } }
   const soft = userLimits?.open_files?.soft ?? UNREPORTED_LIMIT

@@ -6,8 +6,8 @@
  *              ^              │ failed
  *              └──── reopened, after growing pauses ───┘
  * ```
- * Callers need not handle a full or failing disk, but must not acknowledge anything that depends on a write before it
- * has resolved. Waiting batches share one write and sync.
+ * Callers need not handle a full or failing disk. They must not acknowledge anything that depends on a write until that
+ * write has resolved. Waiting batches share one write and sync.
  * Invariant: batches take effect in the order of the calls, including those that are retried.
  * Invariant: after a failed write, the store is reopened and all unsynced writes are replayed before any other write.
  */

@@ -2,9 +2,10 @@
  * Retries calls that failed for lack of file handles or memory until they succeed.
  *
  * EMFILE, ENFILE and ENOMEM do not indicate a disk fault. The call had no effect and succeeds once other files are
- * closed. Without the retries they would count as disk errors and fail healthy replicas. Calls on open files need no
- * handle and are not retried. Neither is a call whose `fdatasync` failed, because the kernel reports that error only
- * once and a retry would hide the loss.
+ * closed. Without the retries, these errors would count as disk errors and fail healthy replicas.
+ *
+ * Calls on open files need no new handle and are not retried. A call whose `fdatasync` failed is not retried either,
+ * because the kernel reports that error only once and a retry would hide the loss.
  */
 import { sleepOn } from '../runtime/clock.ts'
 import { type DiskSpace, type FileSystem, type Shortage, shortageOf } from './file-system.ts'

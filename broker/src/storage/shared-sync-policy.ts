@@ -1,6 +1,7 @@
 /**
- * Decides when a shared sync is worth its cost, from the number of waiting requests and the measured duration of both
- * kinds of sync. It affects only speed: `SyncQueue` decides which requests may share.
+ * Decides whether to use a *shared* sync (one `syncfs` for all waiting files) or *separate* syncs (one `fdatasync` per
+ * file). The decision is based on the number of waiting requests and the measured duration of both kinds. It affects
+ * only speed; `SyncQueue` decides which requests can safely share a sync.
  */
 
 export interface SharedSyncPolicyOptions {
@@ -21,13 +22,20 @@ const BUSY_MS = 500
 /** Weight of the newest separate sync in the moving average of their durations. */
 const NEWEST_WEIGHT = 1 / 16
 /**
- * A shared sync is two system calls in sequence and saves CPU time, so it may take twice as long, plus timing noise.
+ * A shared sync may take this many times as long as the separate syncs that it replaces, plus timing noise. It needs
+ * two system calls in sequence, but saves CPU time.
  */
 const TOLERATED_FACTOR = 2
 const TOLERATED_NOISE_MS = 5
-/** Accumulated time beyond that tolerance at which shared syncs count as slower. Fast ones reduce it again. */
+/**
+ * Shared syncs count as slower once their accumulated time beyond that tolerance exceeds this. Fast shared syncs reduce
+ * the accumulated time.
+ */
 const EXCESS_MS_MAX = 250
-/** Consecutive pauses double, because each new attempt may delay acknowledgements again. */
+/**
+ * Range of the pause after slow or failed shared syncs. Consecutive pauses double, because each new attempt may delay
+ * acknowledgements again.
+ */
 export const PAUSE_MS_MIN = 2000
 export const PAUSE_MS_MAX = 300_000
 /** A pause is not consecutive if the previous one ended this long ago. */

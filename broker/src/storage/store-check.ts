@@ -7,7 +7,7 @@ import { StoreError } from './key-value-store.ts'
 import { LevelStore } from './level-store.ts'
 
 /**
- * Opens a temporary copy, as opening changes the files, and reads every row.
+ * Reads every row of a temporary copy of the store. A copy is used because opening a store changes its files.
  *
  * @param dataDir a broker's data directory. @returns why the store cannot be used, or null. Errors: those of the file
  * system.

@@ -3,16 +3,16 @@
  * for all waiting files. With hundreds of busy partitions, separate syncs cost more CPU time than all other work on
  * their batches.
  *
- * Linux records a write-back error twice, on the file and on the file system, and reports each record once. The lost
- * pages count as clean, so the `syncfs` after a failed one succeeds without writing them. Only the file's own
- * `fdatasync` still reports the loss.
+ * Linux records a write-back error in two places, on the file and on the file system, and reports each record once. The
+ * lost pages count as clean, so after a failed `syncfs` the next one succeeds without writing them. Only the file's own
+ * `fdatasync` still reports the loss. A shared sync that times out is *abandoned*, and is treated like a failed one.
  *
  * Invariant: a request is fulfilled by a sync that began after it.
  * Invariant: at most one shared sync is in flight, abandoned or not, so each result is known before the next one
  * begins.
- * Invariant: after a shared sync has failed or was abandoned, a descriptor shares again only once a separate sync,
- * begun after that shared sync ended, has succeeded. This includes descriptors that are opened later, because their
- * file may have been written through an earlier one.
+ * Invariant: after a shared sync has failed or was abandoned, each descriptor must pass a separate sync before it uses
+ * shared syncs again. That separate sync must begin after the shared one has ended. This includes descriptors that are
+ * opened later, because their file may have been written through an earlier descriptor.
  * Invariant: only a separate sync fails a request. The error of a shared sync may belong to another program's file.
  */
 import type { Clock } from '../runtime/clock.ts'
@@ -99,7 +99,8 @@ export class SyncQueue {
       const decision = this.#policy.decide(this.#shareable.length, this.#options.clock.monotonicMs())
       this.#isSharing = decision !== 'separate'
       if (decision === 'share') void this.#share()
-      // The other batches of a frame arrive in the microtasks that are already queued.
+      // Wait for the microtasks that are already queued: they bring the sync requests of other batches in the same
+      // network frame.
       else if (decision === 'gather') queueMicrotask(() => void this.#share())
     }
     while (this.#separateCount < this.#options.separateCountMax) {

@@ -93,7 +93,10 @@ function balancedBroker(
   }
 }
 
-/** Partition problems that block balancing, because moves could make them worse and would be slowed by them. */
+/**
+ * Partition problems that block balancing. Moves could make these problems worse, and the problems would slow the moves
+ * down.
+ */
 const BLOCKING_PROBLEMS: Readonly<Partial<Record<PartitionProblemKind, string>>> = {
   leaderless: 'without a leader',
   damaged: 'damaged',

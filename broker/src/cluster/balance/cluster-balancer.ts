@@ -11,9 +11,9 @@
  *
  * Invariant: within one round, a controller copies a partition at most twice for balancing, however the load changes.
  *
- * The replicas of a lost broker are re-created elsewhere only after a long outage, and only if no other broker is lost.
- * A broker usually returns and then copies only what it missed, and several lost brokers indicate a problem larger than
- * one host.
+ * A *lost* broker is one that is down and has replicas. It becomes *abandoned* after a long outage, provided that no
+ * other broker is lost. Only then are its replicas re-created elsewhere. The delay is there because a broker usually
+ * returns and then copies only what it missed. Several lost brokers indicate a problem larger than one host.
  */
 import { type BalanceStep, isStratalogError } from '@stratalog/proto'
 import { BalancePlanner } from '../../controller/balance/balance-planner.ts'
@@ -42,19 +42,22 @@ export interface ClusterBalancerOptions {
 
 const INTERVAL_MS = 1000
 /**
- * Surveys may use at most 1/N of the elapsed time, because the leaders' responses total megabytes in a large cluster.
+ * The pause after a survey is this multiple of the survey's duration. Surveys are expensive, because the leaders'
+ * responses total megabytes in a large cluster.
  */
 const SURVEY_PAUSE_FACTOR = 20
 /**
- * Maximum pause between surveys. The pause grows with the duration of the last survey, which a timeout on a crashed
- * broker can inflate.
+ * Maximum pause between surveys. Without it, a survey that timed out on a crashed broker would cause a very long pause.
  */
 const SURVEY_PAUSE_MAX_MS = 20_000
 /** Timeout for other brokers' responses, which may cross a slow link. */
 const SURVEY_TIMEOUT_MS = 15_000
 /** Interval between surveys while balancing is blocked or a broker is down. */
 const WAITING_MS = 10_000
-/** Maximum copies of a partition per round. The first may only have replaced a lost broker that has since returned. */
+/**
+ * Maximum number of times that a partition is copied per round. Two are allowed because the first copy may only have
+ * replaced a lost broker that has since returned.
+ */
 const COPIES_MAX = 2
 /** Maximum concurrent changes of preferred leaders. They copy nothing, but clients have to look up the new leader. */
 const LEADER_STEPS_MAX = 20
@@ -165,8 +168,8 @@ export class ClusterBalancer {
   }
 
   /**
-   * Completes the round, but only once every registered broker is up. A broker whose replicas were moved away while it
-   * was down then receives replicas again.
+   * Completes the round, but only once every registered broker is up. Keeping the round open lets a returning broker
+   * receive replicas again if its own were moved away while it was down.
    */
   async #complete(requestCount: number): Promise<void> {
     const { image, logger } = this.#context

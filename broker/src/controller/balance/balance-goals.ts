@@ -2,9 +2,9 @@
  * Measures how far the brokers' loads are from their targets.
  *
  * Each goal defines a load that partitions put on the brokers that hold or lead them, and a target share for each
- * broker. A broker is *off balance* in a goal if it deviates from its share by more than the tolerance; only that
- * triggers a step. The imbalance is the sum over goals and brokers of (deviation from the share / mean load)², and
- * every step must lower it.
+ * broker. A broker is *off balance* in a goal if it deviates from its share by more than the tolerance. A step is
+ * planned only if a broker is off balance. The *imbalance* is the sum over goals and brokers of (deviation from the
+ * share / mean load)². Every step must lower the imbalance.
  */
 import type { BalancedBroker, BalancedPartition } from './balance-types.ts'
 
@@ -49,7 +49,7 @@ export function leaderLoads(partition: BalancedPartition): Loads {
 
 /** The state of one goal on all brokers. */
 interface GoalState {
-  /** Load minus share, by the broker's position. */
+  /** Each broker's load minus its target share, by broker index. */
   readonly excess: number[]
   /** Target fraction of the total for each broker; they sum to 1. */
   readonly shares: readonly number[]
@@ -58,7 +58,7 @@ interface GoalState {
   readonly scale: number
 }
 
-/** The loads of a set of brokers under a set of goals. Brokers are identified by their position. */
+/** The loads of a set of brokers under a set of goals. A broker is identified by its index (position) in that set. */
 export class GoalLoads {
   readonly #states: readonly GoalState[]
 
@@ -91,7 +91,7 @@ export class GoalLoads {
     return this.#states.reduce((sum, { excess, scale }) => sum + excess[broker]! / scale, 0)
   }
 
-  /** Whether either broker is off balance, so that a step between them could help. */
+  /** Whether a step could help: in some goal, `from` is more loaded than `to` and one of the two is off balance. */
   isWorthAStep(from: number, to: number): boolean {
     return this.#states.some(({ excess, tolerated }) => {
       const isOff = excess[from]! >= tolerated[from]! || excess[to]! <= -tolerated[to]!
@@ -110,7 +110,10 @@ export class GoalLoads {
     return gain
   }
 
-  /** Like `gain`, for a class of replicas of which one broker has `difference` more than the other. */
+  /**
+   * Returns the reduction in imbalance from moving one replica of a subset, such as a topic, considering only counts.
+   * @param difference how many more replicas of that subset the source has than the target.
+   */
   gainOfCount(difference: number): number {
     return (2 * (difference - 1)) / this.#states[0]!.scale ** 2
   }
@@ -146,7 +149,7 @@ function diskShares(brokers: readonly BalancedBroker[]): readonly number[] {
   return sizes.map((size) => (sizes.includes(0) ? 1 / brokers.length : size / total))
 }
 
-/** Minimum reduction in imbalance that justifies copying a broker's mean number of bytes. */
+/** The cost of copying as many bytes as an average broker holds, in the unit of {@link GoalLoads.gain}. */
 const COPY_COST = 0.05
 
 /** The cost of copying a replica, in the unit of {@link GoalLoads.gain}. @param meanBytes mean bytes per broker. */

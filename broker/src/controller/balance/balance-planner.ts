@@ -7,9 +7,11 @@
  * ```
  * Invariant: a partition keeps its number of replicas, on distinct brokers, and never has more rack sharing than
  * before.
- * Invariant: a balancing step that copies data lowers the replicas' {@link GoalLoads.imbalance} by more than its cost,
- * and a step that only changes a leader lowers that of the leaders. A plan therefore terminates, and its result needs
- * no further plan.
+ * Invariant: a balancing step that copies data lowers the replicas' {@link GoalLoads.imbalance} by more than the cost
+ * of the copy. A step that only changes a leader lowers the leaders' imbalance. A plan therefore terminates, and its
+ * result needs no further plan.
+ *
+ * A broker's *position* is its index among the brokers that accept replicas.
  */
 import type { BalanceStep } from '@stratalog/proto'
 import { copyCost, GoalLoads, type Loads, leaderLoads, replicaLoads } from './balance-goals.ts'
@@ -18,8 +20,9 @@ import type { BalancedBroker, BalancedPartition, BrokerLoad } from './balance-ty
 /** Fraction of the disk that must stay free on the broker that receives a replica. */
 const FREE_SHARE_MIN = 0.15
 /**
- * Each comparison of two brokers selects the best 1/N of the source's partitions, so that a full plan for thousands of
- * partitions costs little more than its first steps. With up to N partitions, each step is the best possible one.
+ * Each comparison of two brokers selects the best 1/SELECTION_DIVISOR of the source's partitions. A full plan for
+ * thousands of partitions then costs little more than its first steps. If the source has at most this many partitions,
+ * each step is the best possible one.
  */
 const SELECTION_DIVISOR = 64
 /** Prevents steps that are caused only by rounding errors. */
@@ -33,7 +36,7 @@ interface PlannedPartition {
   readonly copyCost: number
   /** Replicas of its topic on each broker, by position. */
   readonly topicCounts: number[]
-  /** As planned so far. */
+  /** The partition's brokers after the steps planned so far, the preferred leader first. */
   brokerIds: readonly number[]
 }
 
@@ -45,7 +48,10 @@ interface Candidate {
 }
 
 export class BalancePlanner {
-  /** The brokers that accept replicas. Others keep their replicas, which count towards no share. */
+  /**
+   * The brokers that accept replicas. Other brokers keep their replicas, and those replicas are left out of the load
+   * totals.
+   */
   readonly #brokers: readonly BalancedBroker[]
   readonly #positions: ReadonlyMap<number, number>
   readonly #racks: ReadonlyMap<number, string>

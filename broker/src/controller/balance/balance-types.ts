@@ -2,7 +2,7 @@
 
 export interface BalancedDisk {
   readonly totalBytes: number
-  /** Excludes the space that incoming replicas will need. */
+  /** Free space, minus the space that incoming replicas will need. */
   readonly freeBytes: number
 }
 
@@ -10,9 +10,12 @@ export interface BalancedBroker {
   readonly brokerId: number
   /** Failure domain; empty when it has none. */
   readonly rack: string
-  /** Up, and neither drained nor being decommissioned. Other brokers neither receive nor give up replicas. */
+  /**
+   * Whether the broker is up, and neither drained nor being decommissioned. If false, balancing moves no replicas to or
+   * from it, unless it is abandoned.
+   */
   readonly takesReplicas: boolean
-  /** Down for so long that its replicas must be re-created on other brokers. */
+  /** Whether the broker has been down for so long that its replicas must be re-created on other brokers. */
   readonly isAbandoned: boolean
   /** Null when unknown. */
   readonly disk: BalancedDisk | null
@@ -26,7 +29,10 @@ export interface BalancedPartition {
   /** Bytes of segment files of one replica. */
   readonly logBytes: number
   readonly writtenBytesPerSecond: number
-  /** Counts towards the load but cannot move: it is being moved, has no leader, or was placed manually. */
+  /**
+   * Whether the partition cannot move, because it is being moved, has no leader, or was placed manually. It still
+   * counts towards the load.
+   */
   readonly isFixed: boolean
 }
 

@@ -4,13 +4,13 @@
  * ```
  *  entry, 24 bytes   [ fingerprint: 4 words ][ offset + 1: low word, high word ]       offset + 1 = 0: a free entry
  * ```
- * The fingerprint of a key of up to 15 bytes is the key itself; that of a longer one is 120 bits of its SHA-256, so
- * that it is infeasible to construct two keys with the same fingerprint. Source: Kafka SkimpyOffsetMap.
+ * The fingerprint of a key of up to 15 bytes is the key itself. The fingerprint of a longer key is 120 bits of its
+ * SHA-256, which makes it infeasible to construct two keys with the same fingerprint. Source: Kafka SkimpyOffsetMap.
  */
 import * as crypto from 'node:crypto'
 import { invariant } from '@stratalog/proto'
 
-/** Memory for each key, as at most three quarters of the entries are used. */
+/** Memory per key: an entry has 24 bytes, and at most three quarters of the entries are used. */
 export const KEY_BYTES = 32
 const ENTRY_WORDS = 6
 const LOW_WORD = 4
@@ -92,7 +92,10 @@ export class KeyMap {
   }
 }
 
-/** Hashes a fingerprint, because those of short keys are poorly distributed: mostly digits and zeros. */
+/**
+ * Hashes a fingerprint. The fingerprints of short keys are mostly digits and zeros, so they would be poorly
+ * distributed.
+ */
 function mix(a: number, b: number, c: number, d: number): number {
   let mixed =
     Math.imul(a, 0x85eb_ca6b) ^ Math.imul(b, 0xc2b2_ae35) ^ Math.imul(c, 0x27d4_eb2f) ^ Math.imul(d, 0x1656_67b1)

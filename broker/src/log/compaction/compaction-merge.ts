@@ -5,11 +5,11 @@
  *  before   [100 emptied][101 marker][102..104 emptied][105 marker][106 record of 7][107 marker of 7]
  *  after    [100 ................................. 105 empty       ][106 record of 7][107 marker of 7]
  * ```
- * Otherwise each transaction would leave a header and a marker indefinitely. A run never spans leader epochs, so no
- * epoch boundary is lost. A marker is removed only after all batches of its transaction were emptied by an earlier
- * round and are merged too, so a consumer that reads from the start finds the marker of every remaining transaction.
- * Batches that the producer state tracks are kept, because a replica that copies the log must detect the same
- * duplicates.
+ * Without merging, each transaction would leave a batch header and a marker in the log indefinitely. A run never spans
+ * leader epochs, so no epoch boundary is lost. A marker is removed only if an earlier round has emptied all batches of
+ * its transaction, and those batches are merged too. A consumer that reads from the start therefore finds the marker of
+ * every remaining transaction. Batches that the producer state tracks are kept, because a replica that copies the log
+ * must detect the same duplicates.
  * Invariant: a round adds batches in log order, starting with the first segment.
  */
 import {
@@ -42,7 +42,10 @@ interface Run {
   readonly baseOffset: number
   endOffset: number
   count: number
-  /** Whether tombstones or markers were removed, which a replica that copied older batches elsewhere would miss. */
+  /**
+   * Whether tombstones or markers were removed from the run. A replica that copied the earlier batches from another
+   * leader would miss them, so the merged batch is flagged.
+   */
   hasRemoved: boolean
   hasTransactional: boolean
 }

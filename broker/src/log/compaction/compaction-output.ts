@@ -131,8 +131,8 @@ export async function replaceSegment(
 }
 
 /**
- * Deletes the aborted-transaction index once all abort markers have been merged away. It was kept until the rename,
- * because readers of the old file needed its entries.
+ * Deletes the old segment's aborted-transaction index, if the new file has no abort markers left. The index was kept
+ * until the rename, because readers of the old file needed its entries.
  */
 async function removeAbortedIndex({ fileSystem }: LogCore, { abortedIndex }: Segment): Promise<void> {
   if (abortedIndex === null) return
@@ -142,7 +142,7 @@ async function removeAbortedIndex({ fileSystem }: LogCore, { abortedIndex }: Seg
 
 /** Writes to the checkpoint that the segment's file may be the old or the new one. */
 async function recordReplacement(checkpointer: Checkpointer, old: Segment, fresh: Segment): Promise<void> {
-  // Files of equal size cannot be distinguished.
+  // Recovery cannot distinguish files of equal size, so the recorded timestamp must be valid for both.
   const maxTimestamp =
     fresh.sizeBytes === old.sizeBytes ? Math.max(fresh.maxTimestamp, old.maxTimestamp) : fresh.maxTimestamp
   old.replacement = { sizeBytes: fresh.sizeBytes, maxTimestamp }

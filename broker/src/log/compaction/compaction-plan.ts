@@ -27,7 +27,7 @@ export interface CompactionSegment extends Omit<RetentionSegment, 'maxTimestamp'
 export interface CompactionPlan {
   /** Start of the dirty part. */
   readonly cleanedEnd: Offset
-  /** End of the dirty part and of a segment; equal to `cleanedEnd` if nothing is dirty. */
+  /** End of the dirty part, always a segment boundary; equal to `cleanedEnd` if nothing is dirty. */
   readonly end: Offset
   /** The size of the dirty segments divided by the size of all segments below `end`. */
   readonly dirtyRatio: number
@@ -82,9 +82,9 @@ function overdueMsOf(
 }
 
 /**
- * The age at which the active segment is rolled. A sealed segment waits until its newest record is `minCompactionLagMs`
- * old, so it is rolled that much earlier than the maximum lag. The result is at least half the maximum lag, because
- * with equal lags every check would otherwise roll a segment.
+ * Returns the age at which the active segment is rolled. A sealed segment is not compacted until its newest record is
+ * `minCompactionLagMs` old, so the roll happens that long before the maximum lag is reached. The result is at least
+ * half the maximum lag. Otherwise, with equal minimum and maximum lags, every check would roll a segment.
  */
 function rollAgeMs({ minCompactionLagMs, maxCompactionLagMs }: CompactionConfig): number {
   return Math.max(maxCompactionLagMs - minCompactionLagMs, maxCompactionLagMs / 2)

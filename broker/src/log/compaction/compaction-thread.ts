@@ -2,8 +2,8 @@
  * Runs the CPU work of compaction in a worker thread. The broker's main thread does the I/O; the worker hashes,
  * decompresses and compresses.
  *
- * The thread starts with the first round and exits when idle, so brokers without compacted topics have none. Each chunk
- * is copied once, into a buffer that is transferred. It runs one round at a time.
+ * The thread starts with the first round and exits when idle, so a broker without compacted topics has no such thread.
+ * The thread runs one round at a time. Each chunk is copied once, into a buffer that is then transferred to the thread.
  */
 import { existsSync } from 'node:fs'
 import { Worker } from 'node:worker_threads'

@@ -7,7 +7,7 @@
  *              and merges batches that an earlier round has emptied
  * ```
  * Records of aborted transactions are removed and never supersede others. Batches are validated as on a read, because a
- * corrupt one must not be rewritten with a valid CRC. Records without a key are kept, as are batches whose records
+ * corrupt batch must not be rewritten with a valid CRC. Records without a key are kept, as are batches whose records
  * cannot be decoded. No I/O. Runs in a worker thread in production (compaction-thread.ts), and inline in simulations.
  */
 import { isStratalogError } from '@stratalog/proto'
@@ -190,7 +190,10 @@ export class InlineCompactionEngine implements CompactionEngine {
   }
 }
 
-/** Returns the batch without its records, which no reader may see; null if it has none or they cannot be decoded. */
+/**
+ * Removes all records from a batch of an aborted transaction. Returns null if the batch has no records or they cannot
+ * be decoded.
+ */
 function emptied(bytes: Buffer, at: number, tally: { removedCount: number }): Buffer | null {
   const filtered = unlessUnreadable(() => filterBatch(bytes, at, () => false))
   if (filtered === UNREADABLE || filtered === null) return null
@@ -227,7 +230,10 @@ function keyedRecords(bytes: Buffer, at: number): readonly { readonly key: Buffe
   return records === UNREADABLE ? [] : records
 }
 
-/** The CRC is valid, so a decoding error means that the producer sent bytes that are not records. */
+/**
+ * Runs `decode`, and returns UNREADABLE if it fails. The CRC is valid, so a decoding error means that the producer sent
+ * bytes that are not records.
+ */
 function unlessUnreadable<T>(decode: () => T): T | typeof UNREADABLE {
   try {
     return decode()

@@ -6,16 +6,17 @@
  *  2. filter  [ log start ......... mappedEnd )     segment after segment, oldest first, each replaced when it is done
  *  3. record  cleanedEnd = mappedEnd
  * ```
- * The log is the Raft log, so a batch keeps its base offset, last offset, leader epoch and producer. If it loses all
- * its records, its header remains until a later round merges it with its neighbours (compaction-merge.ts), once all
- * replicas have them. Replicas that compact at different times can therefore have different batches; raft-storage.ts
- * splits merged ones where another replica needs that. Segments are not merged. Records of aborted transactions are
- * removed in the first round that reaches them.
+ * The log is the Raft log, so a batch keeps its base offset, last offset, leader epoch and producer. If a batch loses
+ * all its records, its header remains. A later round merges it with neighbouring empty batches (compaction-merge.ts),
+ * once all replicas have those batches. Replicas that compact at different times can therefore have different batches;
+ * raft-storage.ts splits a merged batch if a follower's log ends inside it. Segments are not merged. Records of aborted
+ * transactions are removed in the first round that reaches them.
  *
  * Invariant: nothing changes at or above the committed and durable end, nor in the active segment, and corrupt batches
  * are never rewritten.
  * Invariant: a tombstone is removed only after an earlier round has mapped it, so that no older record of its key is
- * left, and only if all replicas have it, so that none keeps a deleted record. The same holds for transaction markers.
+ * left. All replicas must also have the tombstone, or one of them could keep the deleted record. The same holds for
+ * transaction markers.
  * Invariant: the last data record of the log is kept, even if it is a tombstone, so that the visible end always follows
  * a readable record.
  *
@@ -289,7 +290,10 @@ export class Compaction {
     }
   }
 
-  /** The CRC does not cover the epoch, and the compaction thread can only check that epochs ascend. */
+  /**
+   * Checks a batch's leader epoch against the epoch cache. The CRC does not cover the epoch, and the compaction thread
+   * can only check that epochs ascend.
+   */
   async #checkEpoch(segment: Segment, buffer: Buffer, at: number, offset: number): Promise<void> {
     // The epoch cache has no entries below the log start, which may lie in the middle of a segment.
     if (offset < this.#core.logStartOffset) return
@@ -318,7 +322,10 @@ export class Compaction {
     }
   }
 
-  /** Fails the round. First rereads the segment, which reports the corruption unless it was a transient read error. */
+  /**
+   * Fails the round. First rereads the segment through the log reader, which reports the corruption to the log's
+   * listener unless the error was transient.
+   */
   async #fault(segment: Segment, offset: number, reason: string): Promise<never> {
     this.#assertRunning()
     // The corruption may begin before the position where it was detected.
