@@ -1,4 +1,4 @@
-/** The Python and the Go program of docs/other-languages.md, with what the page adds for a secured cluster. */
+/** Builds the Python and Go examples of docs/other-languages.md, with that page's additions for a secured cluster. */
 import { createHash } from 'node:crypto'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { delimiter, join } from 'node:path'
@@ -51,7 +51,7 @@ export async function goGrpcProgram(): Promise<ClientProgram> {
   return { name: `grpc-go ${GRPC_VERSION}`, command: [join(directory, 'program')] }
 }
 
-/** The programs of one language in the page, in order. */
+/** Returns the example program, followed by the page's code blocks in the same language. */
 async function sourcesOf(language: string, fileName: string): Promise<string[]> {
   const page = await readFile(join(ROOT, 'docs/other-languages.md'), 'utf8')
   const blocks = page.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, 'gms'))
@@ -59,7 +59,7 @@ async function sourcesOf(language: string, fileName: string): Promise<string[]> 
   return [program, ...[...blocks].map(([, text = '']) => text)]
 }
 
-/** @returns the directory that was generated for this text. */
+/** Returns a directory that is cached by a hash of `text` and the schema. Calls `fill` if it does not exist yet. */
 async function generated(language: string, text: string, fill: (fresh: string) => Promise<void>): Promise<string> {
   const hash = createHash('sha256').update(text)
   for (const file of SCHEMA_FILES) hash.update(await readFile(file))

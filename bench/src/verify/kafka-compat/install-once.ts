@@ -2,7 +2,9 @@
 import { existsSync } from 'node:fs'
 import { mkdir, rename, rm } from 'node:fs/promises'
 
-/** Populates a directory under a temporary name first, so that an existing one is always complete. */
+/**
+ * Populates a directory under a temporary name and then renames it, so that a directory that exists is always complete.
+ */
 export async function installOnce(directory: string, fill: (fresh: string) => Promise<void>): Promise<void> {
   if (existsSync(directory)) return
   const fresh = `${directory}.${process.pid}`

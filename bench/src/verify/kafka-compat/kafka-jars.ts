@@ -9,7 +9,7 @@ export const KAFKA_VERSION = '4.4.0'
 /** JVM flags for small, short-lived programs. */
 export const JVM_FLAGS: readonly string[] = ['-Xmx400m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1']
 const INSTALL_MS = 900_000
-/** Kafka's published artifacts lack the logging that its distribution adds. */
+/** Log4j, which is part of Kafka's distribution but not of its Maven artifacts. */
 const LOGGING = ['org.apache.logging.log4j:log4j-slf4j-impl:2.25.1', 'org.apache.logging.log4j:log4j-core:2.25.1']
 
 /** Installs the artifacts (`GROUP:NAME:VERSION`) and returns the class path. */
@@ -33,7 +33,7 @@ export async function installJars(name: string, artifacts: readonly string[]): P
   return join(directory, 'libs', '*')
 }
 
-/** The broker and the tools of the reference version. */
+/** Installs the broker and the tools of the reference version, and returns the class path. */
 export function installKafka(): Promise<string> {
   const artifacts = ['kafka_2.13', 'kafka-tools'].map((id) => `org.apache.kafka:${id}:${KAFKA_VERSION}`)
   return installJars(`kafka-${KAFKA_VERSION}`, artifacts)

@@ -55,13 +55,15 @@ export async function recordMessages(report: Report): Promise<void> {
   console.log(`${lines.size} messages are in ${OUTPUT}`)
 }
 
-/** Bypasses the proxy, because not every client creates topics. */
+/**
+ * Creates the topic in advance, because not every client creates topics. Bypasses the proxy, so this is not recorded.
+ */
 async function makeTopic(address: string, topic: string): Promise<void> {
   using connection = await RawConnection.open(address)
   await createTopic({ address, connection }, topic)
 }
 
-/** Keeps the longest frame up to FRAME_BYTES_MAX for each sender, API and version. */
+/** Keeps one frame for each sender, API and version: the first, unless a longer one fits in FRAME_BYTES_MAX. */
 function keepLongest(
   lines: Map<string, string>,
   sender: string,

@@ -37,7 +37,10 @@ export class RecordingProxy implements AsyncDisposable {
   }
 
   #join(client: Socket, broker: Socket): void {
-    /** Requests in flight. Produce with acks 0 gets no response, but no client here sends it. */
+    /**
+     * Requests in flight, used to match responses. A Produce with acks=0 would break that, but no client here sends
+     * one.
+     */
     const inFlight: { readonly apiKey: number; readonly version: number }[] = []
     const onRequest = (frame: Buffer) => {
       const { apiKey, apiVersion: version } = readRequestHeader(new KafkaReader(frame))

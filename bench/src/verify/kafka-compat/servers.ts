@@ -15,7 +15,7 @@ import { RawConnection } from './requests/raw-connection.ts'
 import { outputOf } from './run-process.ts'
 
 export interface KafkaServer extends AsyncDisposable {
-  /** For `bootstrap.servers`. */
+  /** The value for `bootstrap.servers`. */
   readonly brokers: string
 }
 
@@ -31,8 +31,8 @@ export interface ReferenceOptions {
   /** Port of a proxy in front of the broker. */
   readonly advertisedPort?: number
   /**
-   * Passwords by user name. The first is a super user, and ACLs authorize the others. Without users there is no
-   * authentication or authorization.
+   * Passwords by user name. The first user is a super user, and the others are subject to ACLs. If this is unset, there
+   * is no authentication or authorization.
    */
   readonly users?: Readonly<Record<string, string>>
 }
@@ -128,7 +128,8 @@ function propertiesOf(
 }
 
 /**
- * PLAIN without TLS. The broker authenticates as the first user, and connects to the controller without authentication.
+ * Settings for SASL/PLAIN without TLS. The broker authenticates as the first user, and connects to the controller
+ * without authentication.
  */
 function saslSettingsOf(users: Readonly<Record<string, string>>): Record<string, string> {
   const [[admin, password] = ['', '']] = Object.entries(users)
@@ -147,7 +148,7 @@ export interface StratalogServer extends KafkaServer {
   readonly cluster: DevCluster
 }
 
-/** Broker processes of this checkout. */
+/** Starts a cluster of broker processes from this checkout. */
 export async function startStratalog(brokerCount: number): Promise<StratalogServer> {
   const directory = await mkdtemp(join(tmpdir(), 'stratalog-kafka-'))
   await mkdir(directory, { recursive: true })

@@ -1,4 +1,4 @@
-/** Third-party test suites for brokers: Kafka's ClientCompatibilityTest, and franz-go's of groups and transactions. */
+/** Runs third-party broker test suites: Kafka's ClientCompatibilityTest, and franz-go's group and transaction tests. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -10,7 +10,7 @@ import { outputOf } from './run-process.ts'
 import { startStratalog } from './servers.ts'
 
 const BROKER_COUNT = 3
-/** Go compiles the test first. */
+/** The timeout is long because Go compiles the test first. */
 const TIMEOUT_MS = 1_200_000
 
 /** The broker's features, by the names of the test's options. */

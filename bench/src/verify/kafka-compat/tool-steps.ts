@@ -13,7 +13,7 @@ export interface ToolStep {
   readonly isSorted?: boolean
   /** The tool prints its last lines at process exit, so it needs its own process. */
   readonly needsOwnProcess?: boolean
-  /** Why Stratalog prints something else. */
+  /** The reason why the output differs on Stratalog, if that is expected. */
   readonly difference?: string
 }
 
@@ -31,7 +31,7 @@ export const MASKS: readonly (readonly [RegExp, string])[] = [
   [/"timestamp":\d+/g, '"timestamp":N'],
   [/[ \t]+/g, ' '],
 ]
-/** Rates and times. */
+/** Masks for measured rates and times. */
 const MEASURED: NonNullable<ToolStep['masks']> = [
   [/\d+[.,]\d+/g, 'N'],
   [/\d{4}-\d\d-\d\d \d\d:\d\d:\d\d:\d+/g, 'TIME'],

@@ -7,7 +7,7 @@ import { startReference, startStratalog } from './servers.ts'
 import { runInOwnProcess, ToolProcess } from './tool-process.ts'
 import { MASKS, TOOL_FILES, TOOL_STEPS, type ToolStep } from './tool-steps.ts'
 
-/** Limit on the compared end of a tool's stderr, which also has its warnings and logs. */
+/** Only this many characters from the end of a tool's stderr are compared, because it also holds warnings and logs. */
 const STDERR_CHARACTERS_MAX = 2000
 /** A tool that cannot start prints the same for both brokers, which must not count as a pass. */
 const NO_TOOL = /ClassNotFoundException/

@@ -1,6 +1,6 @@
 /**
- * Three brokers that are reconfigured by restarting them. They run in this process, or as child processes, which takes
- * five times as long.
+ * Three brokers that are reconfigured by restarting them. They run either in this process or as child processes. Child
+ * processes take five times as long.
  */
 import { join } from 'node:path'
 import { DevCluster, planDevCluster } from 'stratalog'

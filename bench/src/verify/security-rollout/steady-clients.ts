@@ -12,7 +12,7 @@ export interface Access {
   readonly secured?: { readonly ca: string; readonly user: string; readonly password: string }
 }
 
-/** Waits until the record is on a majority of its replicas. */
+/** Sends a record, and resolves when a majority of its replicas have it. */
 type Send = (value: string) => Promise<void>
 type Sending = Send & AsyncDisposable
 type OpenSender = (access: Access, topic: string) => Promise<Sending>
@@ -43,7 +43,7 @@ export const openOwnSender: OpenSender = async (access, topic) => {
   })
 }
 
-/** A client of Kafka's protocol. */
+/** A kafkajs producer, which uses the Kafka protocol. */
 export const openKafkaSender: OpenSender = async ({ bootstrap, secured }, topic) => {
   const security =
     secured === undefined
@@ -101,7 +101,7 @@ export class SteadyWriter {
   }
 }
 
-/** The only member of its group. */
+/** A consumer that reads continuously as the only member of its group. */
 export class SteadyReader {
   readonly #topic: string
   readonly #group: string

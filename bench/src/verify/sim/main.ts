@@ -29,7 +29,7 @@ const OPTIONS = {
   'hanging-disks': { type: 'boolean' },
 } as const
 
-/** The options of this command, and all other arguments. */
+/** Separates this command's options from the remaining arguments. */
 function parse(args: string[]) {
   const { values, tokens } = parseArgs({ args, options: OPTIONS, strict: false, tokens: true })
   const own = tokens.flatMap((token) => {

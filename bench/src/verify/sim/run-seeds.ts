@@ -22,7 +22,7 @@ export interface SimTask {
 }
 
 export interface SimOutcome {
-  /** One for each seed, up to the first violation. */
+  /** One report for each seed that ran, including the seed with the violation. */
   readonly reports: readonly Omit<BrokerSimReport, 'violation'>[]
   readonly violation: string | null
 }

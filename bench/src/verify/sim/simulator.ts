@@ -36,7 +36,7 @@ function powerLossOptions(seed: number): BrokerSimOptions {
 /** Number of consecutive seeds of {@link everyFaultSimulator} that cover every kind of fault. */
 export const EVERY_FAULT_SEEDS = 4
 
-/** Distributes the kinds of faults over seeds, and injects them often enough that none is missed in any run. */
+/** Distributes the kinds of faults over seeds, and injects faults often enough that each run gets all of its kinds. */
 export const everyFaultSimulator: BrokerSimulator = simulatorOf('--broker --every-fault', everyFaultOptions)
 
 function everyFaultOptions(seed: number): BrokerSimOptions {
@@ -48,17 +48,20 @@ function everyFaultOptions(seed: number): BrokerSimOptions {
   }
 }
 
-/** Maximum partitions that a seed draws by itself. */
+/** Largest number of partitions that a seed draws without `--partitions`. */
 export const OWN_PARTITIONS_MAX = 6
 
 /**
- * Limits for runs with more partitions, which are slow to simulate: the fault phase, and the mean time between faults,
- * virtual ms.
+ * Limits on the length of the fault phase and on the mean time between faults, in virtual ms. They apply to runs with
+ * extra partitions, which are slow to simulate.
  */
 const FAULTY_MS_MAX = 20_000
 const FAULT_EVERY_MS_MAX = 1500
 
-/** The same seeds with `partitionCount` partitions. Those beyond the seed's own are mostly idle. */
+/**
+ * Runs the same seeds with `partitionCount` partitions. The partitions beyond those that the seed draws are mostly
+ * idle.
+ */
 export function withPartitions(simulator: BrokerSimulator, partitionCount: number): BrokerSimulator {
   return changed(simulator, `--partitions ${partitionCount}`, (options) => {
     const idlePartitionCount = partitionCount - options.topicCount * options.partitionsPerTopic
@@ -79,7 +82,8 @@ export function withTransactions(simulator: BrokerSimulator): BrokerSimulator {
 }
 
 /**
- * The same seeds with disks that hang and then fail as a third of their faults, and enough partitions to share syncs.
+ * Runs the same seeds, but a third of the faults are disks that hang and then fail. Topics have enough partitions for
+ * syncs to be shared.
  */
 export function withHangingDisks(simulator: BrokerSimulator): BrokerSimulator {
   return changed(simulator, '--hanging-disks', (options) => {

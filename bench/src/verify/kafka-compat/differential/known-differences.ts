@@ -6,14 +6,16 @@ import type { Step } from './trial.ts'
 
 export interface Difference {
   readonly step: Step
-  /** The steps of the trial before it. */
+  /** The earlier steps of the same trial. */
   readonly earlier: readonly Step[]
   readonly kafka: unknown
   readonly stratalog: unknown
 }
 
 export interface KnownDifference {
-  /** A phrase from its row in docs/kafka.md. A difference whose row is missing fails the test. */
+  /**
+   * A phrase from this difference's row in docs/kafka.md. If the page lacks the phrase, the difference fails the test.
+   */
   readonly row: string
   readonly matches: (difference: Difference) => boolean
 }
@@ -49,7 +51,10 @@ function isAfterDeleteRecords({ step, earlier }: Difference): boolean {
   return isAboutOffsets && apis.includes('DeleteRecords') && apis.lastIndexOf('Produce') > apis.indexOf('DeleteRecords')
 }
 
-/** Kafka keeps such a group in memory without a record, so only some requests see it. */
+/**
+ * Matches a group whose first commit was rejected. Kafka keeps that group in memory without writing a record, so only
+ * some requests see it.
+ */
 function isAfterRejectedFirstCommit({ step, earlier, kafka, stratalog }: Difference): boolean {
   const isMissingOnlyHere = [stratalog].flat()[0] === GROUP_ID_NOT_FOUND && [kafka].flat()[0] === 0
   return isMissingOnlyHere && step.api !== 'OffsetCommit' && earlier.some(hasOversizedMetadata)

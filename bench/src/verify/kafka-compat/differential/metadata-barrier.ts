@@ -1,6 +1,6 @@
 /**
- * Kafka acknowledges a metadata change before its broker applies it. Changes are applied in order, so a later one
- * serves as a barrier.
+ * Waits for metadata changes to take effect. Kafka acknowledges a change before its broker applies it. Changes are
+ * applied in order, so once a later change is visible, all earlier ones are too.
  */
 import { DescribeConfigs, IncrementalAlterConfigs } from '@stratalog/kafka'
 import { retried } from '../../../retried.ts'

@@ -1,13 +1,13 @@
-/** The parts of a differential test: seeded choices, and the steps that both brokers receive. */
+/** Building blocks of the differential test. A trial is a seeded random sequence of steps that both brokers receive. */
 import { seededRandom } from '@stratalog/broker/testing'
 import type { RequestTarget } from '../requests/request-case.ts'
 
 export interface Step {
   /** The name of the request. */
   readonly api: string
-  /** The random input. It is printed with a difference, and known differences are recognized by it. */
+  /** The step's random input. It is printed when the brokers differ, and is used to recognize known differences. */
   readonly input: object
-  /** Returns what must be equal on both brokers: no ids, times or error messages. */
+  /** Returns the results that must be equal on both brokers. They exclude ids, times and error messages. */
   readonly run: (target: RequestTarget) => Promise<unknown>
 }
 
@@ -28,7 +28,7 @@ export class Choices {
     return items[Math.floor(this.#random() * items.length)]!
   }
 
-  /** `usual` four times out of five, so that most requests have at most one unusual field. */
+  /** Returns `usual` four times out of five, so that most requests have at most one unusual field. */
   mostly<Item>(usual: Item, unusual: readonly Item[]): Item {
     return this.#random() < 0.8 ? usual : this.oneOf(unusual)
   }

@@ -56,7 +56,7 @@ export class BackgroundProgram implements AsyncDisposable {
     }
   }
 
-  /** Stops it gracefully, and kills it if it does not exit within a minute. */
+  /** Stops the program gracefully, and kills it if it does not exit within a minute. */
   async [Symbol.asyncDispose](): Promise<void> {
     const timer = setTimeout(this.#kill, STOP_MS)
     this.#child.kill('SIGTERM')

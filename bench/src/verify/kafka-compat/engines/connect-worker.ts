@@ -14,7 +14,7 @@ export const STORAGE_TOPICS = {
 export interface ConnectWorker {
   /** The command that starts the worker. */
   readonly command: readonly string[]
-  /** Creates or updates a connector. Throws if the worker does not respond yet, or rejects it. */
+  /** Creates or updates a connector. Throws if the worker is not responding yet or rejects the configuration. */
   configure(name: string, config: Readonly<Record<string, string>>): Promise<void>
   /** Throws with the stack trace if a task of the connector has failed. */
   assertRunning(name: string): Promise<void>

@@ -1,4 +1,4 @@
-/** Kafka Connect in distributed mode keeps its connectors, their state and their positions in topics of the cluster. */
+/** Checks Kafka Connect in distributed mode, which stores its connectors, their status and their offsets in topics. */
 import { appendFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

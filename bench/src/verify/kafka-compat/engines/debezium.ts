@@ -1,6 +1,6 @@
 /**
- * Debezium captures the changes of a MySQL table in Kafka Connect, which creates the topics with the settings of topic
- * creation groups.
+ * Checks that Debezium captures the changes of a MySQL table through Kafka Connect. Connect creates the topics, using
+ * the settings of its topic creation groups.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -82,7 +82,7 @@ async function checkCapture(setup: Setup): Promise<void> {
   if (snapshotCount > ROW_COUNT) throw new Error(`the snapshot was repeated: ${snapshotCount} events`)
 }
 
-/** Waits until the last event of each key in the topic is the row that the table has. */
+/** Waits until the latest event of each key in the topic matches the table's row. */
 async function untilCaptured(setup: Setup, connect: BackgroundProgram, what: string): Promise<void> {
   const { worker, mysql, stratalog } = setup
   const expected = await mysql.query('SELECT * FROM shop.products')

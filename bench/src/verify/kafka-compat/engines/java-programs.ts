@@ -1,8 +1,8 @@
-/** Kafka Connect, MirrorMaker 2 and Debezium in exact versions, run with little memory. */
+/** Installs pinned versions of Kafka Connect, MirrorMaker 2 and Debezium, and runs them with a small heap. */
 import { delimiter } from 'node:path'
 import { installJars } from '../kafka-jars.ts'
 
-/** The last release whose connectors are in Maven's registry. */
+/** Connect's artifacts, from the last release whose connectors are published to Maven. */
 const CONNECT = ['connect-runtime:4.3.2', 'connect-mirror:4.3.2', 'connect-file:4.3.1']
 const JVM_FLAGS = ['-Xmx300m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1']
 
@@ -17,7 +17,7 @@ export function installConnect(): Promise<string> {
 /** Installs Kafka Connect with Debezium's MySQL connector. Returns the class path. */
 export async function installDebezium(): Promise<string> {
   const connector = await installJars('debezium-3.7.1', ['io.debezium:debezium-connector-mysql:3.7.1.Final'])
-  // Connect comes first, because the connector depends on an older version of it.
+  // Connect goes first on the class path, because the connector's dependencies include an older version of Connect.
   return [await installConnect(), connector].join(delimiter)
 }
 

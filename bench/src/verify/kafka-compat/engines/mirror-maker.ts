@@ -1,6 +1,6 @@
 /**
- * MirrorMaker 2, configured as in docs/kafka-migration.md, copies a topic and the offsets of groups from Apache Kafka
- * and back.
+ * Checks that MirrorMaker 2, configured as in docs/kafka-migration.md, copies a topic and its groups' offsets from
+ * Apache Kafka to Stratalog and back.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -106,7 +106,7 @@ async function checkMirrorBack(setup: MirrorSetup, records: readonly string[]): 
   await admin.connect()
   await admin.deleteTopics({ topics: [TOPIC] })
   await admin.disconnect()
-  // The reference has one node.
+  // The Kafka cluster has one node, so its topics need a replication factor of 1.
   const names = ['config.storage', 'offset.storage', 'status.storage', 'checkpoints.topic', 'offset-syncs.topic']
   const copies = names.map((name) => `${name}.replication.factor = 1\n`).join('')
   await mirror(
@@ -119,8 +119,8 @@ async function checkMirrorBack(setup: MirrorSetup, records: readonly string[]): 
 }
 
 /**
- * Runs MirrorMaker 2 until the target has the topic and the offsets of both groups: the end offset for the group
- * without lag, and an offset that skips no record for the other.
+ * Runs MirrorMaker 2 until the target has the topic and the offsets of both groups. The group without lag must be at
+ * the end offset. The lagging group must be at an offset that skips no record.
  *
  * @param change edits the configuration from the migration guide
  */

@@ -1,6 +1,6 @@
 /**
- * The migration of docs/kafka-migration.md keeps the partitions, records, timestamps and settings of topics that
- * override many settings.
+ * Checks that the migration in docs/kafka-migration.md preserves partitions, records, timestamps and settings, using
+ * topics with many overridden settings.
  */
 import type { Admin } from 'kafkajs'
 import { retried } from '../../../retried.ts'
@@ -92,8 +92,8 @@ export async function checkSettingsKept(setup: MirrorSetup): Promise<void> {
 }
 
 /**
- * Creates the source topics and returns their records. Settings are applied last, so that the topics hold records that
- * they would no longer accept.
+ * Creates the source topics and returns their records. The settings are applied last, so that some topics hold records
+ * that their final settings would reject.
  */
 async function fillSource(brokers: string, admin: Admin): Promise<ReadonlyMap<string, readonly string[]>> {
   const all = [...MIRRORED, CANARY]
@@ -112,7 +112,8 @@ async function fillSource(brokers: string, admin: Admin): Promise<ReadonlyMap<st
         key: `key-${number}`,
         value: String(number),
       }))
-      // A partition that is not ready would make the producer repeat the records of the others.
+      // Wait until all partitions are ready. Otherwise the producer's retry would duplicate the other partitions'
+      // records.
       await retried(() => admin.fetchTopicOffsets(name))
       await producer.send({ topic: name, messages })
       records.set(name, messages.map(lineOf))

@@ -6,7 +6,7 @@ import { outputOf } from '../run-process.ts'
 import { BackgroundProgram } from './background-program.ts'
 
 export interface MysqlServer extends AsyncDisposable {
-  /** The user `root` has no password. */
+  /** The server's port. The user `root` has no password. */
   readonly port: number
   /** @returns the rows of the statements' results, with tabs between columns. */
   query(sql: string): Promise<string[]>
@@ -14,7 +14,7 @@ export interface MysqlServer extends AsyncDisposable {
 
 const SMALL = ['--innodb-buffer-pool-size=32M', '--innodb-redo-log-capacity=8M', '--performance-schema=OFF']
 
-/** Why {@link startMysql} cannot work on this machine, or null. */
+/** Returns the reason why {@link startMysql} cannot work on this machine, or null if it can. */
 export async function missingMysql(): Promise<string | null> {
   try {
     const versions = await Promise.all(['mysqld', 'mysql'].map((program) => outputOf([program, '--version'])))

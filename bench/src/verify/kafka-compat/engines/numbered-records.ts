@@ -1,4 +1,4 @@
-/** Records that are numbered in their values, to see whether an engine has lost or repeated one. */
+/** Records with a sequence number as their value, used to detect records that an engine has lost or repeated. */
 import type { Client } from '@stratalog/client'
 import { createConsumer } from '@stratalog/consumer'
 import { createProducer } from '@stratalog/producer'

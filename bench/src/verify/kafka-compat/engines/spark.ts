@@ -1,4 +1,6 @@
-/** Spark reads topics in parallel by offsets and by time, and a streaming query survives the death of a broker. */
+/**
+ * Checks that Spark reads topics in parallel, by offset and by time, and that a streaming query survives a broker kill.
+ */
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -60,7 +62,9 @@ export async function checkSpark(report: Report): Promise<void> {
   }
 }
 
-/** @returns the environment for Spark's programs: two cores, little memory, connectors kept for the next run. */
+/**
+ * Returns the environment for Spark's programs: two cores, a small heap, and a connector cache that outlives the run.
+ */
 async function sparkEnvironment(directory: string): Promise<Record<string, string>> {
   const settings = {
     'spark.jars.ivy': join(COMPETITORS_DIRECTORY, 'ivy'),
@@ -107,7 +111,10 @@ const REPLAYS: Readonly<Record<string, readonly string[]>> = {
   'by-offset': [`startingOffsets=${offsets(OFFSETS[0])}`, `endingOffsets=${offsets(OFFSETS[1])}`],
 }
 
-/** @returns lines in the format of {@link lineOf} by directory, including those of the streaming query. */
+/**
+ * Runs the replays. Returns the rows of each output directory, including the streaming query's, formatted by {@link
+ * lineOf}.
+ */
 async function replay({ directory, env }: Spark, brokers: string): Promise<Map<string, string[]>> {
   const source = [`kafka.bootstrap.servers=${brokers}`, `subscribe=${TOPIC}`]
   const runs = Object.entries(REPLAYS).map(([name, options]) => ['spark_replay.py', name, ...source, ...options])

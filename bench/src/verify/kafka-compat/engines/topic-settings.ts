@@ -1,4 +1,4 @@
-/** The settings of topics as Kafka's admin clients read and write them, in either kind of cluster. */
+/** Reads and checks topic settings through the Kafka protocol, on either Apache Kafka or Stratalog. */
 import { DescribeConfigs } from '@stratalog/kafka'
 import { RawConnection } from '../requests/raw-connection.ts'
 

@@ -30,7 +30,7 @@ const CASES: Readonly<Record<string, readonly RequestCase[]>> = {
   transaction: transactionCases,
 }
 
-/** `addresses` are the HOST:PORT of the reference and of the broker under test. Each is a single-broker cluster. */
+/** @param addresses HOST:PORT of Apache Kafka and of Stratalog, each a single-broker cluster */
 export async function compareRequests(
   addresses: readonly [string, string],
   report: Report,

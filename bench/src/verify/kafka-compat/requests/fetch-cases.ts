@@ -165,7 +165,7 @@ const validations: readonly RequestCase[] = [
   }),
 ]
 
-/** @returns error code, whether there is an epoch, and end offset of each partition in the response. */
+/** Returns, for each partition in the response: the error code, whether it has an epoch, and the end offset. */
 async function epochEnds({ connection }: RequestTarget, partitions: EpochPartition[], topic = TOPIC, version = 4) {
   const { topics } = await connection.call(OffsetForLeaderEpoch, version, { topics: [{ topic, partitions }] })
   return topics.flatMap((each) =>

@@ -6,7 +6,7 @@ import { batchOf, createTopic } from './topics.ts'
 
 const PARTITION_COUNT = 3
 
-/** A client's side of one session, on a topic of its own. */
+/** The client side of one fetch session, on a dedicated topic. */
 class Session {
   readonly #target: RequestTarget
   readonly #topic: string

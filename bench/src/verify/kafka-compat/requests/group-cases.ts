@@ -9,7 +9,7 @@ import { createTopic } from './topics.ts'
 const TOPIC = 'committed'
 const OTHER_PROTOCOL = { name: 'other', metadata: Buffer.from('x') }
 
-/** A group with one member, which leads it. */
+/** Creates a group with one member, and returns that member, which is the group's leader. */
 async function stableGroup(target: RequestTarget, groupId: string): Promise<GroupMember> {
   const member = await GroupMember.open(target, groupId)
   await member.join()

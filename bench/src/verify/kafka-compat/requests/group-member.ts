@@ -44,7 +44,7 @@ export class GroupMember implements Disposable {
     this.#groupId = groupId
   }
 
-  /** Waits for the coordinator: a new cluster first creates the offsets topic. */
+  /** Connects once the coordinator is available. A new cluster must first create its offsets topic. */
   static async open({ address, connection }: RequestTarget, groupId: string): Promise<GroupMember> {
     await retried(async () => {
       const { errorCode } = await connection.call(FindCoordinator, 2, { key: groupId })

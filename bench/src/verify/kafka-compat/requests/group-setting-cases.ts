@@ -29,7 +29,7 @@ async function ownSettings(target: RequestTarget, groupId: string): Promise<Reco
   return Object.fromEntries(own?.map(({ name, value }) => [name, value]) ?? [])
 }
 
-/** Each list of changes is applied to a group of its own. */
+/** Creates a case that applies each list of changes to a separate group. */
 function changesCase(name: string, lists: readonly (readonly Change[])[], difference?: string): RequestCase {
   const run = async (target: RequestTarget) => {
     const codes = []

@@ -26,7 +26,7 @@ const IDS = { empty: '', blank: ' ', long: 'g'.repeat(32_000), control: 'a\n\0b'
 type Commit = Draft<OffsetCommitRequest['topics'][number]['partitions'][number]>
 type Step = () => Promise<unknown>
 
-/** Runs the steps in order. @returns their results by name. */
+/** Runs the steps in order, and returns their results by name. */
 async function runSteps(steps: Readonly<Record<string, Step>>): Promise<Record<string, unknown>> {
   const results: Record<string, unknown> = {}
   for (const [name, step] of Object.entries(steps)) results[name] = await step()
@@ -45,7 +45,7 @@ function groupCase(name: string, run: (requests: GroupRequests) => Promise<unkno
     name,
     async (target) => {
       using _ready = await GroupMember.open(target, 'ready')
-      // Every case may be the first one to run.
+      // Cases can run alone, so each creates the topic and ignores the error if it exists.
       await createTopic(target, TOPIC, {}, 2).catch(() => undefined)
       return await run(new GroupRequests(target))
     },
@@ -92,7 +92,7 @@ class GroupRequests {
     const [classic] = (await this.call(DescribeGroups, 6, { groups: [groupId] })).groups
     const [consumer] = (await this.call(ConsumerGroupDescribe, 1, { groupIds: [groupId] })).groups
     const listed = (await this.call(ListGroups, 5, {})).groups.find((each) => each.groupId === groupId)
-    // DescribeGroups has a case of its own for consumer groups.
+    // Skip the DescribeGroups result for consumer groups, which a separate case compares.
     const state = listed?.groupType === 'consumer' ? null : [classic?.errorCode, classic?.groupState]
     return [state, consumer?.errorCode, listed?.groupType, listed?.protocolType]
   }
@@ -165,7 +165,7 @@ const CLASSIC_JOINS: Readonly<Record<string, object>> = {
   unknownMember: { memberId: 'unknown' },
 }
 
-/** Commits and fetches as members that the group does not have, or with wrong epochs. */
+/** Commits and fetches offsets with valid and invalid member ids and epochs. */
 function identitySteps(requests: GroupRequests, groupId: string, memberId: string, epoch: number) {
   const commit = (
     id: string,
@@ -210,7 +210,7 @@ async function classicCodes({ call }: GroupRequests, groupId: string) {
   }
 }
 
-/** The responses to all kinds of requests for a group in one state. */
+/** Sends each kind of group request to a group in a given state, and returns the responses. */
 function stateSteps(requests: GroupRequests, groupId: string, memberId = 'm', epoch = 1) {
   return runSteps({
     describe: () => requests.describe(groupId),

@@ -1,4 +1,4 @@
-/** and -1 are answered, others refused => 1 and -1 are accepted, others rejected */
+/** Produce cases: which batches are accepted, and the errors for the others. */
 import { Fetch, InitProducerId, ListOffsets, Metadata, Produce } from '@stratalog/kafka'
 import { encodeLeaderChange } from '@stratalog/proto/records'
 import { retried } from '../../../retried.ts'
@@ -8,7 +8,7 @@ import { batchOf, createTopic, produce } from './topics.ts'
 
 const TOPIC = 'written'
 const TIMEOUT_MS = 10_000
-/** Exceeds the topic's size limit. */
+/** A value size that exceeds the topic's limit. */
 const LARGE_BYTES = 1_200_000
 
 async function codesOf(target: RequestTarget, records: Buffer | null, version?: number, acks?: number) {

@@ -55,7 +55,7 @@ export class RawConnection implements Disposable {
     this.#socket.write(bytes)
   }
 
-  /** Waits until the broker responds or closes the connection, and returns which. */
+  /** Waits until the broker responds or closes the connection, and returns which of the two happened. */
   async outcome(): Promise<'answers' | 'closes'> {
     return (await this.#nextFrame()) === null ? 'closes' : 'answers'
   }

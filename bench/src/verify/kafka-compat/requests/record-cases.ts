@@ -1,4 +1,4 @@
-/** Validation of batch headers and records, and the topic settings that change it. */
+/** Cases for the validation of batch headers and records, and for the topic settings that affect it. */
 import { randomBytes } from 'node:crypto'
 import { Fetch } from '@stratalog/kafka'
 import { type CompressionName, crc32c, readBatchHeader } from '@stratalog/proto/records'
@@ -17,7 +17,7 @@ async function resultOf(target: RequestTarget, topic: string, batch: Buffer, ver
   return [errorCode, recordErrors.map(({ batchIndex }) => batchIndex)]
 }
 
-/** A batch of two records, changed and then given a valid CRC. */
+/** Applies `edit` to a batch, by default one with two records, and recomputes its CRC. */
 function edited(edit: (batch: Buffer) => unknown, batch = batchOf(2)): Buffer {
   edit(batch)
   batch.writeUInt32BE(crc32c(batch, 21, batch.length), 17)

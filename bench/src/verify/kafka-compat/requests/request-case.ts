@@ -8,8 +8,8 @@ export interface RequestTarget {
 }
 
 /**
- * Sends requests and returns the results that must be equal on every broker, so no generated ids, times or messages.
- * The cases of a file run sequentially, and use their own topic and group names.
+ * A case sends requests and returns the results that must be equal on every broker. The results exclude generated ids,
+ * times and error messages. The cases of a file run sequentially, and use their own topic and group names.
  */
 export interface RequestCase {
   readonly name: string

@@ -1,4 +1,4 @@
-/** Users, ACLs and quotas. */
+/** Cases for the administration of users, ACLs and quotas. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import {
   AlterClientQuotas,

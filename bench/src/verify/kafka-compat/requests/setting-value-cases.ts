@@ -37,7 +37,10 @@ const BROKER_CHANGES: readonly (readonly [string, number, string | null])[] = [
   ['sasl.kerberos.min.time.before.relogin', SET, '58000'],
 ]
 
-/** The value that a new topic reports as its own, or the error code of its creation. */
+/**
+ * Creates a topic with the setting, and returns how DescribeConfigs reports it. Returns the error code if creation
+ * fails.
+ */
 async function readBack({ connection }: RequestTarget, topic: string, name: string, value: string): Promise<unknown> {
   const topics = [{ name: topic, numPartitions: 1, replicationFactor: 1, configs: [{ name, value }] }]
   const errorCode = (await connection.call(CreateTopics, 7, { topics, timeoutMs: TIMEOUT_MS })).topics[0]?.errorCode

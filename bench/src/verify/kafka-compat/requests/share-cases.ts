@@ -21,7 +21,7 @@ const UNKNOWN_ID = 'ab'.repeat(16)
 /** Offsets by partition, by topic. */
 type Starts = Readonly<Record<string, Readonly<Record<number, number>>>>
 
-/** A topic with three batches of two records in partition 0. @returns its id. */
+/** Creates a topic with three batches of two records in partition 0, and returns its id. */
 async function filledTopic(target: RequestTarget, name: string, partitionCount = 1): Promise<string> {
   const topicId = await createTopic(target, name, { 'retention.ms': '-1' }, partitionCount)
   for (let batch = 0; batch < 3; batch++) await produce(target, name, batchOf(2))
@@ -29,7 +29,10 @@ async function filledTopic(target: RequestTarget, name: string, partitionCount =
   return topicId
 }
 
-/** The only member of a group that reads a {@link filledTopic} of the same name from its start. */
+/**
+ * Creates a {@link filledTopic} and a share group of the same name that reads from the start. Returns the group's only
+ * member and the topic id.
+ */
 async function reader(
   target: RequestTarget,
   name: string,
@@ -42,7 +45,7 @@ async function reader(
   return [member, topicId]
 }
 
-/** Creates a consumer group by committing an offset of the topic with its name. */
+/** Creates a topic and a consumer group of the same name, by committing an offset. Returns the topic id. */
 async function consumerGroup(target: RequestTarget, name: string): Promise<string> {
   const topicId = await filledTopic(target, name)
   const topics = [{ name, partitions: [{ partitionIndex: 0, committedOffset: 1 }] }]
@@ -50,7 +53,7 @@ async function consumerGroup(target: RequestTarget, name: string): Promise<strin
   return topicId
 }
 
-/** Runs the steps in order. @returns their outcomes by name. */
+/** Runs the steps in order, and returns their outcomes by name. */
 async function outcomes<Step>(steps: Readonly<Record<string, Step>>, run: (step: Step) => Promise<unknown>) {
   const found: Record<string, unknown> = {}
   for (const [name, step] of Object.entries(steps)) found[name] = await run(step)

@@ -6,7 +6,7 @@ import type { RequestTarget } from './request-case.ts'
 
 const TIMEOUT_MS = 10_000
 
-/** Resolves when the topic can be used. @returns its id. */
+/** Creates a topic, waits until it can be used, and returns its id. */
 export async function createTopic(
   { connection }: RequestTarget,
   name: string,
@@ -36,7 +36,7 @@ interface BatchOptions extends BuildOptions {
 const KEYED = (number: number): RecordInput => ({ key: `key-${number}`, value: `value-${number}` })
 const FIRST_TIMESTAMP = 1_700_000_000_000
 
-/** Records with timestamps that are a millisecond apart. */
+/** Builds a batch of `count` records whose timestamps are one millisecond apart. */
 export function batchOf(count: number, { codec = 'none', recordOf = KEYED, ...build }: BatchOptions = {}): Buffer {
   const builder = new RecordBatchBuilder({ codec })
   for (let number = 0; number < count; number++) {
@@ -45,7 +45,7 @@ export function batchOf(count: number, { codec = 'none', recordOf = KEYED, ...bu
   return builder.buildSync(build)
 }
 
-/** Sends records to partition 0. @returns the partition's result. */
+/** Sends records to partition 0, and returns that partition's response. */
 export async function produce(
   { connection }: RequestTarget,
   name: string,

@@ -1,4 +1,7 @@
-/** Transactions: the responses of coordinator and partitions in each state, to clients before and after KIP-890. */
+/**
+ * Transaction cases: the responses of the coordinator and the partitions in each state, with request versions before
+ * and after KIP-890.
+ */
 import {
   AddOffsetsToTxn,
   AddPartitionsToTxn,
@@ -174,7 +177,7 @@ function wrongIdentityCase(name: string, send: IdentityRequest): RequestCase {
       return found.coordinators[0]!.errorCode
     })
     const { producerId, producerEpoch } = producer.identity
-    // The encoder builds no batch with a negative id or epoch.
+    // Skip these for Produce, because the encoder cannot build a batch with a negative id or epoch.
     const sendNegative = name.startsWith('Produce') ? () => null : send
     await createTopic(target, `${id}-unused`)
     return {

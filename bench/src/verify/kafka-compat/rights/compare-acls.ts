@@ -12,7 +12,7 @@ const NAMES = ['a', 'ab', 'abc', 'b']
 const HOSTS = ['*', '*', '127.0.0.1', '127.0.0.0/8', '10.0.0.0/8', '::1']
 const { topic, group, cluster } = RESOURCE_TYPES
 
-/** @param addresses as for `comparePermissions` */
+/** @param addresses HOST:PORT of Apache Kafka and of Stratalog. Both must enforce ACLs and have the test users. */
 export async function compareAcls(
   addresses: readonly [string, string],
   report: Report,

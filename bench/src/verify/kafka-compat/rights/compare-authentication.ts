@@ -43,7 +43,8 @@ const EXCHANGES: Readonly<Record<string, Exchange>> = {
   'ApiVersions once': async (connection) => [await versions(connection), ...(await authenticatePlain(connection))],
   'ApiVersions twice': async (connection) => [await versions(connection), await versions(connection)],
   'a request before authentication': async (connection) => [await metadata(connection)],
-  // Kafka first responds without topics. The check is that neither broker serves anything afterwards.
+  // Kafka answers the Metadata request with no topics, so that response is ignored. Neither broker may serve anything
+  // after it.
   'a request during authentication': async (connection) => {
     const errorCode = await handshake(connection)
     await metadata(connection)
@@ -65,7 +66,7 @@ const EXCHANGES: Readonly<Record<string, Exchange>> = {
   ],
 }
 
-/** @param addresses as for `comparePermissions` */
+/** @param addresses HOST:PORT of Apache Kafka and of Stratalog. Both must enforce ACLs and have the test users. */
 export async function compareAuthentication(
   addresses: readonly [string, string],
   report: Report,

@@ -30,10 +30,7 @@ const DIFFERENCES: Readonly<Record<string, string>> = {
 
 type Row = (typeof KAFKA_ROWS)[number]
 
-/**
- * `addresses` are the HOST:PORT of the reference and of the broker under test. Both enforce ACLs and know {@link
- * USERS}.
- */
+/** @param addresses HOST:PORT of Apache Kafka and of Stratalog. Both must enforce ACLs and have the {@link USERS}. */
 export async function comparePermissions(
   addresses: readonly [string, string],
   report: Report,

@@ -1,9 +1,9 @@
-/** Credentials for the programs of `bench/programs/kafka`; their README.md lists the environment variables. */
+/** Credentials for the programs in `bench/programs/kafka`. The README.md there lists the environment variables. */
 import { createHash } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
 import type { SecuredCluster } from './secured-cluster.ts'
 
-/** `Basic`: user and password with each call, as gRPC clients send them. */
+/** An authentication mechanism. `Basic` sends the user and password with each call, as gRPC clients do. */
 export type Mechanism = 'SCRAM-SHA-512' | 'SCRAM-SHA-256' | 'PLAIN' | 'OAUTHBEARER' | 'Basic'
 
 export interface Credentials {
@@ -33,7 +33,9 @@ export async function environmentOf(
   }
 }
 
-/** The file that `security init` wrote, with another user's name and password. */
+/**
+ * Writes a copy of the `client.properties` from `security init` with this user's name and password. Returns its path.
+ */
 async function writeProperties(cluster: SecuredCluster, { user, password, authority }: Credentials): Promise<string> {
   const text = await readFile(cluster.path('admin/client.properties', authority), 'utf8')
   const path = cluster.path(`${user}-${createHash('sha256').update(password).digest('hex')}.properties`, authority)

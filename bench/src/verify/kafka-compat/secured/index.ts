@@ -1,4 +1,4 @@
-/** Every client writes and reads on a secured cluster, and reports the reason when it is rejected. */
+/** Checks that every client can write and read on a secured cluster, and reports the reason when it is rejected. */
 import { TokenIssuer } from '@stratalog/broker/testing'
 import { type ClientProgram, ownProgram, prepareClient } from '../client-programs.ts'
 import { checkRoundTrip, WRITTEN_PREFIX } from '../clients.ts'
@@ -11,22 +11,22 @@ import { SecuredCluster } from './secured-cluster.ts'
 export interface SecuredClient {
   readonly name: string
   readonly mechanism: Mechanism
-  /** Default: the Kafka client of that name. */
+  /** Installs the client's program. By default, the Kafka client named `name` is used. */
   readonly prepare?: () => Promise<ClientProgram>
   /**
-   * Formats the broker list for a program that takes no other argument, and writes and reads {@link ORDERS_TOPIC} until
-   * it is stopped.
+   * Formats the broker list as the program's only argument. Set for programs that write and read {@link ORDERS_TOPIC}
+   * until they are stopped.
    */
   readonly target?: (brokers: string) => string
   /** The client authenticates as the administrator, with the `client.properties` that `security init` wrote. */
   readonly isAdmin?: true
-  /** The client's error messages where {@link REASONS} does not match. */
+  /** Patterns for this client's error messages, where those in {@link REASONS} do not match. */
   readonly reasons?: Partial<Readonly<Record<Rejection, RegExp>>>
 }
 
 export const USER = 'app'
 export const PASSWORD = 'a=b,c ü'
-/** {@link USER} is not authorized for these two. */
+/** {@link USER} is not authorized for this topic or for ORDERS_TOPIC. */
 const PRIVATE_TOPIC = 'private'
 const ORDERS_TOPIC = 'orders'
 const LAST_ORDER = /order-99 99 cents/

@@ -1,4 +1,4 @@
-/** Runs a client until it prints what is expected of it. */
+/** Runs a client until it prints the expected text. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 

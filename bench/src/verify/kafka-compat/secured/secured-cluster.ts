@@ -58,7 +58,7 @@ export class SecuredCluster implements AsyncDisposable {
     return join(this.#directory, authority, name)
   }
 
-  /** Runs `stratalog` as the administrator. @returns what it printed. */
+  /** Runs `stratalog` as the administrator, and returns its output. */
   run(args: readonly string[], input = ''): Promise<string> {
     return outputOf([...COMMAND, ...args], { input, env: { STRATALOG_PROFILE: this.path('admin/client.env') } })
   }

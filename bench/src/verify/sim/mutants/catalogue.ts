@@ -55,7 +55,7 @@ const MANY_GROUPS: Mutant['focus'] = {
   faultyMs: 20_000,
 }
 
-/** In the order in which results are reported. */
+/** All mutants, in the order in which their results are reported. */
 export const MUTANTS: readonly Mutant[] = [
   plant(
     'accepts-before-the-sync',
