@@ -8,7 +8,7 @@ import type { Probe, ProbeContext, ProbeSample } from './probe.ts'
 const KIBIBYTE = 1024
 const MEGABYTE = 1e6
 const NS_PER_SECOND = 1e9
-/** The largest is under 1 MiB: writes of exactly 1 MiB at multiples of 1 MiB take 6 times as long (ext4, Linux 6.18). */
+/** The largest size is under 1 MiB, because aligned writes of exactly 1 MiB take 6 times as long (ext4, Linux 6.18). */
 const STEPS: readonly { readonly cell: string; readonly bytes: number; readonly count: number }[] = [
   { cell: 'append 4 KiB, fdatasync', bytes: 4 * KIBIBYTE, count: 2000 },
   { cell: 'append 64 KiB, fdatasync', bytes: 64 * KIBIBYTE, count: 2000 },

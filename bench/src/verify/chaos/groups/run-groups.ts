@@ -3,7 +3,7 @@
  * brokers are killed, paused and restarted; at the end the histories are checked.
  *
  * ```
- *  members and feed start ─> faults ─> heal ─> the group settles in time ─> feed ends ─> lag 0 ─> members close ─> check
+ * members and feed start ─> faults ─> heal ─> the group settles ─> feed ends ─> lag 0 ─> members close ─> check
  * ```
  */
 import { readdir } from 'node:fs/promises'
