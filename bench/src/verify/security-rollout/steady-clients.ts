@@ -55,7 +55,8 @@ export const openKafkaSender: OpenSender = async ({ bootstrap, secured }, topic)
   const kafka = new Kafka({ brokers: bootstrap.split(','), logLevel: logLevel.NOTHING, retry: RETRY, ...security })
   const producer = kafka.producer({ idempotent: true, maxInFlightRequests: 1, allowAutoTopicCreation: false })
   await producer.connect()
-  const send: Send = async (value) => void (await producer.send({ topic, acks: -1, messages: [{ value }] }))
+  // kafkajs partitions a record again on each retry. Without a key, a retry could be written to a second partition.
+  const send: Send = async (value) => void (await producer.send({ topic, acks: -1, messages: [{ key: value, value }] }))
   return Object.assign(send, { [Symbol.asyncDispose]: () => producer.disconnect() })
 }
 

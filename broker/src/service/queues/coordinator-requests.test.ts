@@ -16,14 +16,14 @@ function requestsTo(...errors: readonly StratalogError[]) {
   let leaderId = 0
   const asked: number[] = []
   const locator = { findCoordinator: async () => ({ leaderId: ++leaderId }) }
-  const ask = async (brokerId: number): Promise<null> => {
+  const send = async (brokerId: number): Promise<null> => {
     asked.push(brokerId)
     const error = errors[asked.length - 1]
     if (error !== undefined) throw error
     return null
   }
   type Locator = ConstructorParameters<typeof CoordinatorRequests>[0]
-  const requests = new CoordinatorRequests(locator as unknown as Locator, { ask } as unknown as PeerRequests)
+  const requests = new CoordinatorRequests(locator as unknown as Locator, { send } as unknown as PeerRequests)
   return { requests, asked }
 }
 
