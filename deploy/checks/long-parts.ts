@@ -19,7 +19,7 @@ export interface SimulatorPart {
 
 export type LongPart = TestPart | SimulatorPart
 
-/** For mutants the depth multiplies the time allowed for catching each one. */
+/** The parts. In the mutant parts, `depth` multiplies the time allowed for catching each mutant. */
 const PARTS: readonly LongPart[] = [
   { name: 'broker-simulation', seedCount: 1_000, program: 'bench/src/verify/sim/main.ts' },
   { name: 'queue-model', depth: 200, files: ['queue-model/model'] },
@@ -58,8 +58,8 @@ const USES_DEPTH =
 const REMAINDER_DEPTH = 4
 
 /**
- * All parts, with the full paths of their files. The last one, `properties`, has every file that depends on the depth and is in no other
- * part, so no seeded test is left out. Throws if an entry of a part matches no file.
+ * Returns all parts with the full paths of their files. Appends a part named `properties` with every remaining file
+ * that depends on the depth, so that no seeded test is left out. Throws if an entry of a part matches no file.
  */
 export function resolveParts(testFiles: readonly SourceFile[], parts: readonly LongPart[] = PARTS): LongPart[] {
   const pathsOf = (name: string, pattern: string): string[] => {

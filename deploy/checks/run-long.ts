@@ -1,8 +1,9 @@
 /**
- * `npm run test:long`: the seeded tests at full depth, all mutants, and the compatibility checks that need other releases or tools.
+ * `npm run test:long`: runs the seeded tests at full depth, all mutants, and the compatibility checks that need other
+ * releases or tools.
  *
- * Arguments are names of parts (default: all); `--list` prints them. The seed is random unless `TEST_SEED` is set. `TEST_DEPTH`
- * multiplies the depth of every part.
+ * Arguments are names of parts (default: all); `--list` prints them. The seed is random unless `TEST_SEED` is set.
+ * `TEST_DEPTH` multiplies the depth of every part.
  */
 import { randomInt } from 'node:crypto'
 import { availableParallelism } from 'node:os'
@@ -14,7 +15,7 @@ import { inParallel, type NamedResult, prepareEnvironment, report, reportTotals,
 import { ROOT, readTestFiles } from './tidy/source-tree.ts'
 
 const HOUR_MS = 3_600_000
-/** Only detects a hang. The limit is the range of Node's timers. */
+/** A generous timeout, meant only to detect a hang. It is capped at the longest delay of Node's timers. */
 const JOB_TIMEOUT_MS = Math.min(scaled(3 * HOUR_MS), 2 ** 31 - 1)
 
 function jobsOf(part: LongPart, seed: number): (() => Promise<NamedResult>)[] {
@@ -49,7 +50,7 @@ if (unknown.length > 0) {
 } else if (process.argv.includes('--list')) {
   for (const part of chosen) console.log(`${part.name.padEnd(24)}${describe(part)}`)
 } else {
-  // Half of the range, so that every seed counted up from this one is a valid TEST_SEED too.
+  // A random seed comes from the lower half of the range, so that seeds counted up from it are still valid.
   const seed = process.env['TEST_SEED'] ? TEST_SEED : randomInt(Math.floor(SEED_MAX / 2))
   const variables = `TEST_SEED=${seed} TEST_DEPTH=${TEST_DEPTH}`
   console.log(variables)

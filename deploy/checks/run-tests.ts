@@ -1,8 +1,8 @@
 /**
  * `npm test`: runs the repository checks, each counted as one test, and all tests, then prints the totals.
  *
- * Tests run from source, in two processes for each core, because many of them wait for brokers and timers. Unit tests share processes;
- * each of the other files has its own, the longest first.
+ * Tests run from source, in two processes per core, because many of them wait for brokers and timers. Unit test files
+ * share processes. Every other file runs in its own process, and the slowest start first.
  * `--quick` runs only unit tests. Other arguments select test files by a part of their path and leave the checks out.
  */
 import { availableParallelism } from 'node:os'

@@ -1,6 +1,6 @@
 /**
- * Runs test files and sends the result to the parent. Several files share this process, because loading modules takes most of a unit
- * test's time. A single file gets a process of its own, as with `node --test`.
+ * Runs test files and sends the result to the parent. Several files share this process, because loading modules takes
+ * most of a unit test's time. A single file gets a process of its own, as with `node --test`.
  */
 import { collect, runTestFile } from './test-file.ts'
 

@@ -1,4 +1,6 @@
-/** Runs test files in child processes, which have exited when the call returns, even if a test left a handle open. */
+/**
+ * Runs test files in child processes. Each child has exited when the call returns, even if a test left a handle open.
+ */
 import { fork } from 'node:child_process'
 import { relative } from 'node:path'
 import { run } from 'node:test'
@@ -8,7 +10,7 @@ import { inspect } from 'node:util'
 import { isMissingTool, readStrict } from '@stratalog/test-support'
 import { ROOT } from './tidy/source-tree.ts'
 
-/** Cancelled tests count as failed, and so do skips that are not allowed. */
+/** Test counts. Cancelled tests count as failed, and so do skips that are not allowed. */
 export interface Outcome {
   readonly passed: number
   readonly failed: number

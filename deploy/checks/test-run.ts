@@ -75,8 +75,8 @@ export function secondsOf({ durationMs }: TestFileResult): string {
 }
 
 /**
- * Prints the variables that reproduce the run, then the totals, and sets the exit status. CI parses the totals, so they are alone on the
- * last line.
+ * Prints the variables that reproduce the run, then the totals, and sets the exit status. The totals are alone on the
+ * last line, because CI parses them.
  */
 export function reportTotals(results: readonly NamedResult[], variables: string): void {
   const sum = (field: keyof Outcome): number => results.reduce((total, { result }) => total + result[field], 0)

@@ -1,6 +1,6 @@
 /**
- * Records the duration of each test file on this machine, so that the longest start first and none runs alone at the
- * end.
+ * Records the duration of each test file on this machine. The next run starts the slowest files first, so that it does
+ * not end with one slow file running alone.
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -8,8 +8,8 @@ import { ROOT, type SourceFile } from './tidy/source-tree.ts'
 
 const PATH = join(ROOT, 'node_modules', '.cache', 'test-times.json')
 /**
- * Estimates for files without a recorded time. Files in `test/` directories start or simulate brokers, some of them
- * many.
+ * Estimates for files without a recorded time. Files in `test/` directories start or simulate brokers. Those that match
+ * MANY_PROCESSES start many brokers.
  */
 const PROCESSES_MS = 10_000
 const MANY_PROCESSES_MS = 60_000

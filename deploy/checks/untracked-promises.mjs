@@ -1,6 +1,6 @@
 /**
- * Saves an eighth of the CPU time of test processes by disabling the promise tracking of `node:test`, which only serves
- * to attribute uncaught errors to a test. Such an error still fails the test file, and its stack is in the output.
+ * Disables the promise tracking of `node:test`, which saves an eighth of the CPU time of test processes. The tracking
+ * only attributes uncaught errors to a test. Without it, such an error still fails the test file and prints its stack.
  */
 import asyncHooks from 'node:async_hooks'
 import { inspect } from 'node:util'

@@ -9,7 +9,9 @@ export class InvariantError extends Error {
   override readonly name = 'InvariantError'
 }
 
-/** @param detail the message, or a function that builds it. The function runs only on failure, which suits hot paths. */
+/**
+ * @param detail the message, or a function that builds it. The function runs only on failure, which suits hot paths.
+ */
 export function invariant(condition: boolean, detail: string | (() => string)): asserts condition {
   if (!condition) throw new InvariantError(typeof detail === 'string' ? detail : detail())
 }

@@ -1,8 +1,9 @@
 /**
  * The registry of everything that a cluster stores for its clients.
  *
- * Code that must handle every kind is keyed by {@link StateKind} or {@link BackupPart}, so a new kind does not compile until the broker's
- * record types, backup, restore and the random backup test cover it. docs/backup.md shows this table.
+ * Code that must handle every kind is keyed by {@link StateKind} or {@link BackupPart}. A new kind therefore does not
+ * compile until the broker's record types, backup, restore and the random backup test cover it. docs/backup.md shows
+ * this table.
  */
 
 export type StateKind =

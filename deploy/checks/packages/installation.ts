@@ -15,7 +15,7 @@ export const OLDEST_NODE: string = `${engines.node.replace('>=', '')}.0`
 const UNREACHABLE =
   /\b(ENOTFOUND|ECONNREFUSED|ECONNRESET|ETIMEDOUT|EAI_AGAIN|ENETUNREACH|ERR_SOCKET_TIMEOUT|ENOTCACHED)\b/
 const INSTALL = ['install', '--prefer-offline', '--no-audit', '--no-fund']
-/** Only detects a hang. */
+/** A generous timeout, meant only to detect a hang. */
 const PROGRAM_TIMEOUT_MS = 900_000
 
 export interface ProgramOutput {

@@ -5,7 +5,9 @@ import type { Layers } from './layers.ts'
 import { isTestFile, ROOT, type SourceFile } from './source-tree.ts'
 import { importSpecifiers, readSyntax } from './syntax.ts'
 
-/** Deterministic files that use a clock, randomness, timers, the process or I/O. */
+/**
+ * Reports files that layers.json lists as deterministic but that use a clock, randomness, timers, the process or I/O.
+ */
 export function impureCores(files: readonly SourceFile[], cores: Layers['cores']): string[] {
   const problems: string[] = []
   for (const file of files) {
@@ -27,7 +29,7 @@ export function missingCores(cores: Layers['cores']): string[] {
     .map((path) => `layers.json: ${path} does not exist`)
 }
 
-/** The running time of `===` and `equals` reveals how much of a secret matches. */
+/** Matches names of secrets. These must not be compared by `===` or `equals`, whose timing reveals how much matches. */
 const SECRET = String.raw`\b\w*(?:[pP]assword|[sS]ecret|[sS]toredKey|[sS]erverKey|[cC]lientKey|[pP]roof|[sS]ignature)`
 const QUICK_COMPARISONS: readonly RegExp[] = [
   new RegExp(String.raw`${SECRET}\s*[!=]==(?!\s*(?:''|null\b|undefined\b))`),

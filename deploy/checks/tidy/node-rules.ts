@@ -1,8 +1,8 @@
 /**
- * Keeps the libraries on the APIs of the oldest supported Node.
+ * Checks that the libraries use only APIs of the oldest supported Node.
  *
- * The compiler rejects newer methods of the language as long as its `lib` stays old. It cannot do so for Node's own APIs, whose types
- * are those of a current Node, so these are compared with a list.
+ * The compiler rejects newer language features, as long as its `lib` option stays old. It cannot reject newer Node
+ * APIs, because the installed types describe a current Node. Those APIs are therefore checked against a list.
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -15,9 +15,9 @@ import { importSpecifiers, readSyntax } from './syntax.ts'
  */
 export const NEWER_APIS_PATH: string = join(import.meta.dirname, 'testdata', 'newer-node-apis.txt')
 
-/** All that the package's entries load, except the CLI, which requires a newer Node. */
+/** Matches every file that the published entry points load, except the CLI, which requires a newer Node. */
 const LIBRARY = /^(broker|consumer|producer|proto)\/(.*\/)?src\/|^deploy\/src\/(embed|exports)\//
-/** Runs only in this checkout. */
+/** This directory is exempt, because its code runs only in this checkout. */
 const MUTATION_HARNESS = 'broker/raft-ts/src/testing/harness/'
 const ALLOWED_LIBS: ReadonlySet<string> = new Set(['ES2023', 'ESNext.Disposable', 'DOM', 'DOM.Iterable'])
 const IMPORT = /^import (?!type )([^']+?) from '([^']+)'/gm
@@ -43,7 +43,7 @@ export function newerLibraries(files: readonly SourceFile[]): string[] {
   })
 }
 
-/** Globals as `URL.parse`, modules as `node:fs` and their exports as `node:fs.glob`. */
+/** Lists the APIs that a file uses: globals as `URL.parse`, modules as `node:fs`, and exports as `node:fs.glob`. */
 function apisOf(file: SourceFile): string[] {
   const bindings = importedBindings(file.text)
   const read = readSyntax(file).names.map(({ name }) => {

@@ -16,7 +16,9 @@ const TERMS: readonly (readonly [RegExp, string])[] = [
   [/\bmends\b/i, 'fixes or repairs'],
 ]
 
-/** Checks every line of a document, and only the comments of a program, whose strings may quote an earlier release. */
+/**
+ * Checks every line of a document. In source files it checks only comments, as strings may quote an earlier release.
+ */
 export function nonstandardTerms(files: readonly SourceFile[]): string[] {
   return files.flatMap(({ path, text }) => {
     const isProgram = /\.(tsx?|mjs)$/.test(path)

@@ -25,7 +25,7 @@ export function isTestFile(path: string): boolean {
   return /\.test\.m?ts$/.test(path) || /(^|\/)test\//.test(path)
 }
 
-/** Files with one of these endings, sorted by path. Reads the disk instead of asking git, so it also finds untracked files. */
+/** Reads all files with one of these endings, sorted by path. Walks the disk, so untracked files are included. */
 export function readTree(endings: readonly string[], root: string = ROOT): SourceFile[] {
   const files: SourceFile[] = []
   const walk = (directory: string): void => {

@@ -1,6 +1,8 @@
 /**
- * Imports, functions and names of a TypeScript file. Node replaces types by spaces, which keeps line numbers, and acorn parses the rest.
- * JSX needs a compiler, whose source map has the line numbers.
+ * Extracts the imports, functions and names of a TypeScript file.
+ *
+ * Node replaces the types with spaces, which preserves line numbers, and acorn parses the result. JSX files are
+ * compiled with esbuild instead, and their line numbers come from its source map.
  */
 import { createRequire, SourceMap, type SourceMapPayload, stripTypeScriptTypes } from 'node:module'
 import { join } from 'node:path'
@@ -57,7 +59,7 @@ interface Compiler {
 
 interface PlainCode {
   readonly code: string
-  /** Line in the file, from a line and column of the code. */
+  /** Maps a line and column of `code` to the line in the original file. */
   readonly lineOf: (line: number, column: number) => number
 }
 
@@ -134,7 +136,9 @@ function isRead(parent: AnyNode | null, key: string | null): boolean {
   return !(key === 'id' || key === 'params' || key === 'local' || key === 'imported' || key === 'exported')
 }
 
-/** Without Node's warning that type stripping is experimental, which would be in every report. */
+/**
+ * Runs `action` with Node's warnings suppressed. Otherwise every report would warn that type stripping is experimental.
+ */
 function withoutWarning<Result>(action: () => Result): Result {
   const emit = process.emitWarning
   process.emitWarning = () => {}

@@ -1,5 +1,5 @@
 /**
- * The element factory for the build. It yields smaller code than the JSX runtime that the compiler uses for type
- * checks.
+ * The JSX element factory for the build. It produces a smaller bundle than Preact's automatic JSX runtime, which is
+ * used only for type checking.
  */
 export { Fragment, h } from 'preact'

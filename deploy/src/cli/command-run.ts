@@ -41,7 +41,9 @@ export class CommandRun {
     return failure.exitStatus
   }
 
-  /** Whether JSON output was requested. Checks the raw arguments, because a failure may occur before they are parsed. */
+  /**
+   * Whether JSON output was requested. Checks the raw arguments, because a failure may occur before they are parsed.
+   */
   #wantsJson(): boolean {
     return /(^| )--output[ =]jsonl?( |$)/.test(this.#args.join(' '))
   }

@@ -6,7 +6,7 @@
  * | Codec | Rejected | Reason |
  * |---|---|---|
  * | gzip | records after the first member; padding | librdkafka skips those records; Go's gzip fails on padding |
- * | zstd | anything after the first frame but skippable and empty frames | node:zlib ignores it; libzstd reads it or fails |
+ * | zstd | data after the first frame, unless skippable or empty | node:zlib ignores it; libzstd reads or fails |
  * | lz4 | linked blocks, empty blocks, a block that ends too soon after a match | the Java client or liblz4 fails |
  *
  * The snappy and lz4 readers themselves reject trailing bytes and further frames.

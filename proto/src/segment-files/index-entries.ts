@@ -1,12 +1,13 @@
 /**
  * Entries of a segment's indexes, big endian. Source: Kafka OffsetIndex, TimeIndex, AbortedTxn.
  *
- * `.index`, 8 bytes: lastOffset of a batch relative to the segment's base offset (int32), position of its first byte (int32).
- * `.timeindex`, 12 bytes: the largest timestamp of the segment so far (int64), and the relative lastOffset of the first batch that had
- * it (int32).
- * `.txnindex`, 34 bytes, one for each transaction that a marker in the segment aborts: version (int16) 0, producer id, offset of the first
- * batch, offset of the marker, last stable offset after it (int64 each). Stratalog does not use the last field and
- * writes 0, which is valid because readers accept a lower bound.
+ * - `.index`, 8 bytes: a batch's last offset relative to the segment's base offset (int32), and its byte position
+ *   (int32).
+ * - `.timeindex`, 12 bytes: the segment's largest timestamp so far (int64), and the relative last offset of the first
+ *   batch with that timestamp (int32).
+ * - `.txnindex`, 34 bytes, one for each transaction that a marker in the segment aborts: version 0 (int16), then the
+ *   producer id, the offset of the first batch, the offset of the marker, and the last stable offset after the marker
+ *   (int64 each). Stratalog does not use the last field and writes 0. That is valid, as readers accept a lower bound.
  */
 import { writeInt64 } from '../record-batch/int64.ts'
 import type { AbortedTransaction } from '../record-batch/transaction-marker.ts'

@@ -26,7 +26,7 @@ export interface Preview {
 export interface ActionProps {
   /** A key derived from the inputs; the preview is recomputed when it changes. */
   readonly state: string
-  /** Broker errors are shown as the reason for the rejection. */
+  /** Computes the preview. If it throws a broker error, the dialog shows that error and disables the submit button. */
   readonly preview: () => Promise<Preview>
   readonly words: readonly (string | number | false)[]
   readonly button: string

@@ -114,7 +114,7 @@ export function openRemoveBinding(target: QueueTarget, binding: Binding, count: 
   })
 }
 
-/** Reads the bindings again, because the request replaces all of them and the dialog may have been open for long. */
+/** Applies a change to freshly read bindings. The request replaces all of them, and the dialog's copy may be stale. */
 async function changeBindings(
   { queue, group }: QueueTarget,
   change: (bindings: readonly Binding[]) => Binding[],

@@ -21,7 +21,7 @@ export function deadTopicOf(queue: string): string {
   return `${queue}.dead`
 }
 
-/** The words of a `queue` subcommand for this group. */
+/** Builds the CLI arguments of a `queue` subcommand for this queue and group. */
 export function queueWords(command: string, { queue, group }: QueueTarget, ...more: string[]): string[] {
   return ['queue', command, queue, ...more, ...(group === queue ? [] : ['--group', group])]
 }
@@ -106,7 +106,7 @@ export function openRetry(queue: string, id: string): void {
 }
 
 export function openRetryAll(queue: string, count: number): void {
-  // Bounded by `count`, because redriven jobs may fail again meanwhile.
+  // Stop after `count` jobs. Redriven jobs may fail again meanwhile, so the dead letters might never run out.
   const act = async (): Promise<void> => {
     for (let left = count; left > 0; ) {
       const { redrivenCount } = await callApi('redriveJobs', { queue }, { count: Math.min(left, REDRIVE_COUNT_MAX) })

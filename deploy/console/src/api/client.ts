@@ -6,7 +6,10 @@ import { ROOT } from './root.ts'
 import { needLogin } from './session.ts'
 
 const TIMEOUT_MS = 30_000
-/** Identifies the console to the broker; over plain HTTP, browsers send no header that does. */
+/**
+ * Proves to the broker that a request comes from the console and not from another site. Over plain HTTP, browsers do
+ * not always send a standard header that shows this.
+ */
 const CONSOLE_HEADERS = { 'x-requested-with': 'stratalog-console' }
 
 /** An error response from the broker. */

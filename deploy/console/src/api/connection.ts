@@ -1,8 +1,8 @@
 /**
- * Tracks whether the broker is reachable. While it is not, polling stops and sequential probes check whether it is
- * back.
+ * Tracks whether the broker is reachable. During an outage, polling stops and one probe request at a time checks
+ * whether the broker is back.
  *
- * Also tracks the cluster's time, because a wrong browser clock would give wrong ages.
+ * Also tracks the cluster's time, so that ages are correct even if the browser's clock is wrong.
  */
 import { type ReadonlySignal, signal } from '@preact/signals'
 import { retryDelayMs } from './retry-delay.ts'
@@ -18,14 +18,19 @@ const clock = signal(Date.now())
 /** `Date` headers have a resolution of one second, so smaller differences are ignored. */
 const SKEW_MIN_MS = 2000
 
-/** Null while the broker responds. */
+/** The current outage; null while the broker responds. */
 export const outage: ReadonlySignal<Outage | null> = lost
 
 let tryAgain: () => Promise<unknown> = () => Promise.resolve()
 let timer: ReturnType<typeof setTimeout> | undefined
 let tries = 0
 
-/** @param attempt sends any request; its outcome comes back through {@link noteResponse} or {@link noteUnreachable}. */
+/**
+ * Sets the probe that is sent during an outage.
+ *
+ * @param attempt sends any request. The API client reports its outcome to {@link noteResponse} or
+ * {@link noteUnreachable}.
+ */
 export function retryWith(attempt: () => Promise<unknown>): void {
   tryAgain = attempt
 }

@@ -91,7 +91,9 @@ export type Body<Id extends OperationId> = AllOperations[Id]['body']
 
 type NamesIn<Path extends string> = Path extends `${string}{${infer Name}}${infer Rest}` ? Name | NamesIn<Rest> : never
 type All<Id extends OperationId> = AllOperations[Id]['parameters']
-/** Path parameters are required here; the others have defaults or are validated by the broker. */
+/**
+ * An operation's parameters. Path parameters are required. The rest are optional here, and the broker validates them.
+ */
 export type Parameters<Id extends OperationId> = Pick<All<Id>, NamesIn<(typeof ROUTES)[Id]> & keyof All<Id>> &
   Partial<All<Id>>
 

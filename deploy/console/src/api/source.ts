@@ -66,7 +66,7 @@ export class Source<Data> {
       this.#data.value = await this.#load()
       this.#error.value = null
     } catch (error) {
-      // Without a response the last data stays, and the page shows a notice.
+      // If no broker responds, keep the last data. The page frame shows a notice about the outage.
       if (error instanceof ApiResponseError) this.#error.value = error.error
       else if (!(error instanceof UnreachableError)) throw error
     }

@@ -1,4 +1,4 @@
-/** Fetches the last hour of the visible topics or groups of a list in one request. */
+/** Fetches the last hour's trends for all visible topics or groups of a list, in one request. */
 import type { TrendList, Values } from '@stratalog/proto/http-api'
 import { useRef, useState } from 'preact/hooks'
 import { callApi } from './client.ts'

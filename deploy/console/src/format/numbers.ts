@@ -42,7 +42,7 @@ export function threeDigits(value: number): string {
 function scaled(value: number, base: number, units: readonly string[]): Quantity {
   let rest = value
   let step = 0
-  // 1,023.7 KiB would be shown as 1,024 KiB.
+  // Compare the rounded value, so that 1,023.7 KiB is shown as 1.00 MiB and not as 1,024 KiB.
   while (Math.round(rest) >= base && step < units.length - 1) {
     rest /= base
     step++

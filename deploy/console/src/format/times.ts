@@ -26,7 +26,7 @@ export function clockText(ms: number, zone: Zone): string {
   return shifted(ms, zone).toISOString().slice(11, 23)
 }
 
-/** `14 Jan`, with the year if it is another one than now. */
+/** Formats a date as `14 Jan`. Adds the year unless it is the current year. */
 export function dayText(ms: number, nowMs: number, zone: Zone): string {
   const date = shifted(ms, zone)
   const year = date.getUTCFullYear()
@@ -44,7 +44,7 @@ export function shortTime(ms: number, nowMs: number, zone: Zone): string {
   return isSameDay(ms, nowMs, zone) ? time : `${dayText(ms, nowMs, zone)} ${time}`
 }
 
-/** With milliseconds, and the day if that is not today. */
+/** Formats a time with milliseconds. Adds the date unless it is today. */
 export function longTime(ms: number, nowMs: number, zone: Zone): string {
   const time = clockText(ms, zone)
   return isSameDay(ms, nowMs, zone) ? time : `${dayText(ms, nowMs, zone)} ${time}`

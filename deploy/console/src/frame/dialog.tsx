@@ -1,4 +1,4 @@
-/** The modal dialog; only one can be open. It traps the focus, and returns it to the button that opened it. */
+/** The modal dialog. Only one can be open. It traps the focus, and on closing returns the focus to its opener. */
 import { signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'

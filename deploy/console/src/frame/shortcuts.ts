@@ -6,7 +6,7 @@ import { openPalette } from './palette.tsx'
 import { letterKeys } from './preferences.ts'
 import { go, route, to } from './router.ts'
 
-/** Whether `g` was the last key: the next one names a page. */
+/** Whether the last key was `g`, in which case the next key selects a page. */
 let isGoing = false
 
 export function listenToKeys(): void {

@@ -238,7 +238,7 @@ function Quotas({ quotas }: { readonly quotas: readonly Quota[] }) {
   )
 }
 
-/** Null denotes the default quota. */
+/** Describes whom a quota applies to. A null user, client id or address stands for the default quota. */
 function quotaOwner({ user, clientId, address }: Quota): string {
   const parts = [
     ['user', user],

@@ -50,7 +50,9 @@ export function Brokers({ brokerId }: { readonly brokerId: number | null }) {
   )
 }
 
-/** Summarizes the effect of one more failure, which determines the urgency. */
+/**
+ * Summarizes the brokers' state and what would happen if one more failed, which tells the operator how urgent it is.
+ */
 function summary({ brokers, partitions }: Cluster): string {
   const running = brokers.filter(({ state }) => state !== 'unreachable').length
   const counts =

@@ -1,4 +1,4 @@
-/** Consumer groups, those that are stuck or far behind first. */
+/** The table of consumer groups. Groups that are stuck or far behind come first. */
 import type { Group } from '@stratalog/proto/http-api'
 import { type Trends, useTrends } from '../api/trends.ts'
 import { counted, UNKNOWN, whole, wholeOr } from '../format/numbers.ts'
@@ -24,7 +24,7 @@ const STATES: Readonly<Record<Group['state'], string>> = {
 const SHOWN_TOPICS = 3
 /** Minimum scale of the trend, so that a small lag is drawn small. */
 const SMALL_LAG = 50
-/** Lag from which a group without members, or one that falls behind, gets a warning. */
+/** A group whose time lag reaches this value is shown with a warning. */
 const LATE_MS = 600_000
 
 export function toneOfGroup({ stall, lagMs }: Group): Tone | null {

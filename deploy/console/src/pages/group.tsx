@@ -1,4 +1,4 @@
-/** The page of a consumer group: its members and their partitions, and on which record and since when it is stuck. */
+/** The page of a consumer group: its members and their partitions. For a stuck group, also the record and the time. */
 import type { GroupDetails, GroupMember, GroupPartition, History, Stall } from '@stratalog/proto/http-api'
 import { openDeleteGroup, openResetOffsets } from '../actions/group-actions.tsx'
 import { callApi } from '../api/client.ts'
@@ -61,7 +61,7 @@ export function GroupPage({ group }: { readonly group: string }) {
   )
 }
 
-/** A queue group has workers and jobs in place of members and offsets: the page of each queue shows them. */
+/** Links to the queues of a queue group. Such a group has workers and jobs, which the queue pages show. */
 function QueueLinks({ details: { group, queues, workerCount } }: { readonly details: GroupDetails }) {
   return (
     <Verdict>
@@ -154,7 +154,10 @@ function LagPlot({ history, details }: { readonly history: History | null; reado
   )
 }
 
-/** The instance id of a static member; otherwise the client id, which may be shared, and the start of the member id. */
+/**
+ * Returns a member's display name. A static member is named by its instance id. Others are named by their client id
+ * and, because client ids need not be unique, the start of their member id.
+ */
 function nameOf(member: GroupMember | null, memberId: string): string {
   return member?.instanceId || `${member?.clientId ?? ''} ${memberId.slice(0, 8)}`.trim()
 }

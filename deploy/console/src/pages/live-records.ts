@@ -47,7 +47,7 @@ export function useLive(
       if (!isHeld()) resume()
     })
     source.addEventListener('problem', (event) => {
-      // Otherwise the browser would connect again.
+      // Close the stream, or the browser would reconnect automatically.
       source.close()
       setState((known) => ({ ...known, error: JSON.parse(event.data) as ApiError }))
     })

@@ -77,7 +77,7 @@ function headline({ problems }: Cluster): string {
   return problems.length === 1 ? '1 problem needs attention' : `${whole(problems.length)} problems need attention`
 }
 
-/** Availability comes first, because it determines the urgency. */
+/** Summarizes the cluster's state. Availability comes first, because it determines the urgency. */
 function summary({ partitions, problems }: Cluster): string {
   const { total, leaderless } = partitions
   const serves =
@@ -156,7 +156,9 @@ function eventsOf({ problems }: Cluster): PlotEvent[] {
   )
 }
 
-/** Brokers keep no history from before their start, so a six-hour plot would be empty. */
+/**
+ * Whether all brokers started within the last hour. They keep no earlier history, so a long plot would be mostly empty.
+ */
 function isYoung({ brokers }: Cluster): boolean {
   const oldestAtMs = Math.min(...brokers.flatMap(({ startedAtMs }) => startedAtMs ?? []))
   return currentTime() - oldestAtMs < 3_600_000
@@ -254,7 +256,7 @@ function Changes() {
   )
 }
 
-/** The text starts with the name of the changed object, which becomes a link. */
+/** Renders a change. If its text starts with the name of the topic or group, that name becomes a link. */
 function ChangeText({ change: { text, place: changed } }: { readonly change: Change }) {
   const { topic, group } = changed
   const name = topic ?? group

@@ -52,12 +52,12 @@ export function Partitions({ topic, facts }: { readonly topic: string; readonly 
   )
 }
 
-/** Counts offsets, which includes gaps from compaction and markers that clients do not see. */
+/** Estimates the record count from the offsets. It includes compaction gaps and control batches. */
 function countOf({ logStartOffset, endOffset }: Partition): number | null {
   return logStartOffset === null || endOffset === null ? null : endOffset - logStartOffset
 }
 
-/** Summarizes the partitions' problems by cause: the missing broker. */
+/** Summarizes leaderless and under-replicated partitions, and names the unreachable brokers that cause them. */
 function Condition({ partitions }: { readonly partitions: readonly Partition[] }) {
   const cluster = useCluster().data.value
   const away = new Set(cluster?.brokers.filter(({ state }) => state === 'unreachable').map(({ brokerId }) => brokerId))

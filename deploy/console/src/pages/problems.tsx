@@ -57,7 +57,7 @@ export function ProblemItem({
   )
 }
 
-/** The cause first, such as the record that a group is stuck at. */
+/** Returns a problem's links. The link to its cause comes first, such as the record that a group is stuck on. */
 function linksOf({ kind, place }: Problem): ComponentChildren[] {
   const links = placeLinks(place)
   if (kind === 'disk-full' || kind === 'disk-filling')

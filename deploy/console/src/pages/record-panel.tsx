@@ -61,7 +61,9 @@ export function RecordPanel({ topic, place: { partition, offset } }: RecordPanel
   )
 }
 
-/** For links to records that retention has deleted. */
+/**
+ * Links to the partition's oldest record. Shown if a record cannot be loaded, for example after retention deleted it.
+ */
 function OldestLink({ topic, partition }: { readonly topic: string; readonly partition: number }) {
   const source = useSource(`oldest ${topic} ${partition}`, () => findOldest(topic, partition), 0)
   const address = source.data.value

@@ -12,9 +12,12 @@ import { stringOf } from '../records/json-text.ts'
 import { recordFields } from '../records/record-fields.ts'
 import type { RecordPosition } from '../records/record-position.ts'
 
-/** More characters than fit into a row. */
+/** Cell texts are cut to this length, which is more than fits into a row. */
 const TEXT_LENGTH = 400
-/** The first field is shown even on phones; the last ones only on wide pages without an open record panel. */
+/**
+ * The CSS classes of the field columns, by position. The first column is shown even on phones. The last ones appear
+ * only on wide pages without an open record panel.
+ */
 const FIELD_KINDS = ['field', 'field p2', 'field p2', 'field p2', 'field fifth', 'field late', 'field late']
 
 export interface RecordTableProps {

@@ -22,7 +22,7 @@ export function RecordValue({
   readonly oddPaths: readonly string[]
   /** The download URL of the whole value; null if there is none. */
   readonly download: string | null
-  /** Unique on the page. */
+  /** The accessible name of the value box. It must be unique on the page. */
   readonly label?: string
 }) {
   const { value, valueBase64, valueBytes } = record

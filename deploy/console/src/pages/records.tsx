@@ -34,7 +34,7 @@ const VIEWS: readonly (readonly [View, string])[] = [
   ['fields', 'Fields'],
   ['text', 'Text'],
 ]
-/** Neighbours of a record that are shown with it. */
+/** The numbers of records after and before the open record that are listed with it. */
 const AFTER = 8
 const BEFORE = 50
 
@@ -226,7 +226,7 @@ interface Around {
   readonly limit: number
 }
 
-/** The oldest records before the wanted offset may be deleted by now. */
+/** Reads from offset `from`. If that fails, as when retention has deleted the offset, reads from the log start. */
 async function readAround({ topic, partition, from, limit }: Around): Promise<readonly ApiRecord[]> {
   const first = await callApi('readRecords', { topic, partition, from, limit }).catch(() => null)
   if (first !== null) return first.records

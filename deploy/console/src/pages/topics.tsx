@@ -101,7 +101,7 @@ function FilteredTopics({ list: { topics } }: { readonly list: TopicList }) {
   )
 }
 
-/** Sorts only when the user asks, and keeps that order afterwards. */
+/** Sorts the topics when the sort column changes. Refreshes keep that order, so that rows do not jump. */
 function useSteadyTopics(topics: readonly Topic[], sort: TopicSort): readonly Topic[] {
   const last = useRef<{ readonly sort: TopicSort; readonly names: readonly string[] } | null>(null)
   return useMemo(() => {

@@ -7,7 +7,7 @@ import { bytes, bytesPerSecond, perSecond, type Quantity, UNKNOWN } from '../for
 import { dateTime, longTime, shortTime } from '../format/times.ts'
 import { zone } from '../frame/preferences.ts'
 
-/** `bad`: urgent, a filled square; `warn`: a warning, an outlined one. */
+/** The severity of a mark. `bad` is urgent and drawn as a filled square; `warn` is drawn as an outlined square. */
 export type Tone = 'bad' | 'warn'
 
 export function Mark({ tone, label }: { readonly tone: Tone; readonly label?: string }) {
@@ -32,7 +32,7 @@ export function Verdict({
   )
 }
 
-/** A number and its unit. `mixed`: rows of the column have different units, which get the same width so that the numbers line up. */
+/** A number and its unit. Set `mixed` if a column has different units: they get equal widths, so that numbers align. */
 export function Amount({ of: { text, unit }, mixed = false }: { readonly of: Quantity; readonly mixed?: boolean }) {
   return (
     <span class="amount">

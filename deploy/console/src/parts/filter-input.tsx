@@ -6,7 +6,7 @@ export function filterText(): string {
   return route.value.query.get('q') ?? ''
 }
 
-/** Whether a text has all words of the filter. */
+/** Returns a case-insensitive test of whether a text contains all words of the filter. */
 export function matcher(filter: string): (text: string) => boolean {
   const words = filter.toLowerCase().split(/\s+/)
   return (text) => {

@@ -5,7 +5,7 @@ import { replaceQuery } from '../frame/router.ts'
 
 export interface LongColumn {
   readonly name: string
-  /** `num`: right-aligned; `p2`, `p3`: only on wider pages. */
+  /** CSS classes. `num` aligns right. `p2` and `p3` mark lower-priority columns, which narrow pages hide. */
   readonly kind?: string
   /** Value of the URL's `sort` parameter for this column. */
   readonly sort?: string

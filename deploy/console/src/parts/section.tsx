@@ -59,7 +59,7 @@ export function Refusals({ errors }: { readonly errors: readonly ApiError[] }) {
   )
 }
 
-/** The broker's texts begin in lower case and have no full stop, as in a log. */
+/** Turns a broker message into a sentence. Broker messages start in lower case and have no full stop. */
 export function sentence(text: string): string {
   if (text === '') return ''
   const end = /[.!?]$/.test(text) ? '' : '.'

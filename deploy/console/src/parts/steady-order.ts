@@ -1,6 +1,10 @@
 /** Keeps the order of a list stable while it is shown, because a row that moves under the pointer causes misclicks. */
 
-/** @param order keys as they were shown last. @returns the items in that order, new ones at the end. */
+/**
+ * Sorts items into the order in which they were last shown. New items come last.
+ *
+ * @param order the keys in the previous order.
+ */
 export function inOrder<Item>(items: readonly Item[], keyOf: (item: Item) => string, order: readonly string[]): Item[] {
   const ranks = new Map(order.map((key, rank) => [key, rank]))
   const rankOf = (item: Item): number => ranks.get(keyOf(item)) ?? order.length

@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact'
 
 export interface TableColumn {
   readonly name: ComponentChildren
-  /** `num`: right-aligned; `p2`, `p3`: only on wider pages. */
+  /** CSS classes. `num` aligns right. `p2` and `p3` mark lower-priority columns, which narrow pages hide. */
   readonly kind?: string
 }
 

@@ -10,7 +10,7 @@ const LABEL_WIDTH = 72
 const ROW = 24
 const WIDE = 560
 
-/** Plots each replica's log end offset on one axis, which starts a little before the lowest. */
+/** Plots the log end offsets of all replicas on one axis. The axis starts a little below the lowest offset. */
 export function ReplicaEnds({ details: { replicas, highWatermark } }: { readonly details: PartitionDetails }) {
   const [box, width] = useWidth<HTMLDivElement>()
   const ends = replicas.flatMap(({ logEndOffset }) => logEndOffset ?? [])

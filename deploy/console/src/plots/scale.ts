@@ -52,7 +52,7 @@ export function linePath(
         return ''
       }
       const point = `${isDrawing ? 'L' : 'M'}${x(index).toFixed(1)} ${y(value).toFixed(1)}`
-      // A single known minute between unknown ones is a dash.
+      // An isolated value has no neighbour to connect to, so it is drawn as a short dash.
       const isAlone = !isDrawing && (values[index + 1] ?? null) === null
       isDrawing = true
       return isAlone ? `${point}h3` : point

@@ -1,4 +1,4 @@
-/** Plots for the rows of tables: a trend without axes, and a share as a bar. */
+/** Small plots for table rows: a trend line without axes, and a bar that shows a fraction. */
 import { useMemo } from 'preact/hooks'
 import { largest, latest, linePath } from './scale.ts'
 
@@ -36,7 +36,7 @@ function trendPath(values: readonly (number | null)[], floor: number): string {
   )
 }
 
-/** Decorative: the number is shown next to it. */
+/** A bar that shows a fraction. It is hidden from screen readers, because the number is shown next to it. */
 export function Share({ of, isWarning = false }: { readonly of: number; readonly isWarning?: boolean }) {
   return (
     <svg class={isWarning ? 'share warn' : 'share'} width={SHARE_WIDTH} height={6} aria-hidden="true">

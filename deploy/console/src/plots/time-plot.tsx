@@ -16,7 +16,7 @@ export interface TimePlotProps {
   /** Time of the last value; values are one minute apart. */
   readonly endAtMs: number
   readonly measure: Measure
-  /** @param isShort for the axis. */
+  /** Formats a value. `isShort` requests the compact form for axis labels. */
   readonly show: (value: number, isShort: boolean) => string
   readonly height: number
   readonly isBad?: boolean

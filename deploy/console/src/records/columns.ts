@@ -1,6 +1,6 @@
 /**
- * Chooses the table columns for JSON records of similar structure, and finds fields whose type differs from that in
- * other records.
+ * Chooses the table columns for JSON records of similar structure. Also finds fields whose type differs from their type
+ * in neighbouring records.
  */
 import type { JsonField, JsonKind } from './json-text.ts'
 
@@ -13,7 +13,9 @@ export interface Column {
 /** A field whose type differs from that of all neighbouring records. */
 export interface OddField {
   readonly path: string
+  /** The field's type in this record. */
   readonly here: string
+  /** The field's type in the neighbouring records. */
   readonly there: string
 }
 
@@ -21,10 +23,13 @@ type Fields = ReadonlyMap<string, JsonField>
 
 const COLUMNS_MAX = 7
 const SAMPLE_SIZE = 100
-/** Fields with longer and nearly unique values are treated as ids, and their columns come last. */
+/** A field counts as an id if its longest value exceeds this length and its values are nearly unique. Ids come last. */
 const ID_LENGTH = 8
 const ID_SHARE = 0.9
-/** Fraction of records that must be objects and have a field for it to become a column. */
+/**
+ * The threshold of two tests. Columns are shown only if this fraction of the records are JSON objects. A field becomes
+ * a column only if this fraction of those objects have it.
+ */
 const COMMON_SHARE = 0.5
 
 const KIND_NAMES: Readonly<Record<JsonKind, string>> = {

@@ -5,7 +5,7 @@ export interface RecordPosition {
   readonly offset: number
 }
 
-/** `7@48211907`, also with separators in the offset. */
+/** Parses `7@48211907`. The offset may contain commas as thousands separators. */
 export function parseRecordPosition(text: string): RecordPosition | null {
   const parts = /^(\d+)@([\d,]+)$/.exec(text.trim())
   if (parts === null) return null
@@ -29,7 +29,7 @@ export function partitionOf(filter: string): number | null {
   return found === null ? null : Number(found[2])
 }
 
-/** The same filter for one partition, or for all. */
+/** Returns the filter restricted to `partition`, or to no particular partition if that is null. */
 export function withPartition(filter: string, partition: number | null): string {
   const rest = filter.replace(PARTITION_TERM, ' ').replace(/\s+/g, ' ').trim()
   return partition === null ? rest : `p=${partition} ${rest}`.trim()

@@ -3,7 +3,9 @@
 /** Maximum number of concurrent group, topic or queue requests. */
 export const REQUESTS_IN_FLIGHT = 8
 
-/** Runs `task` for each item, at most `countMax` concurrently. Rejects with the first failure, once no task is running. */
+/**
+ * Runs `task` for each item, at most `countMax` concurrently. Rejects with the first failure, once no task is running.
+ */
 export async function forEachConcurrently<Item>(
   items: readonly Item[],
   countMax: number,

@@ -73,7 +73,10 @@ function readPiece(fd: number, path: string, position: number, wantedBytes: numb
 
 const CHECKED_BYTES = 4 * 1024 * 1024
 
-/** Compares a file with the manifest: checksums of the file and of each batch, offsets and counts. Errors: BACKUP_DAMAGED. */
+/**
+ * Compares a file with the manifest: checksums of the file and of each batch, offsets and counts. Errors:
+ * BACKUP_DAMAGED.
+ */
 export function checkRecordFile(path: string, file: BackupFile): void {
   const hash = createHash('sha256')
   let batchCount = 0

@@ -17,7 +17,9 @@ import {
 } from './manifest.ts'
 import { hasState } from './merge-manifest.ts'
 
-/** With `--with-deleted`, a `retention.ms` below this is lifted, because it leaves too little time to read the records. */
+/**
+ * With `--with-deleted`, a `retention.ms` below this is lifted, because it leaves too little time to read the records.
+ */
 const RETENTION_MS_MIN = 24 * 3_600_000
 
 export interface RestoreChoice {

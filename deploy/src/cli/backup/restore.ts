@@ -1,4 +1,6 @@
-/** Restores a plan into a cluster. Every part is idempotent, so the same command completes a restore that was stopped. */
+/**
+ * Restores a plan into a cluster. Every part is idempotent, so the same command completes a restore that was stopped.
+ */
 import type { Client } from '@stratalog/client'
 import type { BackupPart } from '@stratalog/proto'
 import type { BackupDirectory } from './backup-directory.ts'

@@ -41,7 +41,10 @@ const COMMAND_VARIABLES = ['STRATALOG_DEMO_DATA', 'STRATALOG_DEMO_PORT'] as cons
 const DYNAMIC_SETTINGS_NOTE =
   '# Dynamic settings override these values: `stratalog broker config ID` shows the effective ones.'
 
-/** Runs until a signal. Errors: StartupError with its own exit status; BROKER_DECOMMISSIONED when the cluster removes it. */
+/**
+ * Runs until a signal. Errors: StartupError with its own exit status; BROKER_DECOMMISSIONED when the cluster removes
+ * it.
+ */
 export async function runBroker(options: BrokerOptions): Promise<void> {
   try {
     await serve(options)

@@ -1,6 +1,8 @@
 /** Joins cluster problems into one line of bounded length. */
 
-/** Problems beyond this number are only counted, because a broker that is down causes one for each of its partitions. */
+/**
+ * Problems beyond this number are only counted, because a broker that is down causes one for each of its partitions.
+ */
 const PROBLEMS_SHOWN_MAX = 5
 
 /** @param omittedCount further problems that the broker only counted. */

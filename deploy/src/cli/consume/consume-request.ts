@@ -1,4 +1,6 @@
-/** Validates the options of `stratalog consume` before it connects. Some apply only with `--group`, others only without. */
+/**
+ * Validates the options of `stratalog consume` before it connects. Some apply only with `--group`, others only without.
+ */
 
 import type { GroupStart, Isolation } from '@stratalog/consumer'
 import { shellWord } from '@stratalog/proto/terminal-text'

@@ -32,7 +32,9 @@ export class InputLines implements LineLocation {
   /** Converts a line to UTF-8; `null` = lines are not changed. */
   #toUtf8: ((line: Buffer) => Buffer) | null = null
   #lineNumber = 0
-  /** Whether the carriage return warning may still be printed. It appears once per input, only with `--encoding auto`. */
+  /**
+   * Whether the carriage return warning may still be printed. It appears once per input, only with `--encoding auto`.
+   */
   #watchesReturns: boolean
   #watchesUtf8: boolean
 

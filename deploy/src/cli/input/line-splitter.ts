@@ -1,7 +1,8 @@
 /**
  * Splits a byte stream into lines at `\n` only: carriage returns, NULs and invalid UTF-8 are content.
  *
- * Invariant: the lines joined by `\n` are the input without a newline at its end. Memory: one chunk and one unfinished line.
+ * Invariant: the lines joined by a newline are the input, minus any final newline.
+ * Memory: one chunk and one unfinished line.
  */
 
 const NEWLINE = Buffer.of(0x0a)

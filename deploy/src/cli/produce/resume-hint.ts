@@ -6,7 +6,9 @@ import { CommandError } from '../command-error.ts'
 import type { InputPosition } from '../input/input-ledger.ts'
 import { type InputSource, STANDARD_INPUT } from './input-source.ts'
 
-/** Extends an error with the line up to which all records are acknowledged, and the options to resume after that line. */
+/**
+ * Extends an error with the line up to which all records are acknowledged, and the options to resume after that line.
+ */
 export function withResumeHint(
   error: unknown,
   acknowledgedPosition: InputPosition | null,

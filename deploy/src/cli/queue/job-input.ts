@@ -45,8 +45,8 @@ export class JobInput {
   }
 
   /**
-   * Yields jobs as soon as their lines are complete, so that input from a pipe is not delayed. If a line is invalid, the
-   * jobs before it are yielded before the error is thrown.
+   * Yields jobs as soon as their lines are complete, so that input from a pipe is not delayed. If a line is invalid,
+   * the jobs before it are yielded before the error is thrown.
    * Errors: `INPUT_INVALID` naming the line; those of {@link readInput}.
    */
   async *batches(): AsyncGenerator<readonly InputJob[], void, undefined> {

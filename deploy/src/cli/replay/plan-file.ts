@@ -21,7 +21,10 @@ export async function savePlan(path: string, manifest: ReplayManifest): Promise<
   }
 }
 
-/** Errors: `FILE_NOT_FOUND`, `FILE_UNREADABLE`, `INPUT_INVALID` if it is not JSON, `INVALID_REQUEST` if it is not a plan. */
+/**
+ * Errors: `FILE_NOT_FOUND`, `FILE_UNREADABLE`, `INPUT_INVALID` if it is not JSON, `INVALID_REQUEST` if it is not a
+ * plan.
+ */
 export async function readPlan(path: string): Promise<ReplayManifest> {
   const bytes = await readFile(path).catch((cause: unknown) => {
     throw fileError(path, cause)

@@ -1,4 +1,6 @@
-/** Validates the options of `stratalog replay` before it connects, and converts them to bounds, filters and a format. */
+/**
+ * Validates the options of `stratalog replay` before it connects, and converts them to bounds, filters and a format.
+ */
 
 import {
   type Column,

@@ -32,7 +32,9 @@ export async function writeClient(
   })
 }
 
-/** Issues a new certificate. Profiles that authenticate with a password, as the administrator's do, stay as they are. */
+/**
+ * Issues a new certificate. Profiles that authenticate with a password, as the administrator's do, stay as they are.
+ */
 export async function renewClient(
   directory: SecurityDirectory,
   authority: KeyedCertificate,

@@ -33,7 +33,9 @@ async function promptTwice(user: string): Promise<string> {
   throw usageError('the two passwords differ', 'nothing was changed; run the command again')
 }
 
-/** Decodes a piped password. Strips a byte order mark and one final newline. Rejects other encodings and extra lines. */
+/**
+ * Decodes a piped password. Strips a byte order mark and one final newline. Rejects other encodings and extra lines.
+ */
 function decode(bytes: Buffer): string {
   try {
     const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes).replace(/\r?\n$/, '')

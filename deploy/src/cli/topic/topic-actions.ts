@@ -146,7 +146,9 @@ export async function deleteRecords(topic: string, options: DeleteRecordsOptions
   })
 }
 
-/** Resolves `--before` to the first offset to keep. `null` deletes all committed records, as does a time after them all. */
+/**
+ * Resolves `--before` to the first offset to keep. `null` deletes all committed records, as does a time after them all.
+ */
 async function deletionEnd(
   admin: AdminClient,
   topicPartition: { readonly topic: string; readonly partition: number },

@@ -80,7 +80,9 @@ function snappyCodecOf(raw: RawBlocks): BlockCodec {
   }
 }
 
-/** Sets `copyOutputData`. Without it, each result is an external buffer, which costs six times as much as compressing. */
+/**
+ * Sets `copyOutputData`. Without it, each result is an external buffer, which costs six times as much as compressing.
+ */
 function nativeBlocks(snappy: NativeSnappy): RawBlocks {
   const compressOptions = { copyOutputData: true } as const
   const expandOptions = { asBuffer: true, copyOutputData: true } as const

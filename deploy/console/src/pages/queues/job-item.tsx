@@ -1,4 +1,6 @@
-/** The layout of one job in a list: facts and actions, the beginning of its value, its error, and details on demand. */
+/**
+ * The layout of one job in a list: its summary and actions, the start of its value, its error, and expandable details.
+ */
 import type { Header, JobEntry } from '@stratalog/proto/http-api'
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
@@ -20,7 +22,7 @@ export interface JobItemProps {
   readonly download: string | null
 }
 
-/** More characters than fit into the two lines of the preview. */
+/** The preview is cut to this length, which is more than fits into its two lines. */
 const PREVIEW_LENGTH = 600
 
 export function JobItem({ id, job, facts, actions, error, stack, download }: JobItemProps) {

@@ -1,4 +1,4 @@
-/** The facts and actions of each kind of job: unfinished jobs, delayed jobs and schedules, and dead letters. */
+/** The summary and actions for each kind of job: unfinished jobs, delayed jobs and schedules, and dead letters. */
 import type { DelayedJob, JobEntry, Topic } from '@stratalog/proto/http-api'
 import {
   deadTopicOf,

@@ -13,7 +13,7 @@ interface Page<Job> {
 type LoadPage<Job> = (request: { readonly count: number; readonly pageToken: string }) => Promise<Page<Job>>
 
 const PAGE_COUNT = 20
-/** The broker returns an empty page when its scan limit is reached before a job matches. */
+/** How many pages to request in a row while they are empty. The broker returns an empty page at its scan limit. */
 const EMPTY_PAGES_MAX = 10
 /** Pages with more characters than this are refreshed less often. */
 const LARGE_LENGTH = 256 * 1024

@@ -19,7 +19,7 @@ const TABS = [
   ['dead', 'Dead letters', 'deadCount'],
   ['controls', 'Controls', null],
 ] as const
-/** For the topic and the list of groups, which rarely change. */
+/** The poll interval for the topic and the list of groups, which rarely change. */
 const SLOW_MS = 30_000
 
 export function QueuePage({ queue, tab }: { readonly queue: string; readonly tab: string }) {

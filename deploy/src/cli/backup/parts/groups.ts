@@ -1,4 +1,6 @@
-/** Saves and restores groups of every type: protocol, settings, committed offsets, queue progress and queue controls. */
+/**
+ * Saves and restores groups of every type: protocol, settings, committed offsets, queue progress and queue controls.
+ */
 import { type Client, isStratalogError, StratalogError } from '@stratalog/client'
 import { BackupService, stratalog } from '@stratalog/proto'
 import { type BackupPass, type BackupRun, isUnsupported, itemError, listChosenTopics } from '../backup-run.ts'
@@ -15,7 +17,9 @@ import { isOriginal, type RestoreRun, restoreItem } from '../restore-run.ts'
 
 const v1 = stratalog.v1
 
-/** The longest time that one export request waits for open transactions. It only has to cover commit marker delivery. */
+/**
+ * The longest time that one export request waits for open transactions. It only has to cover commit marker delivery.
+ */
 const TRANSACTION_WAIT_MS_MAX = 2000
 
 type GroupDraft = { -readonly [Field in keyof BackupGroup]: BackupGroup[Field] } & {
