@@ -67,7 +67,7 @@ export function withKafkaNames(settings: readonly DescribedSetting[]): Described
   return [...settings, ...aliases].sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 
-/** Lists Kafka's no-effect settings that are set for this broker or cluster-wide. */
+/** Lists the Kafka settings that have no effect in Stratalog but were set for this broker or cluster-wide. */
 function storedInertSettings(stored: StoredSettings, brokerId: number): DescribedSetting[] {
   const scopes = [
     ['dynamic-broker', stored.get(brokerId)],

@@ -3,13 +3,16 @@
 export type SettingType = 'boolean' | 'string' | 'int' | 'long' | 'double' | 'list'
 
 /**
- * `dynamic-broker` and `dynamic-default` were set at runtime, for this broker or cluster-wide; `broker` was set at
- * startup.
+ * Where a value was set. `dynamic-broker` means at runtime for this broker, `dynamic-default` at runtime for all
+ * brokers, and `broker` at startup.
  */
 export type SettingSource = 'topic' | 'group' | 'dynamic-broker' | 'dynamic-default' | 'broker' | 'default'
 
 export interface SettingOrigin {
-  /** Name of the setting that provides the value. It can differ, because topic defaults are broker settings. */
+  /**
+   * Name of the setting that provides the value. It can differ from the name of the described setting, because topic
+   * defaults are broker settings.
+   */
   readonly name: string
   readonly value: string
   readonly source: SettingSource

@@ -18,7 +18,7 @@ const NOTHING_STORED: StoredSettings = new Map()
 
 /** The part of {@link DynamicSettings} that the broker core calls. */
 export interface SettingsFollower {
-  /** @param stored returns the same map until something has changed. */
+  /** Sets the source of dynamic settings. @param stored must return the same map object until a setting changes. */
   follow(stored: () => StoredSettings): void
   /** Checks for changed settings and notifies listeners. */
   refresh(): void
@@ -89,7 +89,10 @@ export class DynamicSettings implements SettingsFollower {
   }
 }
 
-/** Ignores names and values that this release does not accept, which another release may have stored. */
+/**
+ * Parses the dynamic settings that apply to this broker. Unknown names and invalid values are ignored, because another
+ * release may have stored them.
+ */
 function effectiveValues(stored: StoredSettings, brokerId: number): Map<string, unknown> {
   const table = allSettings()
   const values = new Map<string, unknown>()

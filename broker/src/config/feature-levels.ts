@@ -6,9 +6,9 @@
  * therefore written only once the cluster's level allows it. An operator raises the level when every broker supports
  * it; it is never lowered.
  *
- * To add a feature, name it in {@link Feature}, add a row to {@link FEATURES} at the latest level (or a new level if
- * that one is released), and check {@link FeatureGate.allows} wherever it is written. Reading requires no level. The
- * features of a released level never change.
+ * To add a feature, name it in {@link Feature} and add a row to {@link FEATURES}. Use the latest level, or a new level
+ * if the latest has been released: the features of a released level never change. Then check {@link FeatureGate.allows}
+ * wherever the feature's data is written. Reading requires no check.
  */
 
 import { type ErrorName, StratalogError, type TopicPartition } from '@stratalog/proto'
@@ -75,7 +75,7 @@ export const FEATURES: Readonly<Record<Feature, { readonly level: number; readon
   },
 }
 
-/** The highest supported level. This release does not join a cluster at a higher one. */
+/** The highest feature level that this release supports. A broker does not join a cluster with a higher level. */
 export const FEATURE_LEVEL_MAX: number = RELEASES.length
 
 /** The level assumed for brokers that report none (only release 0.1.0). */
@@ -91,8 +91,9 @@ export function featureGate(featureLevel: () => number): FeatureGate {
 }
 
 /**
- * The error for a request that needs a feature which is not enabled yet. @param partition the partition of the request, if
- * any.
+ * The error for a request that needs a feature which is not enabled yet.
+ *
+ * @param partition the partition of the request, if any.
  */
 export function featureNotEnabledError(
   feature: 'queues' | 'transactions' | 'queue-controls',
@@ -108,7 +109,7 @@ export function valueNotEnabledError(code: ErrorName, feature: Feature, subject:
   return new StratalogError(code, text)
 }
 
-/** For example `release 0.2.0 or later`. */
+/** Names the releases that support `level`, for example `release 0.2.0 or later`. */
 export function releaseFor(level: number): string {
   const release = RELEASES[level - 1]
   return release === undefined ? 'the release that the other brokers run' : `release ${release} or later`

@@ -33,14 +33,14 @@ export interface SessionLimits {
 
 interface Syntax {
   readonly type: SettingType
-  /** The valid values, for errors. */
+  /** Describes the valid values in error messages. */
   readonly expected: string
   /** @returns the value to store, or null if `text` is invalid. */
   readonly parse: (text: string) => string | null
 }
 
 interface GroupSetting extends Syntax {
-  /** Null for Kafka's internal settings, which are described only while they are set. */
+  /** Null for Kafka's internal settings, which are reported to clients only if the group sets them. */
   readonly default: string | null
   /** The broker setting that provides the default. */
   readonly defaultFrom?: string

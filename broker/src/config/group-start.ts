@@ -4,7 +4,7 @@
 export type GroupStart = 'earliest' | 'latest' | { readonly lastMs: number }
 
 const PREFIX = 'by_duration:'
-/** Days, hours, minutes and seconds of ISO 8601, each with an optional sign, as Java accepts them. */
+/** An ISO 8601 duration as Java accepts it: days, hours, minutes and seconds, each with an optional sign. */
 const DURATION =
   /^([+-]?)P(?=.)(?:([+-]?\d+)D)?(?:T(?=.)(?:([+-]?\d+)H)?(?:([+-]?\d+)M)?(?:([+-]?\d+(?:[.,]\d{0,9})?)S)?)?$/i
 /** The durations that release 0.2.0 can parse. */
@@ -22,7 +22,7 @@ export function parseGroupStart(text: string): GroupStart | null {
   return { lastMs: Math.min(Math.round(Math.abs(total) * 1000), Number.MAX_SAFE_INTEGER) }
 }
 
-/** @param text a valid value. */
+/** Whether brokers at feature level 2 (release 0.2.0) can parse `text`, which must be a valid value. */
 export function isLevel2Start(text: string): boolean {
   return !text.startsWith(PREFIX) || LEVEL_2_DURATION.test(text.slice(PREFIX.length))
 }

@@ -2,7 +2,7 @@
 export const HOST_PORT_PATTERN: RegExp = /^(\[[0-9a-fA-F:.%a-z]+\]|[^\s:[\]]+):(\d{1,5})$/
 
 export interface HostPort {
-  /** IPv6 without brackets. */
+  /** A host name or IP address. An IPv6 address has no brackets. */
   readonly host: string
   readonly port: number
 }
@@ -13,7 +13,7 @@ export function parseHostPort(text: string): HostPort {
   return { host: host.replace(/^\[(.*)\]$/, '$1'), port: Number(port) }
 }
 
-/** Returns the host of `HOST:PORT` in socket form, without IPv6 brackets. */
+/** Returns everything before the last colon of `HOST:PORT`. Brackets around an IPv6 host are not removed. */
 export function hostOf(address: string): string {
   return address.slice(0, address.lastIndexOf(':'))
 }
@@ -47,7 +47,7 @@ export function parseBrokerAddresses(text: string): Map<number, HostPort> {
   return new Map(pairs.map(([id = '', address = '']) => [Number(id), parseHostPort(address)]))
 }
 
-/** @param text empty for none. */
+/** Parses an advertised address; returns null if `text` is empty. */
 export function parseAdvertised(text: string): HostPort | null {
   return text === '' ? null : parseHostPort(text)
 }

@@ -1,8 +1,8 @@
 /**
  * Kafka topic configs that are validated, stored and returned, but have no effect.
  *
- * Tools that create or mirror topics often log a rejected config and continue with defaults, which can lose data.
- * Ignoring these configs cannot lose data.
+ * They are accepted because tools that create or mirror topics often react to a rejected config by logging it and
+ * continuing with defaults, which can lose data. Ignoring the configs listed here cannot lose data.
  */
 import type { TopicConfigKey } from './topic-config-keys.ts'
 import { BOOLEAN, int32, int64, listOf, type ValueType } from './value-type.ts'

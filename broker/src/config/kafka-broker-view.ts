@@ -5,6 +5,7 @@ import { MIN_INSYNC_REPLICAS } from './inert-topic-keys.ts'
 import { DERIVED_SETTINGS, type Derivation } from './kafka-derived-settings.ts'
 import { INERT_BROKER_SETTINGS } from './kafka-dynamic-settings.ts'
 
+/** The inputs of the view that do not come from the broker's settings. */
 export interface BrokerFacts {
   /** HOST:PORT at which the requesting client reaches the broker. */
   readonly address: string
@@ -50,7 +51,7 @@ export function kafkaBrokerView(described: readonly DescribedSetting[], facts: B
   return [...new Map(all.map((setting) => [setting.name, setting])).values()].sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 
-/** Kafka's settings without an effect, at their defaults. */
+/** Returns the default values of the Kafka settings that have no effect in Stratalog. */
 export function unsetInertSettings(): DescribedSetting[] {
   return [...INERT_BROKER_SETTINGS].flatMap(([name, { type, default: value, documentation }]) =>
     value === null
@@ -60,8 +61,8 @@ export function unsetInertSettings(): DescribedSetting[] {
 }
 
 /**
- * Computes a derived setting, rounding times up. Its source is never dynamic, because tools would try to delete such a
- * setting.
+ * Computes a derived setting, rounding times up. The source is never reported as dynamic, because tools would then try
+ * to delete the derived setting.
  */
 function derived(own: Settings, [name, ownName, type, unit]: Derivation): DescribedSetting[] {
   const { value = null, source } = own.get(ownName) ?? {}

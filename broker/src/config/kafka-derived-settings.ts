@@ -1,4 +1,7 @@
-/** Broker settings of Kafka that are reported read-only, because they follow from a setting with another unit or scope. */
+/**
+ * Kafka broker settings that are computed from a Stratalog setting with a different unit or scope. They are reported as
+ * read-only.
+ */
 import type { SettingType } from './described-setting.ts'
 
 /** Kafka's name, Stratalog's name, Kafka's type, and the number of Stratalog units per Kafka unit. */

@@ -1,15 +1,15 @@
 /**
- * Dynamic broker settings of Kafka that have no counterpart here, and those whose range is wider than ours.
+ * Kafka's dynamic broker settings that have no counterpart in Stratalog, or have a wider range than in Stratalog.
  *
- * Settings that configure listeners, TLS or authentication are absent on purpose: accepting one would promise security that it does
- * not provide.
+ * Settings that configure listeners, TLS or authentication are deliberately omitted. Accepting such a setting without
+ * applying it would give a false sense of security.
  */
 import { ANY_LIST, ANY_TEXT, BOOLEAN, decimal, int32, int64, restricted, type ValueType } from './value-type.ts'
 
 /** A setting that is validated, stored and returned, but has no effect. */
 export interface InertSetting {
   readonly type: ValueType
-  /** Null if Kafka has none. */
+  /** Null if the setting has no default in Kafka. */
   readonly default: string | null
   readonly documentation: string
 }
@@ -18,7 +18,7 @@ type Row = readonly [name: string, type: ValueType, fallback: string | null]
 
 const INT32_MAX = '2147483647'
 const INT64_MAX = '9223372036854775807'
-/** A limit of 0 would ban an address. */
+/** A count of 0 is rejected: in Kafka it bans the address, but here it would have no effect. */
 const ADDRESS_LIMITS = restricted(ANY_TEXT, 'a list of HOST:COUNT with counts above 0', (value) =>
   value === '' ? true : value.split(',').every((entry) => /:\s*0*[1-9]\d*\s*$/.test(entry)),
 )
@@ -106,8 +106,8 @@ export function isKafkaSecuritySetting(name: string): boolean {
 }
 
 /**
- * Kafka's ranges, by Stratalog name. A dynamic value outside Stratalog's range is stored, and the nearest valid value
- * applies.
+ * The ranges that Kafka allows, keyed by Stratalog's setting name. A dynamic value that is valid in Kafka but outside
+ * Stratalog's range is stored as given, and the nearest valid value takes effect.
  */
 export const WIDER_RANGES: ReadonlyMap<string, ValueType> = new Map([
   ['limits.address.connections.max', int32(1)],

@@ -43,7 +43,7 @@ export const KAFKA_NAMES: ReadonlyMap<string, string> = new Map([
 
 const BY_OWN_NAME: ReadonlyMap<string, string> = new Map([...KAFKA_NAMES].map(([name, ownName]) => [ownName, name]))
 
-/** Always true. It is reported only to Kafka tools. */
+/** A setting that is always true and is reported only to Kafka tools. */
 export const DELETE_TOPIC_ENABLE = 'delete.topic.enable'
 
 export function isKafkaSettingName(name: string): boolean {

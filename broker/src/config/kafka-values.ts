@@ -63,7 +63,7 @@ export function parseList(text: string): string[] {
   return trimmed === '' ? [] : trimmed.split(',').map(trimValue)
 }
 
-/** As Java prints a double: `1.0`, `0.01`, `1.0E-4`. */
+/** Formats a double as Java does: `1.0`, `0.01`, `1.0E-4`. */
 export function formatDouble(value: number): string {
   if (!Number.isFinite(value)) return String(value)
   if (value === 0) return Object.is(value, -0) ? '-0.0' : '0.0'

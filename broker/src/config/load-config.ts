@@ -21,9 +21,9 @@ import { TOPIC_CONFIG_KEYS, TOPIC_DEFAULTS_PREFIX, type TopicConfigKey } from '.
 export interface ConfigInputs {
   /** Path of a TOML file. */
   readonly file?: string | undefined
-  /** For example `process.env`; variables without the prefix `STRATALOG_` are ignored. */
+  /** Environment variables, such as `process.env`. Those without the prefix `STRATALOG_` are ignored. */
   readonly env?: Readonly<Record<string, string | undefined>>
-  /** By setting name, as text or typed; `undefined` counts as not given. */
+  /** Command-line values by setting name, as text or typed. An `undefined` value is ignored. */
   readonly flags?: Readonly<Record<string, string | number | boolean | undefined>>
 }
 
@@ -211,7 +211,10 @@ function fromEnvironment(
   return given
 }
 
-/** TOML does not allow both `tls` and `tls.cert.file` as keys, so `tls` is rewritten to `"tls."`. */
+/**
+ * TOML does not allow both `tls` and `tls.cert.file` as keys, so `tls` is rewritten to `"tls."` before parsing. {@link
+ * flatten} removes the trailing dot.
+ */
 const BARE_TLS_KEY = /^([ \t]*(?:peer\.)?)tls([ \t]*=)/gm
 
 function fromFile(path: string): GivenValue[] {

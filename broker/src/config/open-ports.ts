@@ -10,7 +10,8 @@ type ClientPorts = Pick<Settings, 'listen' | 'listeners' | 'tls' | 'tls.client.c
 type PeerPort = Pick<Settings, 'peer.listen' | 'peer.tls'>
 
 /**
- * Returns a warning (without a final period) that names the fix, or null if the port is secured or bound to loopback.
+ * Returns a warning that a client port is unsecured, including the fix and without a final period. Returns null if the
+ * client ports are secured or bound to loopback.
  */
 export function openPortNotice(settings: ClientPorts): string | null {
   const { auth, tls } = settings
@@ -23,8 +24,8 @@ export function openPortNotice(settings: ClientPorts): string | null {
 }
 
 /**
- * Reports a port that is left unsecured by default while the other one is secured. Such a broker only appears secure,
- * so the open port must be configured explicitly.
+ * Reports an error if either the client port or the peer port is secured while the other is left unsecured by default.
+ * Such a broker appears secure but is not, so the operator must configure the unsecured port explicitly.
  *
  * @param isGiven whether a setting was set explicitly, even to its default.
  */

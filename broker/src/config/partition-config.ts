@@ -17,7 +17,7 @@ export interface PartitionConfig {
   readonly retentionBytes: number
   /** Maximum segment size in bytes, unless a single batch is larger. */
   readonly segmentBytesMax: number
-  /** Age of the first append at which a segment rolls, ms. */
+  /** A segment rolls this many ms after its first append. */
   readonly segmentMaxAgeMs: number
   /** Log bytes between two index entries. */
   readonly indexIntervalBytes: number
@@ -31,11 +31,11 @@ export interface PartitionConfig {
   readonly timestampAfterMaxMs: number
   /** The codec of stored batches. */
   readonly compressionType: CompressionType
-  /** 1 to 9; -1 = the codec's default. */
+  /** The gzip compression level, 1 to 9; -1 = the codec's default. */
   readonly gzipLevel: number
-  /** -131072 to 22. */
+  /** The zstd compression level, -131072 to 22. */
   readonly zstdLevel: number
-  /** Bytes; the value of `max.decompressed.message.bytes`, whose default 2147483639 is no limit in practice. */
+  /** The value of `max.decompressed.message.bytes`. The default, 2147483639, is no limit in practice. */
   readonly maxDecompressedBytes: number
   readonly flushPolicy: FlushPolicy
   readonly cleanupPolicy: CleanupPolicy

@@ -6,8 +6,8 @@
  *  serial:HEX[@ISSUER][:NOTE] the certificate with this serial number
  *  name:CN[@ISSUER]:SECONDS   every certificate with this common name whose validity began at or before this time
  * ```
- * CN and NOTE are percent-encoded. A note is only displayed. Names and serial numbers are unique only within one CA, so ISSUER limits
- * an entry to that CA; without it the entry applies to all.
+ * CN and NOTE are percent-encoded. NOTE is for display only. Names and serial numbers are unique only within one CA, so
+ * ISSUER limits an entry to one CA. An entry without ISSUER applies to all CAs.
  */
 import { type CertificateIdentity, normalizeSerial } from '../runtime/certificate-identity.ts'
 import { isSameIssuer } from '../runtime/certificate-issuer.ts'
@@ -17,7 +17,7 @@ export const REVOKED_CERTIFICATES = 'tls.revoked.certificates'
 /** Maximum length of the value. Older versions of Kafka's DescribeConfigs cannot carry a longer one. */
 export const REVOKED_CHARS_MAX = 32_000
 
-/** `issuer` is empty for any CA. */
+/** One entry of the list. An empty `issuer` matches any CA. */
 export type Revocation =
   | { readonly kind: 'key'; readonly keyHash: string; readonly note: string }
   | { readonly kind: 'serial'; readonly serial: string; readonly issuer: string; readonly note: string }
@@ -66,8 +66,10 @@ export function isRevocationChange(text: string): boolean {
 }
 
 /**
- * The list that results from setting `text`, without duplicates. The controller applies a change to the committed list, so that
- * concurrent changes do not overwrite each other. @param text see {@link isRevocationText}.
+ * Returns the list that results from setting `text`, without duplicates. The controller applies additions and removals
+ * to the committed list, so that concurrent changes do not overwrite each other.
+ *
+ * @param text a whole list or a change; see {@link isRevocationText}.
  */
 export function applyRevocationText(present: string, text: string): string {
   const steps = isRevocationChange(text) ? [...entriesOf(present), ...entriesOf(text)] : entriesOf(text)
@@ -85,7 +87,7 @@ export function applyRevocationText(present: string, text: string): string {
 /** A parsed list. Immutable. */
 export class RevocationList {
   readonly entries: readonly Revocation[]
-  /** By the key hash, serial number or common name that they match. */
+  /** The entries, indexed by the key hash, serial number or common name that they match. */
   readonly #candidates: ReadonlyMap<string, readonly Revocation[]>
 
   constructor(text: string) {
@@ -122,7 +124,7 @@ export class RevokedCertificates {
     this.#currentText = currentText
   }
 
-  /** Cheap enough to be called for every frame. */
+  /** Whether the certificate is revoked. This is cheap enough to be called for every frame. */
   has(certificate: CertificateIdentity): boolean {
     const text = this.#currentText()
     if (text !== this.#text) {

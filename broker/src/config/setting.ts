@@ -39,7 +39,7 @@ interface IntegerRange {
   /** Inclusive, as is `max`. */
   readonly min: number
   readonly max?: number
-  /** Whether 0 is allowed, too. */
+  /** Whether 0 is allowed in addition to the range. */
   readonly orZero?: boolean
 }
 

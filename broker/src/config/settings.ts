@@ -87,7 +87,7 @@ export interface Settings extends SecuritySettings, HttpSettings {
   readonly 'transactional.id.expiration.ms': number
   readonly 'queue.deliveries.durable': boolean
   readonly 'auto.create.topics.enable': boolean
-  /** Applies to topics that are created without a partition count. */
+  /** The partition count of topics that are created without one. */
   readonly 'topic.defaults.partition.count': number
   readonly 'topic.defaults.replication.factor': number
 }
@@ -98,7 +98,7 @@ const ADVERTISED_ADDRESS = {
   allowed: 'HOST:PORT, or empty',
 }
 
-/** The pattern without anchors. */
+/** {@link HOST_PORT_PATTERN} without its anchors, for use within other patterns. */
 const HOST_PORT = HOST_PORT_PATTERN.source.slice(1, -1)
 const HOST_PORT_LIST = new RegExp(`^$|^${HOST_PORT}(,${HOST_PORT})*$`)
 /** `NAME=HOST:PORT@HOST:PORT,...`, each name once. */

@@ -19,7 +19,7 @@ export interface SettingsChange {
   readonly unset: readonly string[]
 }
 
-/** Settings that release 0.2.0 does not have, or cannot change while it runs. */
+/** Settings that release 0.2.0 either lacks or cannot change at runtime. Changing them requires feature level 3. */
 const DYNAMIC_FROM_LEVEL_3: ReadonlySet<string> = new Set([
   'log.cleaner.backoff.ms',
   'transaction.max.timeout.ms',
@@ -29,8 +29,8 @@ const DYNAMIC_FROM_LEVEL_3: ReadonlySet<string> = new Set([
 const SYNTAX: Partial<Record<Setting<unknown>['kind'], ValueType>> = { integer: int64(), boolean: BOOLEAN }
 
 /**
- * Resolves Kafka aliases and normalizes values. Returns INVALID_CONFIG with the setting, the value and the allowed
- * values, or with the reason why the setting is not dynamic.
+ * Validates a change, resolves its Kafka aliases and normalizes its values. If the change is invalid, returns an
+ * INVALID_CONFIG error that names the setting and gives the allowed values or another reason.
  */
 export function checkedChange({ set, unset }: SettingsChange): SettingsChange | StratalogError {
   const table = allSettings()
@@ -65,15 +65,15 @@ function dynamicType(name: string, setting: Setting<unknown>): Pick<ValueType, '
   return { allowed: setting.allowed, normalize }
 }
 
-/** The type of the topic config whose default this setting is, if it is one. */
+/** If `name` is the default of a topic config (`topic.defaults.KEY`), returns that config's type. */
 export function topicDefaultType(name: string): ValueType | undefined {
   if (!name.startsWith(TOPIC_DEFAULTS_PREFIX)) return undefined
   return topicConfigKey(name.slice(TOPIC_DEFAULTS_PREFIX.length))?.type
 }
 
 /**
- * Returns the effective value of stored text, or undefined if another release stored a value that this one does not
- * accept.
+ * Parses a stored value. A value that only Kafka's wider range allows is clamped. Returns undefined if this release
+ * does not accept the value, which can happen if another release stored it.
  */
 export function storedValue(name: string, setting: Setting<unknown>, text: string): unknown {
   if (!setting.isChangeable) return undefined
@@ -84,7 +84,7 @@ export function storedValue(name: string, setting: Setting<unknown>, text: strin
   return Math.min(Math.max(Math.ceil(Number(wider)), setting.range.min), setting.range.max)
 }
 
-/** The features required to store this valid value, in addition to dynamic settings themselves. */
+/** The features needed to store a valid value, apart from `broker-settings`, which every dynamic setting needs. */
 export function brokerSettingFeatures(name: string, value: string): readonly Feature[] {
   if (name.startsWith(TOPIC_DEFAULTS_PREFIX))
     return topicConfigFeatures(name.slice(TOPIC_DEFAULTS_PREFIX.length), value)

@@ -4,9 +4,9 @@ import { INT64_MAX } from './kafka-values.ts'
 import type { PartitionConfig, QueueConfig } from './partition-config.ts'
 import { decimal, int32, int64, listOf, oneOf, restricted, type ValueType } from './value-type.ts'
 
-/** Integers beyond the safe range are capped at `Number.MAX_SAFE_INTEGER`. */
+/** The parsed configs of a topic. Integers beyond the safe range are capped at `Number.MAX_SAFE_INTEGER`. */
 export interface TopicConfig extends PartitionConfig, QueueConfig {
-  /** Already applied to `flushPolicy`, as is `flushMs`. */
+  /** `flush.messages`. Its effect, like that of `flushMs`, is already reflected in `flushPolicy`. */
   readonly flushMessages: number
   readonly flushMs: number
 }
@@ -18,7 +18,7 @@ export interface TopicConfigKey {
   readonly type: ValueType
   readonly default: string
   readonly documentation: string
-  /** Absent for configs that release 0.1.0 knows. */
+  /** The feature that must be enabled to set this config. Absent for configs that release 0.1.0 supports. */
   readonly feature?: Feature
 }
 
@@ -44,7 +44,7 @@ function config(
   return { describe: (documentation) => ({ key, field, type, default: fallback, documentation }) }
 }
 
-/** In display order. */
+/** The topic configs that have an effect, in display order. */
 export const EFFECTIVE_TOPIC_KEYS: readonly TopicConfigKey[] = [
   config('cleanup.policy', 'cleanupPolicy', CLEANUP_POLICY, 'delete').describe(
     'How old records are removed. `delete` removes segments by retention.ms and retention.bytes. `compact` keeps the latest record per key and requires keys. `compact,delete` does both, and empty does neither.',

@@ -7,8 +7,8 @@ import { PLAIN_DECIMAL } from './value-type.ts'
 const MEBIBYTE = 1024 * 1024
 
 /**
- * The inclusive ranges in release 0.2.0. Other integer configs had their current minimum and were limited to safe
- * integers.
+ * The inclusive ranges that release 0.2.0 accepts. For all other integer configs, that release has the same minimum as
+ * this one, and accepts only safe integers.
  */
 const EARLIER_RANGES: ReadonlyMap<string, readonly [number, number]> = new Map([
   ['retention.bytes', [-1, Number.MAX_SAFE_INTEGER]],
@@ -16,13 +16,14 @@ const EARLIER_RANGES: ReadonlyMap<string, readonly [number, number]> = new Map([
   ['max.message.bytes', [1024, 60 * MEBIBYTE]],
 ])
 
-/** The features that storing this valid value needs. */
+/** The features that must be enabled to store `value`, which must be valid. */
 export function topicConfigFeatures(key: string, value: string): readonly Feature[] {
   const feature = topicConfigKey(key)?.feature
   const ofKey = feature === undefined ? [] : [feature]
   return isEarlierValue(key, value) ? ofKey : [...ofKey, 'kafka-settings']
 }
 
+/** Whether release 0.2.0 accepts this value. */
 function isEarlierValue(key: string, value: string): boolean {
   const type = topicConfigKey(key)?.type
   if (type === undefined) return true
@@ -38,8 +39,9 @@ export interface StorableChange {
 }
 
 /**
- * Normalizes the values of a change. Below level 3, a Kafka config set to the value that already applies is accepted
- * but not stored, as in release 0.2.0.
+ * Normalizes the values of a change. Below feature level 3, Kafka configs that need that level cannot be stored. If
+ * such a config is set to the value that already applies, it is accepted and dropped, as in release 0.2.0.
+ *
  * @param majority the size of a majority of the topic's replicas.
  */
 export function storableChange(
@@ -59,6 +61,7 @@ function isLevel3Config(key: string): boolean {
   return topicConfigKey(key)?.feature === 'kafka-settings'
 }
 
+/** Whether `key` is a level 3 config and `value` only states what applies without it. */
 function isImplied(key: string, value: string, majority: number): boolean {
   if (key === MIN_INSYNC_REPLICAS) return /^[1-9]\d*$/.test(value) && Number(value) <= majority
   return key !== INTERNAL_SEGMENT_BYTES && isLevel3Config(key) && value === topicConfigKey(key)?.default

@@ -10,7 +10,7 @@ export type { TopicConfig, TopicConfigKey }
 /** Topic config defaults from the broker's settings, by key. */
 export type TopicDefaults = Pick<ReadonlyMap<string, string>, 'get'>
 
-/** In display order. */
+/** All topic configs, in display order. */
 export const TOPIC_CONFIG_KEYS: readonly TopicConfigKey[] = [...EFFECTIVE_TOPIC_KEYS, ...INERT_TOPIC_KEYS]
 
 /** Prefix that turns a topic config key into the broker setting for its default. */
@@ -41,19 +41,23 @@ export function topicConfigKey(key: string): TopicConfigKey | undefined {
   return BY_KEY.get(key)
 }
 
-/** INVALID_CONFIG with key, value and what is allowed; null if valid. */
+/** Returns an INVALID_CONFIG error with the key, the value and the allowed values, or null if the config is valid. */
 export function checkTopicConfig(key: string, value: string): StratalogError | null {
   const entry = BY_KEY.get(key)
   if (entry === undefined) return unknownKey(key)
   return entry.type.normalize(value) === null ? invalidValue(entry, value) : null
 }
 
-/** INVALID_CONFIG for an unknown key, else null. */
+/** Returns an INVALID_CONFIG error if the key is unknown, otherwise null. */
 export function checkTopicConfigKey(key: string): StratalogError | null {
   return BY_KEY.has(key) ? null : unknownKey(key)
 }
 
-/** INVALID_CONFIG if the minimum compaction lag exceeds the maximum, else null. @param textOf returns valid values. */
+/**
+ * Returns an INVALID_CONFIG error if the minimum compaction lag exceeds the maximum, otherwise null.
+ *
+ * @param textOf returns the value of a config, which must already have been validated.
+ */
 export function checkCompactionLags(textOf: (key: string) => string | undefined): StratalogError | null {
   const [min = null, max = null] = ['min', 'max'].map((end) => parseLong(textOf(`${end}.compaction.lag.ms`) ?? ''))
   if (min === null || max === null || min <= max) return null
@@ -92,7 +96,10 @@ function noteOf(entry: TopicConfigKey, value: string, resolved: TopicConfig): st
   return isAsSet ? '' : `in effect: ${effective}`
 }
 
-/** The values in effect. Errors: INVALID_CONFIG, unless the values were checked when they were set. */
+/**
+ * Returns the values in effect. Throws INVALID_CONFIG for an invalid value, which cannot happen if the values were
+ * validated when they were set.
+ */
 export function resolveTopicConfig(configs: ReadonlyMap<string, string>, brokerDefaults: TopicDefaults): TopicConfig {
   const parsed = { ...PARSED_DEFAULTS }
   for (const entry of EFFECTIVE_TOPIC_KEYS) {
@@ -106,8 +113,8 @@ export function resolveTopicConfig(configs: ReadonlyMap<string, string>, brokerD
 }
 
 /**
- * Clamps Kafka's wider ranges to the log's limits. A clamped value never deletes earlier or syncs later than the
- * original.
+ * Clamps values from Kafka's wider ranges to the limits of the log. Clamping never causes data to be deleted earlier or
+ * synced later than configured.
  */
 function withinEngineLimits(config: TopicConfig): TopicConfig {
   const { indexIntervalBytes, minCleanableDirtyRatio, flushMessages, flushMs } = config

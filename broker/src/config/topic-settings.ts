@@ -13,8 +13,8 @@ export interface TopicSettingsInput {
 }
 
 /**
- * Returns the settings sorted by name. If `min.insync.replicas` is unset, it is the majority, reported as a
- * cluster-wide default as in Kafka.
+ * Returns the settings sorted by name. If `min.insync.replicas` is not set, the size of a majority is reported as its
+ * value. Its source is then a cluster-wide default, as in Kafka.
  */
 export function describeTopicSettings({ configs, brokerSettings, majority }: TopicSettingsInput): DescribedSetting[] {
   const defaults = new Map(brokerSettings.map(({ name, origins }) => [name, origins]))

@@ -16,11 +16,11 @@ import {
 export interface ValueType {
   readonly kind: 'integer' | 'decimal' | 'choice' | 'boolean' | 'text'
   readonly kafkaType: SettingType
-  /** In words, such as `an integer from 1 to 10`. */
+  /** Describes the valid values, such as `an integer from 1 to 10`. */
   readonly allowed: string
-  /** Empty unless it is a choice. */
+  /** The allowed values if `kind` is `choice`; otherwise empty. */
   readonly choices: readonly string[]
-  /** Null if the text is invalid. */
+  /** Returns the form in which `text` is stored, or null if it is invalid. */
   readonly normalize: (text: string) => string | null
 }
 
@@ -47,7 +47,7 @@ export function int64(min: number | bigint = INT64_MIN): ValueType {
   return integer('long', BigInt(min), INT64_MAX)
 }
 
-/** As in Kafka, NaN is within every range. */
+/** A decimal number in an inclusive range. As in Kafka, NaN is within every range. */
 export function decimal(min: number = Number.NEGATIVE_INFINITY, max: number = Number.POSITIVE_INFINITY): ValueType {
   const normalize = (text: string): string | null => {
     const value = parseDouble(text)

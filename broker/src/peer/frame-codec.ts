@@ -31,7 +31,7 @@ export const FRAME_PREFIX_BYTES = 8
 
 export type ChannelKind = 'control' | 'bulk' | 'request'
 
-/** The first frame on a connection; `channel` is null from the side that accepted it. */
+/** The first frame that each side sends on a connection. `channel` is null in the hello of the accepting side. */
 export interface Hello {
   readonly versions: ProtocolVersions
   readonly channel: ChannelKind | null
@@ -42,7 +42,7 @@ export interface Hello {
 
 export type PeerFrame =
   | { readonly kind: 'hello'; readonly hello: Hello }
-  /** `code` is the name of an error; may be empty. */
+  /** The sender rejects the connection. `code` is an error name, or empty. */
   | { readonly kind: 'refusal'; readonly reason: string; readonly code: string }
   | { readonly kind: 'raft'; readonly messages: readonly Message<Buffer>[] }
   | { readonly kind: 'request'; readonly id: number; readonly request: string; readonly body: Buffer }
@@ -96,8 +96,9 @@ export function decodeFrame(header: Buffer, payload: Buffer): DecodedFrame {
 }
 
 /**
- * Allows the memory of a frame of appends to be freed once its batches are written. Other frames are excluded because
- * they hold views of their header.
+ * If the frame contains only appends, starts reference counting so that its memory is freed once its batches are
+ * written. Other frames are left to the garbage collector, because their messages may refer to the header's memory.
+ *
  * @param payload the frame's payload, in memory that nothing else uses.
  */
 export function adoptAppends(frame: PeerFrame, payload: Buffer): void {
@@ -193,7 +194,10 @@ function helloFields({ versions, channel, identity, address }: Hello): stratalog
   }
 }
 
-/** Decodes a hello. Without a common version its fields are not validated, because it will be rejected anyway. */
+/**
+ * Decodes a hello. If the brokers have no protocol version in common, the fields are not validated, because the hello
+ * will be rejected anyway.
+ */
 function helloOf(fields: stratalog.v1.PeerHello.$Properties): Hello {
   const lowest = fields.protocolVersion ?? 0
   const versions = { lowest, highest: Math.max(lowest, fields.protocolVersionMax ?? 0) }

@@ -1,4 +1,6 @@
-/** Validates a hello. Both sides of a connection run the same checks. Pure. */
+/**
+ * Validates a hello, the first frame on a peer connection. Both sides run the same checks, which have no side effects.
+ */
 import { peerName } from '../config/peer-name.ts'
 import type { Hello } from './frame-codec.ts'
 import type { PeerCertificate } from './peer-certificate.ts'
@@ -8,21 +10,23 @@ import { agreedVersion, noCommonVersion, PROTOCOL_VERSIONS } from './protocol-ve
 export type { Rejection }
 
 export interface HelloExpectation {
+  /** This broker's identity. */
   readonly own: PeerIdentity
   /** The broker that this side dialled; null on the accepting side. */
   readonly brokerId: number | null
   /** The peer's certificate; null without TLS. */
   readonly certificate: PeerCertificate | null
+  /** An additional check, run last. Returns the reason to reject the peer, or null. */
   readonly refusal: (peer: PeerIdentity) => Rejection | null
 }
 
 /**
- * Part of the protocol: this text distinguishes a different founding from a different cluster, because both rejections
- * have the same code.
+ * Text in the rejection of a peer with a different founding id. It is part of the protocol: a different cluster id
+ * gives the same error code, so only this text distinguishes the two cases.
  */
 const FOUNDED_TWICE = 'was founded twice'
 
-/** Null when the hello is accepted. */
+/** Returns the reason to reject the hello, or null if it is accepted. */
 export function rejectionOf(hello: Hello, expected: HelloExpectation): Rejection | null {
   const { own } = expected
   const peer = hello.identity
@@ -79,7 +83,7 @@ function foundingRejection(peer: PeerIdentity, own: PeerIdentity): Rejection | n
   return { reason, code: 'INCONSISTENT_CLUSTER_ID' }
 }
 
-/** Whether a rejection, by either side, is that of {@link foundingRejection}. */
+/** Whether a rejection was caused by different founding ids. Either side may have issued it. */
 export function isFoundingRejection({ code, reason }: Rejection): boolean {
   return code === 'INCONSISTENT_CLUSTER_ID' && reason.includes(FOUNDED_TWICE)
 }
@@ -95,8 +99,8 @@ function identityMismatchOf(peer: PeerIdentity, own: PeerIdentity, certificate: 
 }
 
 /**
- * Returns why a dialled broker is rejected, or null. A different process may be listening at its address: an old one
- * that is still running, or one started with its id by mistake.
+ * Returns the reason to reject a broker that this broker has dialled, or null. The process at its address may not be
+ * the registered one: it may be an old process that is still running, or one that was given the same id by mistake.
  */
 export function rejectionOfDialled(
   listener: Pick<PeerListener, 'refusal' | 'mayReplicate'>,
@@ -110,8 +114,9 @@ export function rejectionOfDialled(
 }
 
 /**
- * Adapts a rejection of the peer by the dialling side, where BROKER_DECOMMISSIONED is reserved for this broker's own
- * removal.
+ * Converts this broker's rejection of a dialled peer into the reason for closing the connection. On an outgoing
+ * connection, BROKER_DECOMMISSIONED means that this broker was decommissioned. If the peer was decommissioned, the code
+ * therefore becomes BROKER_NOT_AVAILABLE.
  */
 export function asLocalRejection(rejection: Rejection): Rejection {
   return rejection.code === 'BROKER_DECOMMISSIONED' ? unavailable(rejection.reason) : rejection

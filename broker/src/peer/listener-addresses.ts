@@ -8,7 +8,7 @@ export class ListenerAddresses {
     this.#byBroker.set(brokerId, listeners)
   }
 
-  /** Null for a broker without that listener, or that has not been up since this one started. */
+  /** Returns null if the broker has no such listener, or has not been reachable since this broker started. */
   find(brokerId: number, listener: string): PeerAddress | null {
     return this.#byBroker.get(brokerId)?.get(listener) ?? null
   }

@@ -1,9 +1,9 @@
-/** Thrown by the decoders for malformed bytes of a peer, and caught by {@link decodeFrame}. */
+/** Thrown by the decoders when a peer sends malformed bytes, and caught by {@link decodeFrame}. */
 export class MalformedFrame extends Error {
   override readonly name = 'MalformedFrame'
 }
 
-/** @param reason a clause without a full stop. */
+/** Throws MalformedFrame unless `condition` holds. @param reason describes the defect, without a final period. */
 export function wellFormed(condition: boolean, reason: string | (() => string)): asserts condition {
   if (!condition) throw new MalformedFrame(typeof reason === 'string' ? reason : reason())
 }

@@ -5,8 +5,8 @@
  *  header   [ append A: 300 bytes ][ heartbeat B ][ append C: 4,000 bytes ] ...
  *  payload  [ A's batches ........ ][ C's batches .......................... ] ...
  * ```
- * The payload is not copied on either side. Decoded numbers are in range, and the batches of an append are whole, match
- * their CRC and are contiguous from `prev`; anything else throws {@link MalformedFrame}.
+ * The payload is not copied on either side. Decoding checks that numbers are in range, and that the batches of an
+ * append are complete, match their CRC and are contiguous from `prev`. A failed check throws {@link MalformedFrame}.
  */
 import { InvariantError, invariant, type stratalog } from '@stratalog/proto'
 import { baseOffsetOf, iterateBatches, lastOffsetOf, sizeOf, verifyBatchCrc } from '@stratalog/proto/records'
@@ -23,7 +23,10 @@ export interface EncodedMessages {
   readonly payload: Buffer[]
 }
 
-/** Every entry of an append must have its batch, stamped, as `data`. */
+/**
+ * Encodes the messages of one frame. The `data` of every entry in an append must be its record batch, with the offsets
+ * and leader epoch already set.
+ */
 export function encodeMessages(messages: readonly Message<Buffer>[]): EncodedMessages {
   const groups = new GroupKeyWriter()
   const payload: Buffer[] = []
@@ -61,7 +64,7 @@ export function isBulk({ type }: Message<Buffer>): boolean {
   return type === 'append' || type === 'snapshot' || type === 'forward-proposal'
 }
 
-/** Bytes that a message adds to a queue; all but its payload is an estimate. */
+/** The bytes that a message adds to a send queue: the exact size of its payload plus an estimate for its fields. */
 export function messageSizeBytes(message: Message<Buffer>): number {
   switch (message.type) {
     case 'append': {
@@ -109,7 +112,9 @@ function pushData(data: unknown, payload: Buffer[]): number {
   return data.length
 }
 
-/** Returns the entry's batch. Asserts that it matches the entry, because the receiver would reject it otherwise. */
+/**
+ * Returns the entry's batch. Asserts that the batch matches the entry, because the receiver would reject a mismatch.
+ */
 function batchOf(entry: Entry<Buffer>): Buffer {
   const batch = entry.data
   invariant(batch !== null, () => `entry ${entry.base}..${entry.end} of kind ${entry.kind} is sent without its batch`)

@@ -174,7 +174,8 @@ function term(value: number | null | undefined): Term {
 }
 
 /**
- * V8 represents a decoded 64-bit number as a float, which needs a separate allocation in every field that stores it.
+ * Makes V8 represent a whole number as an integer where possible. A decoded 64-bit number is represented as a float,
+ * which needs a separate allocation in every field that stores it.
  */
 function asInteger(whole: number): number {
   return Math.trunc(whole)

@@ -1,7 +1,8 @@
 /**
  * The identity of a peer as authenticated by TLS: the names in its certificate.
  *
- * OpenSSL compares the names. A name that begins with a dot matches all its subdomains.
+ * OpenSSL compares the names. When the name being checked begins with a dot, any of its subdomains in the certificate
+ * matches.
  */
 import type { X509Certificate } from 'node:crypto'
 import { peerName } from '../config/peer-name.ts'
@@ -11,7 +12,7 @@ import { identityOf } from '../runtime/certificate-identity.ts'
 export interface PeerCertificate {
   /** Whether the certificate is valid for this broker of this cluster. */
   identifies(brokerId: number, clusterId: string): boolean
-  /** May change while the connection is open. */
+  /** Whether the certificate is revoked. The result may change while the connection is open. */
   isRevoked(): boolean
 }
 
@@ -34,7 +35,7 @@ export function peerCertificate(
   }
 }
 
-/** @param clusterId null accepts any cluster. */
+/** Whether the certificate names any broker of the cluster. @param clusterId null accepts any cluster. */
 export function identifiesAnyBroker(certificate: X509Certificate, clusterId: string | null): boolean {
   const name = peerName(0, clusterId ?? '')
   const domain = name.slice(clusterId === null ? name.lastIndexOf('.') : name.indexOf('.'))

@@ -34,18 +34,18 @@ export function isReachable({ host }: PeerAddress): boolean {
 
 /** The identity that a broker sends in its hello. */
 export interface PeerIdentity {
-  /** Null while it belongs to no cluster yet. */
+  /** Null until the broker has joined a cluster. */
   readonly clusterId: string | null
   /**
    * Distinguishes separate bootstraps of clusters with the same id. Null while unknown, and in releases before 0.3.0.
    */
   readonly foundingId: string | null
   readonly brokerId: number
-  /** Identifies its data directory; changes when the directory is wiped. */
+  /** Identifies the broker's data directory; changes when the directory is wiped. */
   readonly directoryId: string
   /**
-   * Ids of the directory's latest runs, the current one last. An old backup of the directory lacks the last registered
-   * run.
+   * Ids of the latest runs on this data directory, the current run last. A run lasts from a broker's start until it
+   * stops. A directory restored from an old backup can be detected, because its list lacks the last registered run.
    */
   readonly runs: readonly string[]
   /**
@@ -53,11 +53,11 @@ export interface PeerIdentity {
    * the log that far cannot validate the run.
    */
   readonly registeredAt: number | null
-  /** Its release, such as 0.1.0. */
+  /** The broker's release, such as 0.1.0. */
   readonly version: string
-  /** The highest feature level that it knows; see config/feature-levels.ts. */
+  /** The highest feature level that the broker supports; see config/feature-levels.ts. */
   readonly featureLevelMax: number
-  /** Client addresses of its additional listeners, by listener name. */
+  /** The client addresses of the broker's additional listeners, by listener name. */
   readonly listeners?: ReadonlyMap<string, PeerAddress>
 }
 
@@ -67,7 +67,7 @@ export interface ForeignPeer {
   readonly reason: string
   /** Whether this broker opened the connection, to an address of `brokerId`. */
   readonly isDialled: boolean
-  /** Whether it has this cluster's id but a different founding id. */
+  /** Whether the peer has this cluster's id but a different founding id. */
   readonly isOtherFounding: boolean
 }
 
@@ -97,12 +97,12 @@ export interface PeerListener {
   onRequest(kind: string, body: Buffer, from: PeerIdentity): Promise<Buffer>
   /** Announcements arrive in order on each connection. */
   onAnnouncement(kind: string, body: Buffer, from: number): void
-  /** A peer became reachable: both its connections have completed the handshake. */
+  /** A peer became reachable: the control and bulk connections to it have both completed the handshake. */
   onPeerUp(peer: PeerIdentity): void
   /** A peer became unreachable: its connection broke or timed out. */
   onPeerDown(brokerId: number): void
   onForeignPeer?(peer: ForeignPeer): void
-  /** A peer has refused this broker because it was decommissioned. May be called repeatedly. */
+  /** A peer has rejected this broker as decommissioned. May be called repeatedly. */
   onDecommissioned?(reportedBy: number): void
 }
 
@@ -111,13 +111,19 @@ export interface Peers extends PeerTransport {
   /** Maintains connections to these peers, by broker id, and closes all others. An entry for this broker is ignored. */
   setPeers(peers: ReadonlyMap<number, PeerRoute>): void
   /**
-   * Sends a request to a peer. Errors: BROKER_NOT_AVAILABLE, REQUEST_TIMED_OUT, and the peer's errors. @param timeoutMs
-   * > 0.
+   * Sends a request to a peer.
+   *
+   * Errors: BROKER_NOT_AVAILABLE, REQUEST_TIMED_OUT, and any error that the peer returns.
+   *
+   * @param timeoutMs must be positive.
    */
   request(brokerId: number, kind: string, body: Buffer, timeoutMs: number): Promise<Buffer>
   /** Sends a request to the broker at an address, on a dedicated connection. Errors: as {@link request}. */
   requestAt(address: PeerAddress, kind: string, body: Buffer, timeoutMs: number): Promise<PeerResponse>
-  /** Sends an announcement to all reachable peers, or to one. Either it is delivered or its connection closes. */
+  /**
+   * Sends an announcement (a one-way message) to all reachable peers, or only to `to`. If the announcement cannot be
+   * delivered, the connection is closed.
+   */
   broadcast(kind: string, body: Buffer, to?: number): void
   isUp(brokerId: number): boolean
   close(): Promise<void>
@@ -140,8 +146,8 @@ export interface PeerNetwork extends Peers {
   /** Sends a new hello to all peers after this broker has joined a cluster. */
   sendHello(): void
   /**
-   * Notifies all peers, before returning, that this broker will pause for up to `forMs`, so that they do not consider
-   * it down.
+   * Tells all peers that this broker will pause for up to `forMs`, so that they do not consider it down. The
+   * announcement is written to the sockets before this method returns.
    */
   announcePause(forMs: number): void
 }

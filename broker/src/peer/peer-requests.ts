@@ -1,8 +1,9 @@
 /**
- * Requests between brokers: each kind is declared once, with its timeout and the codecs of its two bodies.
+ * Requests between brokers. Each kind of request is declared once, with its timeout and the codecs of its request and
+ * response bodies.
  *
- * A kind, its bytes and its timeout never change, because brokers of consecutive releases run in one cluster. A broker
- * responds to an unknown kind with INVALID_REQUEST, which the requesting broker must tolerate.
+ * The name, encoding and timeout of a kind never change, because brokers of consecutive releases run in one cluster. A
+ * broker responds to an unknown kind with INVALID_REQUEST, which the requesting broker must tolerate.
  */
 import type * as v from '@badrap/valita'
 import { InvariantError, invariant, isStratalogError, StratalogError } from '@stratalog/proto'
@@ -31,7 +32,7 @@ export function jsonBody<Body>(schema: v.Type<Body>): BodyCodec<Body> {
   }
 }
 
-/** Bytes that the owner of the request encodes and checks itself. */
+/** Passes bytes through unchanged. The sender and the handler do their own encoding and validation. */
 export const BYTES_BODY: BodyCodec<Buffer> = { encode: (body) => body, decode: (bytes) => bytes }
 
 /** An empty body; received bytes are ignored. */
@@ -55,8 +56,12 @@ export class PeerRequests {
   }
 
   /**
-   * Sends a request to a broker, which may be this one. Errors: BROKER_NOT_AVAILABLE, REQUEST_TIMED_OUT, after which
-   * the request may have taken effect; UNKNOWN_SERVER_ERROR for a malformed response; the other broker's errors.
+   * Sends a request to a broker, which may be this one.
+   *
+   * Errors:
+   * - BROKER_NOT_AVAILABLE or REQUEST_TIMED_OUT. The request may have taken effect.
+   * - UNKNOWN_SERVER_ERROR if the response is malformed.
+   * - Any error that the other broker returns.
    */
   async send<Request, Response>(
     brokerId: number,
@@ -112,7 +117,10 @@ export class PeerRequests {
   }
 }
 
-/** Part of the protocol: brokers of every release match on this text, because malformed requests have the same code. */
+/**
+ * The error message for an unknown kind. It is part of the protocol: a malformed request has the same error code, so
+ * brokers of every release match on this text.
+ */
 function unknownKind(kind: string): string {
   return `this broker knows no request ${kind}`
 }

@@ -24,12 +24,12 @@ export interface PeerRouterOptions {
   /** The tick loop of the Raft groups. */
   readonly ticks: Pick<TickLoop, 'tickWithin'>
   readonly requests: Pick<PeerRequests, 'receive'>
-  /** Handles an announcement. @returns a description of its defect, or null. */
+  /** Handles an announcement. @returns why the announcement was ignored, or null if it was valid. */
   readonly onAnnouncement: (kind: string, body: Buffer, from: number) => string | null
   /** Called when a broker becomes reachable. */
   readonly onUp: (brokerId: number) => void
   readonly onForeign: (peer: ForeignPeer) => void
-  /** See PeerListener. */
+  /** See {@link PeerListener.onDecommissioned}. */
   readonly onDecommissioned: (reportedBy: number) => void
   readonly listeners?: ListenerAddresses | undefined
   /** Called when the set of reachable brokers changes. */
@@ -39,8 +39,8 @@ export interface PeerRouterOptions {
 
 const LOGGED_DEFECTS_MAX = 100
 /**
- * The first voters campaign at the tick after a peer is lost. That tick is brought forward, but leaves the other
- * brokers time to detect the loss too, because they refuse to vote until then.
+ * Maximum delay of the next Raft tick after a peer is lost. Elections for the groups that the peer led begin at that
+ * tick. The delay gives other brokers time to detect the loss too, because they refuse to vote until they have.
  */
 const ELECTION_DELAY_MS = 15
 
@@ -54,7 +54,7 @@ export class PeerRouter implements PeerListener {
     this.#options = options
   }
 
-  /** Whether a broker is reachable and in the given run. */
+  /** Whether a broker is reachable and its current run has the id `run`; see {@link PeerIdentity.runs}. */
   isUpAs(brokerId: number, run: string): boolean {
     const peer = this.#up.get(brokerId)
     return peer?.runs.at(-1) === run

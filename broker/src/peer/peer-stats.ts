@@ -8,11 +8,11 @@ export class PeerStats {
   framesIgnored = 0
   bytesSent = 0
   bytesReceived = 0
-  /** Raft messages. */
+  /** Counts Raft messages only, as do the other message counters. */
   messagesSent = 0
   messagesReceived = 0
   /** Messages dropped because there was no connection or its queue was full; see PeerListener.onSendFailed. */
   messagesUnsent = 0
-  /** Messages of peers that may not replicate now. */
+  /** Messages dropped because their sender was not allowed to replicate; see PeerListener.mayReplicate. */
   messagesRefused = 0
 }

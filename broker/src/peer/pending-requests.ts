@@ -28,7 +28,7 @@ export class PendingRequests {
     return this.#pending.size
   }
 
-  /** Starts a request; `send` receives its id. @param peerName the other broker, for the timeout error. */
+  /** Starts a request and passes its id to `send`. @param peerName names the other broker in the timeout error. */
   begin(peerName: string, kind: string, timeoutMs: number, send: (id: number) => void): Promise<Buffer> {
     const id = this.#freeId()
     return new Promise((resolve, reject) => {
@@ -38,7 +38,7 @@ export class PendingRequests {
     })
   }
 
-  /** Settles a request with its response; ignored after its timeout. */
+  /** Settles a request with its response. Does nothing if the request has already timed out. */
   settle(id: number, response: Buffer | StratalogError): void {
     const pending = this.#pending.get(id)
     if (pending === undefined) return

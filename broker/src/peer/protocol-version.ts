@@ -1,12 +1,12 @@
 /**
- * Versions of the protocol between brokers: those of this release, and the one of a connection. Pure.
+ * The versions of the peer protocol that this release supports, and the choice of a version for a connection.
  *
  * | Version | What it adds |
  * |---|---|
  * | 1 | everything in peer.proto that names no later version |
  * | 2 | a frame of an unknown kind is ignored; in version 1 it ends the connection |
  *
- * How the protocol may change is in docs/peer-protocol.md, "Versions".
+ * See "Versions" in docs/peer-protocol.md for the rules on changing the protocol.
  */
 
 /** A range of versions, both ends inclusive. */
@@ -15,7 +15,7 @@ export interface ProtocolVersions {
   readonly highest: number
 }
 
-/** Version 1 is supported as long as rolling upgrades from the first release are. */
+/** Version 1 must remain supported for as long as rolling upgrades from the first release are supported. */
 export const PROTOCOL_VERSIONS: ProtocolVersions = { lowest: 1, highest: 2 }
 
 /** From this version on a receiver ignores frames whose kind it does not know. */
@@ -34,7 +34,10 @@ export interface VersionedBroker {
   readonly versions: ProtocolVersions
 }
 
-/** Why two brokers without a common version cannot connect, and which to upgrade first. A clause without a full stop. */
+/**
+ * Explains why two brokers without a common version cannot connect, and which of them to upgrade first. The text has no
+ * final period.
+ */
 export function noCommonVersion(one: VersionedBroker, other: VersionedBroker): string {
   const [older, newer] = one.versions.highest < other.versions.highest ? [one, other] : [other, one]
   const needed = newer.versions.lowest

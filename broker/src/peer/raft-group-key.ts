@@ -1,7 +1,7 @@
 /**
- * Keys of Raft groups, `raft/<topic id>-<partition>`, as 16 bytes and a number.
+ * Encodes the key of a Raft group, `raft/<topic id>-<partition>`, as a 16-byte topic id and a partition number.
  *
- * The messages of one frame mostly come topic by topic, so a topic id is sent once for a sequence of messages.
+ * Consecutive messages in a frame usually belong to the same topic, so the topic id is sent only when it changes.
  */
 import { invariant } from '@stratalog/proto'
 import type { GroupId } from 'raft-ts'

@@ -1,4 +1,4 @@
-/** Errors of requests to peers, the same on every network. */
+/** Errors of requests to peers, shared by all implementations of the peer network. */
 import { InvariantError, isStratalogError, messageOf, StratalogError } from '@stratalog/proto'
 import type { Rejection } from './handshake.ts'
 import type { PeerAddress } from './peer-network.ts'

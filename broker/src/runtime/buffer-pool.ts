@@ -1,14 +1,14 @@
 /**
  * A pool of large reusable buffers, because a fresh buffer costs a page fault for every 4 KiB.
  *
- * Bound: at most {@link BufferPoolOptions.keptBytesMax} are kept unused, and none after the pool has been idle for a
- * while.
+ * The pool keeps at most {@link BufferPoolOptions.keptBytesMax} bytes of free buffers. It discards them all after 10 to
+ * 20 seconds without use.
  */
 import type { Clock } from './clock.ts'
 
 /**
- * The smallest buffer size. Sizes double from here. Each is a sixteenth above a power of two, because a log reads ahead
- * to find a batch boundary.
+ * The smallest buffer size; each size class is twice the previous one. Sizes are a sixteenth above a power of two,
+ * because a log read fetches slightly more than was requested in order to find a batch boundary.
  */
 const UNIT_BYTES = 4096 + 256
 const UNUSED_MS = 10_000
@@ -22,7 +22,7 @@ export interface BufferPoolOptions {
 export class BufferPool {
   readonly #clock: Pick<Clock, 'schedule'>
   readonly #keptBytesMax: number
-  /** By size: 1, 2, 4, 8... units. */
+  /** Free buffers, indexed by size class. A buffer of class `n` has `UNIT_BYTES * 2 ** n` bytes. */
   readonly #free: Buffer[][] = []
   #keptBytes = 0
   #wasUsed = false
@@ -93,7 +93,7 @@ export class PooledMemory {
     this.#pool = pool
   }
 
-  /** The size of the buffer behind a {@link take} of `bytes`. */
+  /** The size of the pooled buffer that {@link take} uses for a request of `bytes`. */
   capacityFor(bytes: number): number {
     return capacityOf(bytes)
   }

@@ -1,9 +1,9 @@
 /**
  * A shared limit on the bytes held for clients.
  *
- * Taking never fails: a stream that finds the budget over its limit stops reading or sending and waits. All waiters are
- * woken together when usage falls to half, so that an idle waiter cannot block the others. Each may then add one more
- * message, so memory is bounded by the limit plus one message per waiter.
+ * Acquiring bytes never fails. Instead, a stream that finds the budget exhausted stops reading or sending and waits.
+ * All waiters are woken together when usage falls to half of the limit, so that an idle waiter cannot block the others.
+ * Each waiter may then add one more message, so memory is bounded by the limit plus one message per waiter.
  */
 import { invariant } from '@stratalog/proto'
 import { current, type Live } from './live.ts'
@@ -14,7 +14,7 @@ export class ByteBudget {
   #usedBytes = 0
   #waiters: Array<() => void> = []
 
-  /** @param parent counts the same bytes, against a limit that several budgets share. */
+  /** @param parent a budget that is shared with other budgets. Acquired bytes count against its limit too. */
   constructor(limitBytes: Live<number>, parent: ByteBudget | null = null) {
     this.#limitBytes = limitBytes
     this.#parent = parent
@@ -28,7 +28,7 @@ export class ByteBudget {
     return this.#usedBytes
   }
 
-  /** Whether this budget or its parent is over its limit. */
+  /** Whether this budget or its parent has reached its limit. */
   get isOver(): boolean {
     return this.#isFull || (this.#parent?.isOver ?? false)
   }

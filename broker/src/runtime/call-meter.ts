@@ -1,7 +1,7 @@
 /** Measures client requests by protocol and operation: latency and errors. */
 import { Histogram } from './histogram.ts'
 
-/** Bucket bounds in seconds. Fewer than elsewhere, because each operation has its own histogram. */
+/** Bucket bounds in seconds. There are fewer buckets than by default, because each operation has its own histogram. */
 const CALL_SECONDS: readonly number[] = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
 
 export class CallMeter {
@@ -9,7 +9,9 @@ export class CallMeter {
   readonly operation: string
   /** The number of open streams; null for a unary operation. */
   openStreamCount: number | null = null
-  /** Null until the first call, because most operations are never used on a given broker. */
+  /**
+   * The latency histogram. It is created at the first call, because most operations are never used on a given broker.
+   */
   #times: Histogram | null = null
   #errors: Map<string, number> | null = null
 
@@ -27,12 +29,13 @@ export class CallMeter {
     return this.#errors ?? NO_ERRORS
   }
 
+  /** Records the duration of a completed call. */
   ended(seconds: number): void {
     this.#times ??= new Histogram(CALL_SECONDS)
     this.#times.observe(seconds)
   }
 
-  /** @param code one of a fixed set. */
+  /** Counts an error. @param code must come from a fixed set, because each code gets its own counter. */
   failed(code: string): void {
     this.#errors ??= new Map()
     this.#errors.set(code, (this.#errors.get(code) ?? 0) + 1)

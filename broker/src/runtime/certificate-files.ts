@@ -31,7 +31,10 @@ export interface CertificateFilesOptions {
   readonly paths: CertificatePaths
   /** The advertised DNS names and addresses. Clients reject a certificate that lacks them. */
   readonly hosts?: readonly string[]
-  /** Returns why an otherwise valid certificate is unusable here, as a clause that follows its name; else null. */
+  /**
+   * An additional check of the certificate. Returns null if it passes. Otherwise returns the predicate of an error
+   * message whose subject is the file's setting and path.
+   */
   readonly defectOf?: (certificate: X509Certificate) => string | null
   readonly clock: Pick<Clock, 'nowMs' | 'every'>
   readonly logger: EventLog
@@ -55,7 +58,7 @@ export class CertificateFiles {
   readonly #stopPolling: () => void
   #contents: TlsFileContents
   #current: CheckedCertificate
-  /** The reason why the current files were rejected. */
+  /** Why the last reload failed; null if it succeeded. */
   #refusal: string | null = null
   #isLoading = false
   #lastLoad: Promise<void> = Promise.resolve()
@@ -70,8 +73,10 @@ export class CertificateFiles {
   }
 
   /**
-   * An expired certificate is reported in {@link problems} and does not fail the call. Errors: StartupError
-   * CERTIFICATE_UNUSABLE.
+   * Loads the files and starts polling them. An expired certificate does not fail the call, but is reported in {@link
+   * problems}.
+   *
+   * Errors: StartupError CERTIFICATE_UNUSABLE.
    */
   static async open(options: CertificateFilesOptions): Promise<CertificateFiles> {
     const { paths, logger } = options

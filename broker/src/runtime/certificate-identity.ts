@@ -3,11 +3,11 @@ import { createHash, type X509Certificate } from 'node:crypto'
 import { issuerIdOf } from './certificate-issuer.ts'
 
 /**
- * The fingerprint of the whole certificate is omitted, because its holder can change it by re-encoding an ECDSA
- * signature.
+ * Identifies a certificate for revocation. The fingerprint of the whole certificate is not used, because the
+ * certificate's holder can change the fingerprint by re-encoding an ECDSA signature.
  */
 export interface CertificateIdentity {
-  /** See {@link normalizeSerial}. */
+  /** The serial number, in the format of {@link normalizeSerial}. */
   readonly serial: string
   /** SHA-256 of the DER-encoded SubjectPublicKeyInfo, in lower-case hexadecimal. */
   readonly keyHash: string
@@ -15,7 +15,7 @@ export interface CertificateIdentity {
   readonly commonName: string
   /** Start of the validity period, in seconds since 1970. */
   readonly notBeforeS: number
-  /** See {@link issuerIdOf}. */
+  /** The id of the issuing CA; see {@link issuerIdOf}. */
   readonly issuer: string
 }
 

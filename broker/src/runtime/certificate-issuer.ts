@@ -1,8 +1,8 @@
 /**
  * Identifies the CA that issued a certificate, from the certificate alone.
  *
- * An issuer id is a hash of the CA's name, followed by a hash of its key identifier if the certificate has one. The name is not enough:
- * clusters with the same cluster id have CAs with the same name.
+ * An issuer id is a hash of the CA's name, followed by a hash of the CA's key identifier if the certificate contains
+ * one. The name alone is not enough, because clusters with the same cluster id have CAs with the same name.
  */
 import { createHash, type X509Certificate } from 'node:crypto'
 import { type DerElement, objectId, readElements } from './der.ts'

@@ -8,8 +8,8 @@ export type ErrorConverter = (error: unknown, during: string) => StratalogError
 /**
  * Creates the converter, which logs unexpected errors.
  *
- * @param onInvariantBroken must exit the process, because its state can no longer be trusted. Tests may record the
- * error instead.
+ * @param onInvariantBroken must exit the process, because the process's state can no longer be trusted. Tests may
+ *   record the error instead.
  */
 export function createErrorConverter(
   logger: Pick<EventLog, 'error'>,

@@ -8,7 +8,12 @@ export interface Clock {
   every(intervalMs: number, task: () => void): () => void
   /** Runs `task` once after `delayMs` unless cancelled; does not keep the process alive. */
   schedule(delayMs: number, task: () => void): () => void
-  /** Test clocks only: calls `listener` after `passTime` has moved the date, until cancelled. Monotonic time and timers do not move. */
+  /**
+   * Only test clocks have this method. It calls `listener` whenever a test moves the date forward with `passTime`,
+   * which affects neither monotonic time nor timers.
+   *
+   * @returns a function that removes the listener.
+   */
   onTimePassed?(listener: (passedMs: number) => void): () => void
   /** Test clocks only: how far `passTime` has moved the date ahead of the clients' clocks. */
   readonly aheadMs?: number
@@ -34,7 +39,10 @@ export function sleepOn(clock: { schedule(delayMs: number, task: () => void): un
   return new Promise((resolve) => clock.schedule(ms, resolve))
 }
 
-/** A clock that adds monotonic time to the date at construction. Used for deadlines that are stored as dates. */
+/**
+ * Wall-clock time that ignores changes of the system clock: the date at construction plus the monotonic time since
+ * then. It is used for deadlines that are stored as dates.
+ */
 export class MonotonicTime {
   readonly #clock: Clock
   #anchorMs: number

@@ -1,11 +1,16 @@
-/** Limits the batches that this process holds decompressed for reads. Their size, up to 256 MiB each, is not known in advance. */
+/**
+ * Limits how many batches this process decompresses at a time for reads. The limit counts batches instead of bytes,
+ * because the decompressed size (up to 256 MiB) is not known in advance.
+ */
 import type { BatchHeader } from '@stratalog/proto/records'
 import { Semaphore } from './semaphore.ts'
 
 const DECOMPRESSED = new Semaphore(2)
 
 /**
- * @param use decodes the batch, and must not retain its records after it resolves. It must not wait for I/O or clients.
+ * Runs `use`, after waiting for a permit if the batch is compressed.
+ *
+ * @param use decodes the batch. It must not retain the records after it resolves, and must not wait for I/O or clients.
  */
 export function withDecompressionLimit<Result>(
   { codec }: Pick<BatchHeader, 'codec'>,

@@ -70,7 +70,7 @@ export function time(date: Date): Buffer {
 export interface DerElement {
   readonly tag: number
   readonly content: Buffer
-  /** Tag and length included. */
+  /** The whole element, including its tag and length. */
   readonly bytes: Buffer
 }
 

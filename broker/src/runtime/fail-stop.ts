@@ -1,8 +1,8 @@
 /**
  * Exits a process that can no longer trust its own state, after a last log line.
  *
- * Acknowledged data is on disk and is recovered at the next start. Nothing is flushed, closed or responded to, because
- * the code that would do it has just proved faulty.
+ * Acknowledged data is on disk and is recovered at the next start. The process does not flush or close files and does
+ * not answer pending requests, because the code that would do so may be faulty.
  */
 import type { Logger } from './logger.ts'
 
@@ -15,7 +15,7 @@ export function failStop(logger: Logger, error: unknown): never {
   process.exit(FAIL_STOP_EXIT_STATUS)
 }
 
-/** Turns uncaught errors into a fail-stop: for processes that run only a broker, not for those that embed one. */
+/** Makes uncaught errors exit the process. Do not call it in an application that embeds a broker. */
 export function installFailStop(logger: Logger): void {
   process.on('uncaughtException', (error) => failStop(logger, error))
   process.on('unhandledRejection', (error) => failStop(logger, error))

@@ -5,11 +5,15 @@
  *  tryAdd ── admitted ──► read ──► markSending ──► release
  *     └── refused ──► respond with what was read, or, if that is nothing, wait (first in, first out) and read again
  * ```
- * A read is *required* if its response has no records without it. It is admitted at any size while the others use less than the limit, so a
- * batch larger than the limit is delivered. Further reads only get the lower half of the limit: responses shrink before any reader waits.
+ * A read is *required* if the response would have no records without it. A required read of any size is admitted as
+ * long as the other reservations total less than the limit, so even a batch larger than the limit is delivered. Other
+ * reads may only use the lower half of the limit, so responses shrink before any reader has to wait.
  *
- * Invariants: admitted bytes never exceed the limit by more than one reservation, and a reservation waits only while it holds nothing,
- * which rules out deadlock. While readers wait, connections that do not accept their responses are closed.
+ * Invariants:
+ * - Admitted bytes never exceed the limit by more than one reservation.
+ * - A reservation waits only while it holds no memory, which rules out deadlock.
+ *
+ * While readers are waiting, the broker closes connections whose clients do not read their responses.
  */
 import { invariant } from '@stratalog/proto'
 import { type Clock, SYSTEM_CLOCK } from './clock.ts'
@@ -24,8 +28,8 @@ const CHECK_INTERVAL_MS = 1_000
 /** Number of checks without progress after which a connection with an unsent response is closed. */
 const STALLED_CHECKS_MAX = 5
 /**
- * Number of checks after which such a connection is closed despite progress, which may be a trickle or belong to other
- * streams.
+ * Number of checks after which a connection with an unsent response is closed even if it makes progress. The progress
+ * may be very slow, or may come from other streams on the connection.
  */
 const SENDING_CHECKS_MAX = 60
 /** Minimum bytes that count as progress. Pings and heartbeats alone stay below it. */
@@ -91,7 +95,10 @@ export class FetchMemory {
     return this.#contention.add(listener)
   }
 
-  /** Whether a reservation of `heldBytes` may grow to `totalBytes`. One that holds nothing does not overtake waiting readers. */
+  /**
+   * Whether a reservation that holds `heldBytes` may grow to `totalBytes`. An empty reservation may not overtake
+   * waiting readers.
+   */
   admits(heldBytes: number, totalBytes: number, isRequired: boolean): boolean {
     const { limitBytes } = this
     const otherBytes = this.#usedBytes - heldBytes
@@ -168,7 +175,10 @@ export class FetchAccount {
   readonly memory: FetchMemory
   /** Must close the connection, which releases its reservations. */
   readonly onStall: () => void
-  /** The queue position of a wait that timed out. The next wait resumes there, so that clients with short deadlines are not starved. */
+  /**
+   * The queue position of the connection's last wait, if that wait timed out. The next wait resumes at this position,
+   * so that clients with short deadlines are not starved.
+   */
   ticket: number | null = null
   readonly #sentCounters = new Set<() => number>()
   #sentBytes = 0
@@ -179,7 +189,7 @@ export class FetchAccount {
     this.onStall = onStall
   }
 
-  /** An empty reservation. */
+  /** Creates an empty reservation. */
   open(): Reservation {
     return new Reservation(this)
   }
@@ -193,8 +203,10 @@ export class FetchAccount {
   }
 
   /**
-   * @param sentBytes returns the bytes sent so far on one of the client's sockets. @returns a function that removes the
-   *   counter.
+   * Includes one of the client's sockets in stall detection.
+   *
+   * @param sentBytes returns the bytes sent on the socket so far.
+   * @returns a function that stops tracking the socket.
    */
   trackProgress(sentBytes: () => number): () => void {
     this.#sentCounters.add(sentBytes)
@@ -212,11 +224,14 @@ export class FetchAccount {
   }
 }
 
-/** The memory of one response. Bytes that are removed stay reserved for its next read until {@link trim}. */
+/**
+ * The memory of one response. Bytes passed to {@link remove} stay reserved for the response's next read, until {@link
+ * trim} is called.
+ */
 export class Reservation {
   readonly account: FetchAccount
   #usedBytes = 0
-  /** Charged to the limit; at least `#usedBytes`. */
+  /** The bytes charged against the shared limit; at least `#usedBytes`. */
   #heldBytes = 0
   /** The size that a refused required read needs; 0 if none was refused. */
   #neededBytes = 0
@@ -237,7 +252,12 @@ export class Reservation {
     return this.#neededBytes > 0
   }
 
-  /** @param isRequired whether the response has no records without these bytes. @returns whether they may be allocated. */
+  /**
+   * Adds `bytes` to the reservation if the limit allows it.
+   *
+   * @param isRequired whether the response would have no records without these bytes.
+   * @returns whether the bytes may be allocated.
+   */
   tryAdd(bytes: number, isRequired: boolean): boolean {
     if (this.#isReleased) return false
     const totalBytes = this.#usedBytes + bytes
@@ -268,9 +288,10 @@ export class Reservation {
   }
 
   /**
-   * Waits until the refused read is admitted; the caller then repeats it. Nothing may be in use.
+   * Waits until there is memory for the refused read, which the caller then repeats. {@link usedBytes} must be 0.
    *
-   * @param timeoutMs may be infinite. @returns false if the timeout, the signal or {@link release} came first.
+   * @param timeoutMs may be infinite.
+   * @returns false if the timeout, the signal or {@link release} came first.
    */
   wait(timeoutMs: number, signal: AbortSignal | null = null): Promise<boolean> {
     invariant(this.#usedBytes === 0 && this.#endWait === null, 'a reservation waits only while it holds nothing')

@@ -2,7 +2,9 @@
  * Frees the memory of a large frame by reference counting as soon as its batches are no longer used, instead of waiting
  * for the garbage collector.
  *
- * The next frame then gets memory that is still in the CPU caches, and bulk data triggers no full collections.
+ * The next frame then reuses memory that is still in the CPU caches, and bulk data triggers no full collections.
+ *
+ * A frame is *adopted* when reference counting starts for it. A *hold* is one reference to one of its batches:
  *
  * ```
  *  held by      from                     until
@@ -10,12 +12,15 @@
  *  tail cache   the append               its eviction; indefinitely, if it was read from there
  *  a socket     the start of the send    the message is written
  * ```
- * Invariant: memory is freed only when every hold has been released. So rejected, duplicate or dropped batches are
- * garbage collected as usual, and only an extra release can do harm. Views of freed memory are empty.
+ * Invariant: memory is freed only when every hold has been released. A missing release is harmless: rejected, duplicate
+ * or dropped batches are garbage collected as usual. An extra release frees memory that is still in use, and all views
+ * of that memory become empty.
  */
 import { freeMemory } from '@stratalog/proto'
 
-/** Smaller frames may share their memory with others, and freeing them early gains little. */
+/**
+ * Smaller frames are not adopted. They may share their memory with other buffers, and freeing them early gains little.
+ */
 export const ADOPTED_BYTES_MIN: number = 64 * 1024
 
 /** The reference count of each adopted buffer: the sum of its batch lengths, each multiplied by its number of holds. */
@@ -24,7 +29,8 @@ const heldBytes = new WeakMap<ArrayBufferLike, number>()
 /**
  * Starts reference counting for a frame, with one hold on each batch for Raft.
  * @param frame must not share its memory with anything else.
- * @param batchBytes the total size of its batches. The frame's other bytes must not be used after these are released.
+ * @param batchBytes the total size of the frame's batches. Once all batches are released, the rest of the frame must
+ *   not be used either.
  */
 export function adoptMemory(frame: Uint8Array, batchBytes: number): void {
   heldBytes.set(frame.buffer, batchBytes)

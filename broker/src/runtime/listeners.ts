@@ -1,6 +1,6 @@
 /** Synchronous listeners for one kind of event. */
 
-/** Always empty. Shared by all instances without listeners, because an empty set takes 150 bytes. */
+/** An empty set that all instances share until they get a listener, because even an empty set takes 150 bytes. */
 const NONE: Set<() => void> = new Set()
 
 export class Listeners {

@@ -5,14 +5,14 @@
  * were dropped.
  *
  * Writes fail with ENOSPC on a full disk, possibly after part of the line; with EPIPE when a pipe's reader is gone; and
- * with EIO when a terminal is gone. An unread pipe or socket buffers about 64 KiB, after which a blocking write hangs
- * and a non-blocking one fails with EAGAIN. (pino's own destination throws the former errors at the caller and sleeps
- * on EAGAIN.)
+ * with EIO when a terminal is gone. An unread pipe or socket buffers about 64 KiB. After that, a blocking write hangs
+ * and a non-blocking write fails with EAGAIN. pino's own destination is unsuitable, because it can throw write errors
+ * at the caller and sleeps on EAGAIN.
  */
 import { constants, openSync, writeSync } from 'node:fs'
 import { isatty } from 'node:tty'
 
-/** After a loss, ms between attempts to report it if nothing else is logged. */
+/** Interval between attempts to report dropped lines while nothing else is logged. */
 const RETRY_MS = 1000
 /** How long an exiting process waits to write its last line, ms. */
 const LAST_LINE_WAIT_MS = 1000
@@ -48,7 +48,10 @@ export class LogDestination {
     this.#retry ??= setInterval(() => this.#reportLoss(), RETRY_MS).unref()
   }
 
-  /** Called by pino after a `fatal` line. Only that line is worth waiting for, because the process is about to exit. */
+  /**
+   * Retries the last line for up to a second if the destination was full. pino calls this after a `fatal` line, which
+   * is worth blocking for because the process is about to exit.
+   */
   flushSync(): void {
     const pause = new Int32Array(new SharedArrayBuffer(4))
     const endMs = performance.now() + LAST_LINE_WAIT_MS
@@ -61,7 +64,7 @@ export class LogDestination {
     }
   }
 
-  /** @returns whether no loss is left to report. */
+  /** Writes a notice about dropped lines, if there are any. @returns false if the notice could not be written. */
   #reportLoss(): boolean {
     if (this.#lostCount === 0) return true
     if (!this.#attempt(this.#notice(this.#lostCount, this.#reason))) return false

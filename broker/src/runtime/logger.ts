@@ -29,7 +29,7 @@ export function createLogger(options: LoggerOptions): Logger {
       timestamp: () => `,"time":"${utcTime(Date.now())}"`,
       formatters: { level: (label) => ({ level: label }) },
       serializers: { error: describeError, err: describeError },
-      // JSON leaves C1 and bidirectional controls in clients' names unescaped.
+      // Names chosen by clients may contain C1 and bidirectional control characters, which JSON does not escape.
       hooks: { streamWrite: escapeControls },
     },
     new LogDestination(destination, lossNotice),
@@ -37,7 +37,8 @@ export function createLogger(options: LoggerOptions): Logger {
 }
 
 /**
- * Formats a time like `toISOString`, which is avoided because its first call maps 8 MB of Node's binary into memory.
+ * Formats a time like `toISOString`. That method is avoided because its first call maps 8 MB of Node's binary into
+ * memory.
  */
 function utcTime(atMs: number): string {
   const at = new Date(atMs)

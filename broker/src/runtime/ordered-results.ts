@@ -4,7 +4,7 @@
  * An exception in a deferred `onResult` is a broken invariant: it becomes an unhandled rejection and exits the process.
  */
 export class OrderedResults {
-  /** Settles when all results so far are delivered; null if they are. */
+  /** Settles when all pending results are delivered; null if none is pending. */
   #last: Promise<void> | null = null
 
   /** Whether all results so far are delivered. */

@@ -1,6 +1,6 @@
 /**
- * Rate-limits warnings that unauthenticated clients can trigger: each is logged once a minute, with the number
- * suppressed.
+ * Rate-limits warnings that unauthenticated clients can trigger. Each message is logged at most once a minute, with a
+ * count of the occurrences that were suppressed.
  */
 import type { Clock } from './clock.ts'
 import type { EventLog } from './event-log.ts'

@@ -3,8 +3,9 @@ import type { Reservation } from './fetch-memory.ts'
 
 export interface ReadAdmission {
   /**
-   * Called with the size of each buffer that the read needs; a later buffer replaces the earlier one. @returns whether
-   * it may be allocated.
+   * Called with the size of each buffer that the read needs. A later buffer replaces the earlier one.
+   *
+   * @returns whether the buffer may be allocated.
    */
   admit(bytes: number): boolean
   /** Whether the read ended without batches because a buffer was not admitted. */
@@ -20,7 +21,8 @@ export class ReadCharge implements ReadAdmission {
 
   /**
    * @param isRequired see {@link Reservation.tryAdd}.
-   * @param costOf the memory that a buffer takes together with the copies that will be made of it.
+   * @param costOf returns the memory needed for a buffer of the given size, including the copies that will be made of
+   *   it.
    */
   constructor(reservation: Reservation, isRequired: boolean, costOf: (bytes: number) => number) {
     this.#reservation = reservation
@@ -44,7 +46,10 @@ export class ReadCharge implements ReadAdmission {
   }
 }
 
-/** The cost of batches that are written to a socket as they are. TLS holds an encrypted copy until they are sent. */
+/**
+ * Returns the cost function for batches that are written to a socket unchanged. TLS doubles the cost, because it holds
+ * an encrypted copy until the batches are sent.
+ */
 export function socketCost(isEncrypted: boolean): (bytes: number) => number {
   return (bytes) => (isEncrypted ? 2 * bytes : bytes)
 }

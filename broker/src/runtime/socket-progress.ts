@@ -11,8 +11,8 @@ interface SocketHandle {
 /**
  * Bytes that the kernel has accepted; 0 once the socket is closed.
  *
- * `socket.bytesWritten` includes queued bytes, and a write reports only its completion, so a slow link would look like a stalled one. Node's own
- * socket timeout reads the same fields of the handle.
+ * The public API cannot tell a slow link from a stalled one: `socket.bytesWritten` includes queued bytes, and a write
+ * reports only its completion. This function therefore reads the internal handle, as Node's own socket timeout does.
  */
 export function sentBytesOf(socket: Socket): number {
   const outer = (socket as unknown as { readonly _handle?: SocketHandle | null })._handle

@@ -1,9 +1,9 @@
 /**
  * Reads a socket into caller-provided memory instead of allocating 64 KiB for every read.
  *
- * Node offers this as `onread`, but only for outgoing sockets, whereas bulk data arrives on accepted ones. This module
- * sets the same three fields and makes the same call as `onread`. If Node's internals differ, or the socket is of
- * another kind, it falls back to `data` events, which are slower but equivalent.
+ * Node offers this as the `onread` option, but only for outgoing sockets, whereas bulk data arrives on accepted
+ * sockets. This module sets the three internal fields that `onread` sets, and calls `useUserBuffer` on the handle. If
+ * the socket lacks these internals, the module falls back to `data` events, which are slower but equivalent.
  */
 import type { Socket } from 'node:net'
 

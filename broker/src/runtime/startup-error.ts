@@ -1,5 +1,5 @@
 /**
- * Errors that prevent a broker from starting, for operators only.
+ * Errors that prevent a broker from starting. They are shown to operators and never sent to clients.
  *
  * The CLI prints the code, message and hint, and exits with the status in the table. The data directory is unchanged
  * when one is thrown.
@@ -55,7 +55,7 @@ export type StartupErrorCode =
 export class StartupError extends Error {
   override readonly name = 'StartupError'
   readonly code: StartupErrorCode
-  /** For example path, pid, port, setting. */
+  /** Context of the error, such as a path, pid, port or setting. */
   readonly details: Readonly<Record<string, string>>
   readonly #hint: string | undefined
 

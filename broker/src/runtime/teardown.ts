@@ -9,7 +9,7 @@ export class Teardown {
     this.#logger = logger
   }
 
-  /** `undo` runs before those added earlier. */
+  /** Adds a step, which runs before all steps that were added earlier. @param what names the step in the log. */
   add(what: string, undo: () => void | Promise<void>): void {
     this.#steps.push({ what, undo })
   }

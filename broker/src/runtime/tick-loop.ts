@@ -1,6 +1,6 @@
 /**
- * One timer for all partitions of a broker. Members are ticked until they have nothing to do, so idle partitions cost
- * nothing, and without members there is no timer.
+ * One timer for all partitions of a broker. A member of the loop is ticked until it reports that it has nothing to do,
+ * so idle partitions cost nothing. The timer stops when the loop has no members.
  */
 
 import type { Clock } from './clock.ts'

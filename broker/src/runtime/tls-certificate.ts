@@ -14,6 +14,7 @@ export interface TlsCertificate {
 }
 
 export interface CheckedCertificate extends TlsCertificate {
+  /** The endpoint's own certificate, which is the first in the chain. */
   readonly own: X509Certificate
   /** The earliest expiry in the endpoint's certificate chain, ms since 1970. */
   readonly expiresAtMs: number
@@ -35,7 +36,11 @@ export interface TlsFileContents {
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 const PRIVATE_KEY = /-----BEGIN ([A-Z]+ )*PRIVATE KEY-----[\s\S]+?-----END ([A-Z]+ )*PRIVATE KEY-----/
 
-/** Does not check the validity period. Errors: StartupError CERTIFICATE_UNUSABLE, which names the file. */
+/**
+ * Parses the files and checks that they belong together. The validity period is not checked.
+ *
+ * Errors: StartupError CERTIFICATE_UNUSABLE, which names the file.
+ */
 export function checkCertificate({ cert, key, ca }: TlsFileContents): CheckedCertificate {
   const chain = readCertificates(cert)
   const [own, ...authorities] = chain as [X509Certificate, ...X509Certificate[]]
@@ -96,7 +101,7 @@ function textOf(file: NamedFile): string {
   try {
     return decodeText(file.bytes)
   } catch {
-    // PKCS#12, JKS and DER are binary.
+    // A binary file (PKCS#12, JKS or DER) is treated as having no PEM blocks, which the caller reports.
     return ''
   }
 }

@@ -7,7 +7,7 @@
 import type { Clock } from './clock.ts'
 import { current, type Live } from './live.ts'
 
-/** Burst size after an idle period, in ms of the rate. */
+/** The bucket's capacity, expressed as the time that it takes to fill. It limits the burst after an idle period. */
 const BURST_MS = 100
 
 export class TokenBucket {

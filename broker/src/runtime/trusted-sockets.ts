@@ -19,8 +19,11 @@ export class TrustedSockets {
   }
 
   /**
-   * If a CA was removed, closes every connection whose certificate no remaining CA signed directly. A resumed session has no chain, so
-   * certificates of intermediate CAs are verified by the next handshake instead.
+   * Replaces the trusted CAs. If a CA was removed, closes every connection whose certificate was not signed directly by
+   * a remaining CA.
+   *
+   * This includes certificates issued by intermediate CAs. Their chain cannot be checked here, because a resumed TLS
+   * session does not have it. The next handshake verifies it instead.
    */
   trust(ca: string | undefined): void {
     const authorities = certificatesOf(ca)

@@ -1,12 +1,14 @@
 /**
  * Listens for peers and tracks the connections that they open.
  *
- * Invariant: at most one control and one bulk connection per broker id carry messages. A newer connection replaces an
- * older one only on its first frame after the hello. A broker that dials an outdated address, now used by another
- * broker, closes the connection after that broker's hello; this must not close the connection that the two already
- * have.
- * Invariant: if two processes use one id by mistake, the connected one stays, unless the other is the one registered in
- * the metadata.
+ * At most one control connection and one bulk connection per broker id carry messages.
+ *
+ * A newer connection replaces an older one only when it carries a frame after the hello. The hello is not enough,
+ * because a peer may reach this broker by dialling another broker's outdated address. That peer closes the new
+ * connection once it reads this broker's hello, and its existing connection must survive.
+ *
+ * If two processes use the same broker id by mistake, the process that is already connected stays, unless only the new
+ * process is registered in the metadata.
  */
 import { createServer, type Server, type Socket } from 'node:net'
 import { StartupError } from '../../runtime/startup-error.ts'
@@ -18,15 +20,18 @@ import type { PeerContext } from './peer-context.ts'
 import type { PeerLimits } from './peer-limits.ts'
 
 export interface AcceptorListener {
-  /** The process that this broker has connected to under that id, if any. */
+  /** The peer at the other end of this broker's outgoing connections to `brokerId`; null if they are not up. */
   dialledAs(brokerId: number): PeerIdentity | null
-  /** A peer has opened its control connection, or registered since, so it can be dialled. */
+  /** A peer sent a hello on its control connection, on connecting or after registering. It can now be dialled. */
   onPeerSeen(brokerId: number, address: PeerAddress | null): void
   /** A peer will pause for up to `forMs`. */
   onPause(brokerId: number, forMs: number): void
 }
 
-/** Peer timeouts without data after which an accepted connection is closed; the peer closes it earlier. */
+/**
+ * An accepted connection is closed after this many times `peerTimeoutMs` without data. Normally the peer closes it much
+ * earlier.
+ */
 const SILENT_TIMEOUTS_MAX = 15
 
 export class Acceptor {
@@ -36,7 +41,7 @@ export class Acceptor {
   readonly #connections = new Set<IncomingConnection>()
   #context: PeerContext | null = null
   #listener: AcceptorListener | null = null
-  /** Null before {@link begin}: nothing is read until then. */
+  /** Starts reading from an accepted socket. Null before {@link begin}, so nothing is read until then. */
   #open: ((socket: Socket) => void) | null = null
   readonly #connectionsMax: number
 

@@ -2,9 +2,9 @@
  * The adaptive ping timeout after which a peer is considered dead. It is needed because a hung process or a broken link
  * does not close its connections.
  *
- * A peer that always responds immediately gets a short timeout. One that is sometimes slow, as on an overloaded
- * machine, gets a longer one, because declaring a leader dead would only add load. A peer announces intentional pauses.
- * Pure: time is passed in as a number.
+ * A peer that always responds immediately gets a short timeout. A peer that is sometimes slow, for example on an
+ * overloaded machine, gets a longer timeout, because the elections after declaring it dead would only add load. If a
+ * peer announces a pause, the timeout is extended by that pause. This class reads no clock: callers pass in the time.
  */
 
 /** The timeout is based on the slowest response in the current and the previous period. */

@@ -1,7 +1,8 @@
 /**
  * One socket that carries frames, whichever side opened it.
  *
- * Frames of one call are sent in one gathered write: small pieces are joined, large ones are not copied.
+ * The frames of one `send` call go out in one gathered write. Small buffers are concatenated; large ones are not
+ * copied.
  */
 import type { Socket } from 'node:net'
 import { writeFrame } from '@stratalog/proto'
@@ -15,7 +16,11 @@ import type { PeerLimits } from './peer-limits.ts'
 
 export interface FrameConnectionListener {
   onFrame(frame: PeerFrame): void
-  /** Called once when the connection closes, never from within a call to it. @param reason a clause. */
+  /**
+   * Called once when the connection closes, and never synchronously from one of its methods.
+   *
+   * @param reason a phrase for the log, without a final period.
+   */
   onClosed(reason: string): void
 }
 
@@ -75,8 +80,9 @@ export class FrameConnection {
   }
 
   /**
-   * Marks the handshake as complete, which allows larger frames. @param versions the peer's versions, at least one of
-   * which is supported here.
+   * Marks the handshake as complete, which allows larger frames.
+   *
+   * @param versions the peer's protocol versions. This broker must support at least one of them.
    */
   trust(versions: ProtocolVersions): void {
     this.#protocolVersion = agreedVersion(PROTOCOL_VERSIONS, versions)
@@ -88,8 +94,9 @@ export class FrameConnection {
   }
 
   /**
-   * Sends frames in one gathered write; drops them if the connection is closed. @param onWritten called when the socket
-   * no longer needs the buffers.
+   * Sends frames in one gathered write, or drops them if the connection is closed.
+   *
+   * @param onWritten called when the socket no longer needs the buffers.
    */
   send(frames: readonly EncodedFrame[], onWritten?: () => void): void {
     if (this.#closeReason !== null) return
@@ -126,7 +133,7 @@ export class FrameConnection {
     this.#socket.end(head, () => this.#socket.destroy())
   }
 
-  /** Closes immediately; queued data is lost. @param reason a clause for {@link FrameConnectionListener.onClosed}. */
+  /** Closes immediately; queued data is lost. @param reason passed to {@link FrameConnectionListener.onClosed}. */
   destroy(reason: string): void {
     this.#closeReason ??= reason
     this.#socket.destroy()

@@ -14,13 +14,16 @@ export interface FrameLimits {
   readonly headerBytesMax: number
 }
 
-/** Takes a frame. @returns false to stop: the rest of the chunk is dropped and nothing more must be pushed. */
+/** Receives a frame. If it returns false, the rest of the chunk is dropped and no more bytes may be pushed. */
 export type FrameSink = (header: Buffer, payload: Buffer) => boolean
 
 const HEADER_LENGTH_BYTES = 4
 /** First byte of a TLS connection. No valid frame is long enough for its length prefix to begin with this byte. */
 export const TLS_HANDSHAKE = 0x16
-/** A smaller remainder is read together with the data that follows it. */
+/**
+ * If fewer bytes of a frame are missing, they are not read directly into the frame, so that the same read can also
+ * fetch the data that follows.
+ */
 const DIRECT_READ_BYTES_MIN = 16 * 1024
 
 export class FrameReader {
@@ -44,8 +47,8 @@ export class FrameReader {
   }
 
   /**
-   * Returns the buffer to read the next bytes into, after which the caller calls {@link commitRead}; null to use {@link
-   * push}.
+   * Returns the part of the current frame's buffer that the socket can read into directly. Call {@link commitRead}
+   * after that read. Returns null if the next bytes must be passed to {@link push} instead.
    */
   readTarget(): Buffer | null {
     if (this.#frame === null || this.#frame.length - this.#frameFilled < DIRECT_READ_BYTES_MIN) return null
@@ -58,7 +61,11 @@ export class FrameReader {
     this.#emitIfComplete()
   }
 
-  /** Takes the next bytes; the chunk may be reused afterwards. @returns why the stream must end, or null. */
+  /**
+   * Consumes the next bytes of the stream. The chunk may be reused afterwards.
+   *
+   * @returns the reason to close the connection, or null.
+   */
   push(chunk: Buffer): string | null {
     let position = 0
     while (position < chunk.length) {

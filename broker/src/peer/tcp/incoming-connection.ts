@@ -248,7 +248,7 @@ export class IncomingConnection {
   }
 }
 
-/** Reasons that are not logged. */
+/** Close reasons that cause no warning about a missing handshake. */
 export const STOPPING = 'this broker is shutting down'
 const REFUSED = 'it was refused'
 

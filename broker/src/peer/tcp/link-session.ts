@@ -1,6 +1,6 @@
 /**
- * Two connections to one broker: one for small messages such as heartbeats and one for record batches, so that batches
- * do not delay heartbeats. If one fails, both are closed.
+ * A pair of connections to one broker. The control connection carries small messages such as heartbeats. The bulk
+ * connection carries record batches, so that they do not delay heartbeats. If either fails, both are closed.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { Message } from 'raft-ts'
@@ -20,13 +20,16 @@ export interface SessionListener {
 }
 
 /**
- * Shorter expected delays are ignored: some data always appears to be in flight, because pongs arrive one round trip
- * later.
+ * Expected transfer times below this value do not extend the control connection's timeout. Some data always appears to
+ * be in flight, because the pong that acknowledges it takes a round trip.
  */
 const BUSY_MS_MIN = 500
-/** Maximum extra delay in detecting a connection that breaks under load. */
+/** Maximum extension of the control connection's timeout. It bounds the time to detect a failure under load. */
 const BUSY_MS_MAX = 5_000
-/** Rates vary: bulk data may take this many times as long as expected, and add at most {@link BULK_DELAY_MS_MAX}. */
+/**
+ * Transfer rates vary, so the bulk connection's timeout is extended by this multiple of the expected transfer time, up
+ * to {@link BULK_DELAY_MS_MAX}.
+ */
 const BULK_DELAY_FACTOR = 3
 const BULK_DELAY_MS_MAX = 180_000
 
@@ -80,8 +83,8 @@ export class LinkSession {
   }
 
   /**
-   * Queues an announcement for the next flush. Announcements are not retried, so a full queue closes the session, and
-   * the broker receives the full state when it reconnects.
+   * Queues an announcement for the next flush. Announcements are not retried, so the session is closed if the queue is
+   * full. The peer then receives the full state after reconnecting.
    */
   broadcast(kind: string, body: Buffer): void {
     if (this.#state !== 'up') return
@@ -110,8 +113,9 @@ export class LinkSession {
   }
 
   /**
-   * Called once per ping interval. The control connection shows whether the peer is alive. Bulk data shares its link
-   * and delays the bulk pings, so on a slow link both timeouts are extended by the transfer time of the data in flight.
+   * Called once per ping interval. The control connection shows whether the peer is alive. Both connections share one
+   * network link, so bulk data can delay the pings of either. On a slow link, both timeouts are therefore extended
+   * according to the transfer time of the data in flight.
    */
   tick(): void {
     if (this.#state !== 'up') return

@@ -31,7 +31,10 @@ export class OutgoingConnection {
   readonly #listener: DialListener
   readonly #connection: FrameConnection
   readonly #cancelTimeout: () => void
-  /** Null without TLS; undefined until frames may be written. Anything received before then is not trusted. */
+  /**
+   * The peer's certificate, or null without TLS. It is undefined until the socket is ready for frames, and nothing
+   * received before then is trusted.
+   */
   #certificate: PeerCertificate | null | undefined
   #peer: PeerIdentity | null = null
   #refusal: Rejection | null = null
@@ -82,7 +85,7 @@ export class OutgoingConnection {
     return this.#silentTicks
   }
 
-  /** Time for which the peer may leave a ping unanswered, ms, unless bulk data delays its responses. */
+  /** How long the peer may leave a ping unanswered, in ms. The caller adds any delay caused by bulk data. */
   get pingTimeoutMs(): number {
     return this.#pingTimeout.ms
   }
@@ -144,7 +147,10 @@ export class OutgoingConnection {
     this.#pingTimeout.recordResponse(nowMs - ping.sentMs, nowMs)
   }
 
-  /** Nothing is sent to or accepted from a peer whose certificate is revoked, not even a refusal. */
+  /**
+   * Closes the connection if the peer's certificate is revoked, and returns whether it is. No frame is sent to or
+   * accepted from such a peer, not even a refusal.
+   */
   #closeIfRevoked(): boolean {
     const rejection = revocationRejection(this.#certificate ?? null)
     if (rejection !== null) this.#refuse(rejection)

@@ -1,6 +1,6 @@
 /**
- * The announcement that a broker is about to pause, for example for garbage collection: 4 bytes with the maximum
- * duration in ms.
+ * The announcement that a broker is about to pause, for example for garbage collection. Its body is the maximum
+ * duration in ms, as a big-endian uint32.
  */
 
 export const PAUSE = 'pause'

@@ -13,13 +13,16 @@ import type { SocketFactory } from './socket-factory.ts'
 
 /** Each TcpPeers has one context. */
 export interface PeerContext {
-  /** Called for every handshake, as the broker may have joined a cluster since the last. */
+  /**
+   * Returns this broker's identity. It is called for every handshake, because the broker may have joined a cluster
+   * since the previous one.
+   */
   readonly identity: () => PeerIdentity
   readonly listener: PeerListener
   /** The address in this broker's hello. */
   readonly advertised: PeerAddress
   readonly clock: Clock
-  /** In [0, 1). */
+  /** Returns a random number in [0, 1). */
   readonly random: () => number
   readonly sockets: SocketFactory
   readonly limits: PeerLimits

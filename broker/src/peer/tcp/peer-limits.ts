@@ -6,9 +6,9 @@ const KIB = 1024
 const MIB = 1024 * KIB
 
 export interface PeerLimits {
-  /** Limits after the handshake. A frame can hold at least one batch of the maximum size. */
+  /** Frame size limits after the handshake. A frame can hold at least one batch of the maximum size. */
   readonly frames: FrameLimits
-  /** Limits before the handshake: enough for a hello, too small to exhaust memory. */
+  /** Frame size limits before the handshake: large enough for a hello, but too small to exhaust memory. */
   readonly helloFrames: FrameLimits
   /** Bytes that may be queued for one connection. Further data is dropped unless the queue is empty. */
   readonly queuedBytesMax: number
@@ -28,7 +28,7 @@ export interface PeerLimits {
   readonly pingIntervalMs: number
   /** Longest wait for a pong on the control connection before the peer is considered down; see AdaptivePingTimeout. */
   readonly peerTimeoutMs: number
-  /** The same for a bulk connection, where a pong is delayed by data. */
+  /** Longest wait for a pong on the bulk connection, where pongs are delayed by data. */
   readonly bulkTimeoutMs: number
   /** Timeout from the first packet to the end of the handshake. */
   readonly handshakeTimeoutMs: number

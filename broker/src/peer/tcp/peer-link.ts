@@ -1,8 +1,8 @@
 /**
  * Maintains the connection to one peer, and reconnects with backoff.
  *
- * A broker may have several addresses: the registered one, the configured one, and the one in its own hello. They are
- * tried in turn, beginning with the one that worked last.
+ * A peer may have several addresses: the registered address, the configured address, and the address in its hello. They
+ * are tried in turn, beginning with the address that worked last.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Message } from 'raft-ts'
@@ -14,7 +14,7 @@ import type { PeerContext } from './peer-context.ts'
 export interface LinkListener {
   onUp(peer: PeerIdentity): void
   onDown(): void
-  /** Messages of a session that ended before they were sent. */
+  /** Called with the messages that were still queued when a session ended. */
   onUnsent(messages: readonly Message<Buffer>[]): void
 }
 
@@ -145,8 +145,8 @@ export class PeerLink {
   }
 
   /**
-   * Half of the backoff is jitter, so that brokers do not dial in lockstep. It grows once all addresses have been
-   * tried.
+   * Schedules a reconnect. The backoff doubles each time all addresses have been tried. Half of it is jitter, so that
+   * brokers do not dial in lockstep.
    */
   #retryLater(): void {
     const { limits, clock, random } = this.#context

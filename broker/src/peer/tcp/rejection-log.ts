@@ -1,4 +1,7 @@
-/** Rate-limited logging of why connections close: peers redial several times per second. */
+/**
+ * Logs why peer connections are rejected or fail. The log is rate-limited, because peers redial several times per
+ * second.
+ */
 import type { Logger } from '../../runtime/logger.ts'
 
 /** Maximum number of distinct reasons counted. Beyond it, all counts are reset. */
@@ -13,7 +16,9 @@ export class RejectionLog {
   }
 
   /**
-   * Logs the 1st, 2nd, 4th, 8th ... occurrence of an event. @param details logged, but not used to distinguish events.
+   * Logs the 1st, 2nd, 4th, 8th ... occurrence of an event.
+   *
+   * @param details logged, but not used to distinguish events.
    */
   warn(what: string, reason: string, details: Readonly<Record<string, unknown>>): void {
     const key = `${what}: ${reason}`

@@ -1,8 +1,8 @@
 /**
  * Collects the output of one event loop turn for one connection, and combines its Raft messages into one frame.
  *
- * Invariant: the bytes queued here and in the socket stay within the limit, except for one message that is larger by
- * itself.
+ * Invariant: the bytes queued here and in the socket stay within `queuedBytesMax`. The exception is a single message
+ * above that limit, which is accepted when nothing else is queued.
  */
 import type { Message } from 'raft-ts'
 import { releaseSent } from '../../replication/entry-memory.ts'
@@ -76,7 +76,7 @@ export class SendQueue {
     return waitingBytes === 0 || waitingBytes + sizeBytes <= this.#limits.queuedBytesMax
   }
 
-  /** Groups the messages into frames: one frame, unless they are very many or large. */
+  /** Groups the messages into frames. One frame is enough unless they exceed a frame's size or message count. */
   #split(): Message<Buffer>[][] {
     const { framePayloadBytes, frameMessagesMax } = this.#limits
     if (this.#messages.length === 0) return []

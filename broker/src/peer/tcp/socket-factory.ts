@@ -6,19 +6,20 @@ import type { PeerAddress } from '../peer-network.ts'
 export interface AcceptedSockets {
   /** Frames may be read and written from now on. @param certificate null without TLS. */
   onReady(socket: Socket, certificate: PeerCertificate | null): void
-  /** The socket is being closed. @param reason a clause. */
+  /** The socket was rejected and is being closed. @param reason a phrase for the log, without a final period. */
   onRefused(socket: Socket, reason: string): void
 }
 
 export interface SocketFactory {
   /**
-   * @param timeoutMs how long a socket may take at each step before it is ready.
-   * @returns a function that takes accepted sockets from which nothing has been read, and which have an error listener.
+   * @param timeoutMs the timeout of each step that makes a socket ready, such as the TLS handshake.
+   * @returns a function to call with each accepted socket. The socket must have an error listener, and nothing may have
+   *   been read from it.
    */
   acceptor(listener: AcceptedSockets, timeoutMs: number): (socket: Socket) => void
   /**
    * @param brokerId the broker expected at the address; null for any.
-   * @param onReady called once, when frames may be written. Failure is the socket's `error` event.
+   * @param onReady called once, when frames may be written. A failure is reported by the socket's `error` event.
    */
   connect(address: PeerAddress, brokerId: number | null, onReady: (certificate: PeerCertificate | null) => void): Socket
 }

@@ -8,8 +8,8 @@
  *          ── bulk: appends, snapshots ──────────────────────────►
  *   acceptor ◄── control, bulk ───────────────────────────────── link
  * ```
- * All messages for one peer that are sent in one turn of the event loop are one frame for each connection: heartbeats
- * of a thousand Raft groups are one frame. See docs/peer-protocol.md.
+ * All messages sent to one peer in one turn of the event loop are combined into one frame per connection. For example,
+ * the heartbeats of a thousand Raft groups share one frame. See docs/peer-protocol.md.
  */
 import { invariant, StratalogError } from '@stratalog/proto'
 import type { Message } from 'raft-ts'
@@ -37,9 +37,9 @@ export interface TcpPeersOptions {
   readonly logger: Logger
   /** Default: the clock of this process. */
   readonly clock?: Clock
-  /** In [0, 1). */
+  /** Returns a random number in [0, 1). */
   readonly random: () => number
-  /** Default: without encryption. */
+  /** Creates the sockets. The default uses no encryption. */
   readonly sockets?: SocketFactory
   readonly limits?: Partial<PeerLimits>
 }
@@ -162,7 +162,7 @@ export class TcpPeers implements PeerNetwork {
     this.#flushNow()
   }
 
-  /** Closes every connection and rejects the requests that wait. */
+  /** Closes every connection and rejects all pending requests. */
   async close(): Promise<void> {
     if (this.#isClosed) return
     this.#isClosed = true
@@ -194,7 +194,7 @@ export class TcpPeers implements PeerNetwork {
     if (peer !== null && !listener.mayReplicate(peer)) link.restart('another process is registered under its id now')
   }
 
-  /** Removes a link. Closing is deferred, so that the listener is not called from within the caller. */
+  /** Removes a link. Closing is deferred, so that the listener is not called synchronously from `setPeers`. */
   #drop(link: PeerLink, reason: string): void {
     this.#links.delete(link.brokerId)
     queueMicrotask(() => link.close(reason))

@@ -28,7 +28,7 @@ import { type AcceptedSockets, PLAIN_SOCKETS, type SocketFactory } from './socke
 /** Certificate, key and CA in PEM. They can be replaced at any time. */
 export interface PeerCredentials {
   readonly current: { readonly cert: string; readonly key: string; readonly ca: string | undefined }
-  /** @returns removes the listener. */
+  /** @returns a function that removes the listener. */
   onChange(listener: () => void): () => void
 }
 
@@ -38,16 +38,16 @@ export interface TlsSocketsOptions {
   /** Whether one certificate may serve all brokers of the cluster. */
   readonly isShared: boolean
   readonly credentials: PeerCredentials
-  /** Default: none. */
+  /** The revoked certificates. By default none is revoked. */
   readonly revoked?: Pick<RevokedCertificates, 'has'>
-  /** Null while this broker belongs to no cluster. */
+  /** Returns this broker's cluster id, or null until it has joined a cluster. */
   readonly clusterId: () => string | null
 }
 
 export class TlsSockets implements SocketFactory {
   readonly #options: TlsSocketsOptions
   readonly #trusted: TrustedSockets
-  /** For connections that this broker opens. */
+  /** The TLS context of outgoing connections. */
   #context: SecureContext
 
   constructor(options: TlsSocketsOptions) {
@@ -66,7 +66,7 @@ export class TlsSockets implements SocketFactory {
     const server = createServer({
       ...this.#contextOptions(),
       requestCert: true,
-      // Checked in `#onSecure`, which can send the reason to the peer.
+      // The certificate is checked in `#onSecure` instead, which can send the reason for a rejection to the peer.
       rejectUnauthorized: false,
       handshakeTimeout: timeoutMs,
     })
@@ -108,7 +108,7 @@ export class TlsSockets implements SocketFactory {
     if (brokerId !== null && clusterId !== null && !isShared) {
       return { host, port, servername: peerName(brokerId, clusterId) }
     }
-    // The broker id comes from the hello, and is then compared with the certificate.
+    // Accept any broker's certificate here. The broker id in the peer's hello is checked against it later.
     const checkServerIdentity: ConnectionOptions['checkServerIdentity'] = (_host, { raw }) =>
       identifiesAnyBroker(new X509Certificate(raw), clusterId)
         ? undefined
@@ -116,7 +116,7 @@ export class TlsSockets implements SocketFactory {
     return { host, port, checkServerIdentity }
   }
 
-  /** Nothing was read from the socket yet, apart from the handshake. */
+  /** Checks the certificate of an accepted socket after the TLS handshake, before any frame is read. */
   #onSecure(socket: TLSSocket, listener: AcceptedSockets): void {
     socket.on('error', () => socket.destroy())
     const certificate = socket.getPeerX509Certificate()
@@ -141,7 +141,8 @@ export class TlsSockets implements SocketFactory {
 }
 
 /**
- * Peeks at the first byte. Calls `listener` synchronously after pushing it back, so the socket can be passed on unread.
+ * Peeks at the first byte. The data is pushed back before `listener` is called, so the listener can pass the socket on
+ * as if nothing had been read.
  */
 function onFirstByte(socket: Socket, listener: (first: number | undefined) => void): void {
   const peek = (): void => {
