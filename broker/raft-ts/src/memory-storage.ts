@@ -1,6 +1,6 @@
 /**
  * An in-memory implementation of RaftStorage, for tests and examples.
- * Invariant: entries are contiguous from `startPosition`; `write` applies a persist request whole. Durability: none.
+ * Nothing is durable. Entries are contiguous from `startPosition`, and `write` applies a persist request atomically.
  */
 import { type ConfState, confStateOf } from './core/conf-change.ts'
 import { type Entry, limitEntries } from './core/entry.ts'

@@ -14,7 +14,7 @@
  * }
  * ```
  *
- * Owner: one loop per group; not to be called from within its own trace listener.
+ * Only one such loop may drive a node. The node's trace listener must not call back into it.
  */
 import type { ConfChange, ConfState } from './core/conf-change.ts'
 import { applyConfChange } from './core/configuration.ts'
@@ -95,12 +95,12 @@ export class RawNode<D> {
     return this.#raft.recovery !== null
   }
 
-  /** No timers are needed until something happens. */
+  /** Whether the group is idle, so that this node needs no ticks until it is woken. */
   get quiescent(): boolean {
     return this.#raft.quiescent
   }
 
-  /** Whether the leader is waiting for some followers to confirm quiescence, and sends nothing to the others. */
+  /** Whether the leader is waiting for some followers to acknowledge `quiesce`. Meanwhile it sends no heartbeats. */
   get hushing(): boolean {
     return this.#raft.quiesceWaitTicks > 0
   }
@@ -178,7 +178,10 @@ export class RawNode<D> {
     return applied(this.#raft, position)
   }
 
-  /** Requests a position that a linearizable read must have applied; it returns as a read state with `context`. */
+  /**
+   * Starts a linearizable read. A later Ready has a read state with `context` and the position that must be applied
+   * before the read is served.
+   */
   readIndex(context: ReadContext): ReadIndexResult {
     return readIndex(this.#raft, context)
   }
@@ -194,7 +197,7 @@ export class RawNode<D> {
     return { kind: 'forwarded', to: raft.leaderId }
   }
 
-  /** A message to `id` could not be sent. */
+  /** Reports that a message to `id` could not be sent. */
   reportUnreachable(id: NodeId): void {
     reportUnreachable(this.#raft, id)
   }
@@ -207,7 +210,10 @@ export class RawNode<D> {
     peer.heldOff = isHeldOff
   }
 
-  /** Until this leadership ends, `id` learns each commit position immediately, also with `commitNews: 'carried'`. */
+  /**
+   * Sends each new commit position to `id` immediately, even with `commitNews: 'carried'`, until this node stops
+   * leading.
+   */
   announceCommitsTo(id: NodeId): void {
     const peer = this.#raft.role === 'leader' ? this.#raft.tracker.get(id) : undefined
     if (peer === undefined || peer.wantsCommits) return
@@ -216,7 +222,7 @@ export class RawNode<D> {
     if (!this.#raft.quiescent && this.#raft.quiesceWaitTicks === 0) this.#raft.sendsPending = true
   }
 
-  /** A snapshot message to `id` was delivered, or failed and is repeated after a heartbeat. */
+  /** Reports whether a snapshot was delivered to `id`. A failed snapshot is sent again after the next heartbeat. */
   reportSnapshot(id: NodeId, ok: boolean): void {
     reportSnapshot(this.#raft, id, ok)
   }
@@ -245,12 +251,12 @@ export class RawNode<D> {
     this.#raft.wake()
   }
 
-  /** The caller cannot reach node `id`: required for quiescent groups, helpful for others. */
+  /** Reports that node `id` is unreachable. Quiescent groups depend on this call; other groups react faster with it. */
   peerLost(id: NodeId): void {
     peerLost(this.#raft, id)
   }
 
-  /** Node `id` can be reached again. */
+  /** Reports that node `id` is reachable again. */
   peerFound(id: NodeId): void {
     peerFound(this.#raft, id)
   }

@@ -1,8 +1,9 @@
 /**
  * Data types for voter sets and their changes, as used in config entries, snapshots and storage.
  *
- * A change of one voter is applied directly (dissertation 4.1). A change of several, or one with a joint `transition`,
- * goes through a joint configuration in which both majorities must agree (dissertation 4.3).
+ * A change of one voter is applied directly (dissertation 4.1). A change of several voters, or one whose `transition`
+ * is not `auto`, goes through a joint configuration. There, every decision needs a majority of both the old and the new
+ * voters (dissertation 4.3).
  */
 import type { NodeId } from './ids.ts'
 
@@ -15,23 +16,23 @@ export interface ConfChangeStep {
 /**
  * A change of membership.
  *
- * - `auto`: a single step is a simple change; several enter a joint configuration that the leader leaves by itself.
- * - `implicit`: always joint, left by the leader itself as soon as the joint configuration is applied.
- * - `explicit`: always joint, left only when a change without steps is proposed.
+ * - `auto`: a single step is applied directly. Several steps enter a joint configuration, as with `implicit`.
+ * - `implicit`: always enters a joint configuration, which the leader leaves automatically once it is applied.
+ * - `explicit`: always enters a joint configuration, which is left only when a change without steps is proposed.
  *
  * A change with `auto` and no steps leaves a joint configuration.
  */
 export interface ConfChange {
   readonly transition: 'auto' | 'implicit' | 'explicit'
   readonly steps: readonly ConfChangeStep[]
-  /** For the application; not read here. */
+  /** Application data, which Raft does not read. */
   readonly context?: unknown
 }
 
 /** A membership configuration. Sets are sorted and free of duplicates. */
 export interface ConfState {
   readonly voters: readonly NodeId[]
-  /** Empty unless the configuration is joint: the outgoing voters. */
+  /** The old voters of a joint configuration; empty if the configuration is not joint. */
   readonly votersOutgoing: readonly NodeId[]
   readonly learners: readonly NodeId[]
   /** Voters of the outgoing set that become learners when the joint configuration is left. */
@@ -57,7 +58,7 @@ export function isLeaveJoint(change: ConfChange): boolean {
   return change.transition === 'auto' && change.steps.length === 0
 }
 
-/** Whether a change must go through a joint configuration. Exactly one step with `auto` need not. */
+/** Whether a change must go through a joint configuration. A single step with `auto` does not. */
 export function entersJoint(change: ConfChange): boolean {
   return change.transition !== 'auto' || change.steps.length > 1
 }

@@ -1,7 +1,7 @@
 /**
  * Applies membership changes at their position in the log.
- * Invariant: every node applies the same changes at the same positions, each at most once, even if entries are replayed
- * after a restart or after a snapshot that holds only the log start.
+ * Invariant: every node applies the same changes at the same positions, and applies each at most once. This holds even
+ * if entries are replayed after a restart, or after a snapshot that contains only the log start.
  */
 import type { ConfChange, ConfState } from './conf-change.ts'
 import { NO_NODE, type Position } from './ids.ts'
@@ -36,7 +36,7 @@ function switchTo<D>(raft: Raft<D>, result: Extract<MembershipResult, { kind: 'c
   if (raft.tracing) raft.trace({ kind: 'configuration', confState: result.confState })
   if (raft.role !== 'leader') return
   raft.wake()
-  // New members count as heard from until an election timeout has passed.
+  // Treat new members as if they had just responded, so that they count as alive until they time out.
   for (const peer of raft.tracker.members) peer.heardAt = Math.min(peer.heardAt, raft.ticks)
   const own = raft.tracker.get(raft.id)
   if (own === undefined || own.learner) {
@@ -53,7 +53,7 @@ function switchTo<D>(raft: Raft<D>, result: Extract<MembershipResult, { kind: 'c
   if (raft.transferTarget !== NO_NODE && !isVoter(raft.confState, raft.transferTarget)) raft.transferTarget = NO_NODE
 }
 
-/** Sends without waiting for a heartbeat. */
+/** Sends pending entries to every peer without waiting for a heartbeat. */
 function sendToAll<D>(raft: Raft<D>): void {
   for (const peer of raft.tracker.members) {
     if (peer.id !== raft.id) sendAppend(raft, peer, false)

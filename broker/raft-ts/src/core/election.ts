@@ -1,8 +1,9 @@
 /**
  * Campaigning and voting (Raft §5.2, §5.4.1; pre-vote: dissertation 9.6; transfers: 3.10).
  *
- * Invariant: at most one vote per term, recorded before it is sent and sent only once durable.
- * Invariant: a vote goes only to a candidate whose log is at least as complete, so a leader has all that is committed.
+ * Invariant: a node casts at most one vote per term, and sends it only once the vote is durable.
+ * Invariant: a node votes only for a candidate whose log is at least as up to date as its own, so a leader has every
+ * committed entry.
  */
 import { NO_NODE, type NodeId, type Term } from './ids.ts'
 import { isVoter } from './membership.ts'
@@ -41,8 +42,8 @@ function campaign<D>(raft: Raft<D>, kind: CampaignKind): void {
   const lastEnd = raft.log.lastEnd()
   const lastTerm = raft.log.lastTerm()
   const request = kind === 'pre-vote' ? 'pre-vote-request' : 'vote-request'
-  // Request votes only once the log is durable. Votes may arrive after a crash, and would otherwise elect a node with a
-  // shorter log than they were cast for.
+  // Request votes only once the log is durable. Otherwise this node could crash, lose entries, and then be elected by
+  // votes that were cast for its longer log.
   const held = kind !== 'pre-vote' && (!raft.log.unstable.empty || raft.mayForget())
   for (const id of raft.tracker.ids) {
     if (!isVoter(raft.confState, id)) continue
@@ -77,7 +78,7 @@ function respond<D>(raft: Raft<D>, type: VoteResponseMessage['type'], to: NodeId
     group: raft.group,
     from: raft.id,
     to,
-    // A release without provisional votes treats one as a rejection, so it must carry a real term.
+    // Older releases treat a provisional vote as a rejection and adopt its term, so it must not carry the future term.
     term: isProvisional && type === 'pre-vote-response' ? term - 1 : term,
     granted: granted && !isProvisional,
     commit: committed,
@@ -93,8 +94,9 @@ function commitTerm<D>(raft: Raft<D>): Term {
 /**
  * Adopts the commit position in a vote request or response, if this log has the same entry at that position.
  *
- * A node whose log holds a committed membership change, but that does not know it is committed, campaigns among the
- * wrong voters and may never win. A candidate that learns of such a change abandons its campaign to apply it first.
+ * Without this, a node that does not know that a membership change in its log is committed would campaign among the
+ * wrong voters, and might never win. A candidate that learns of such a commit abandons its campaign and applies the
+ * change first.
  */
 export function learnCommit<D>(raft: Raft<D>, message: VoteRequestMessage | VoteResponseMessage): void {
   const { commit, commitTerm: term } = message
@@ -132,7 +134,10 @@ export function isLeaderLost<D>(raft: Raft<D>): boolean {
   return raft.tracker.isLost(raft.leaderId)
 }
 
-/** Campaigns without waiting for voters earlier in the order of succession, because one of them has an outdated log. */
+/**
+ * Moves this node's campaign forward to the next tick, plus any delay for its priority. Called when an earlier voter in
+ * the order of succession (see succession.ts) has an outdated log, so that waiting for it is pointless.
+ */
 function campaignNext<D>(raft: Raft<D>): void {
   raft.electionTimeout = Math.min(raft.electionTimeout, raft.electionElapsed + 1 + raft.priorityTicks())
 }
@@ -195,8 +200,8 @@ export function handleVoteResponse<D>(raft: Raft<D>, message: VoteResponseMessag
 }
 
 /**
- * Handles a split vote. If only lost voters have not responded, the next election follows the order of succession
- * instead of a random timeout.
+ * Handles a split vote. If all voters that have not responded are reported lost, the next election follows the order of
+ * succession (see succession.ts) instead of a random timeout.
  */
 function campaignInOrderIfSplit<D>(raft: Raft<D>): void {
   const { tracker, confState, id } = raft

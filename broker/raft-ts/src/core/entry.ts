@@ -1,9 +1,11 @@
 /**
- * Log entries. An entry is a span: it covers the offsets [base, end) and `end` is the position it reaches.
+ * Log entries. An entry covers a range of offsets, [base, end), called its span. The positions between entries are
+ * called boundaries.
  *
- * Invariant: base < end; entries of a log are contiguous (`base` equals the `end` before it); terms never decrease.
- * Invariant: within one term the span boundaries are fixed by that term's leader, so (position, term) at a boundary
- * identifies the whole log before it (log matching, Raft §5.3).
+ * Invariant: base < end. The entries of a log are contiguous, so each `base` equals the previous entry's `end`. Terms
+ * never decrease.
+ * Invariant: the leader of a term fixes the boundaries within that term, so (position, term) at a boundary identifies
+ * the whole log before it (log matching, Raft §5.3).
  */
 import type { ConfChange } from './conf-change.ts'
 import type { Position, Term } from './ids.ts'
@@ -37,7 +39,7 @@ export function entrySizeBytes(entry: Entry<unknown>): number {
 }
 
 /**
- * Length of the longest prefix of `entries[start..]` within `maxBytes`, at least one entry when there is one.
+ * Finds the longest prefix of `entries[start..end)` that fits in `maxBytes`. The first entry is always included.
  *
  * @returns exclusive end index into `entries`.
  */

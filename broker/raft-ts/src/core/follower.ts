@@ -70,7 +70,8 @@ export function handleAppend<D>(raft: Raft<D>, message: AppendMessage<D>): StepR
     return ACCEPTED
   }
   if (raft.confState.voters.length === 0) {
-    // Replaying membership changes from an empty log would make this node a group of its own.
+    // This node has no configuration yet. Applying membership changes to an empty configuration would make it a group
+    // of its own, so it requests a snapshot first.
     rejectAppend(raft, message, ownTerm, true)
     return ACCEPTED
   }
@@ -160,7 +161,7 @@ export function handleQuiesce<D>(raft: Raft<D>, message: QuiesceMessage): void {
     reportLongerLog(raft, message)
     return
   }
-  // Nothing would wake this node again if its leader is lost.
+  // Stay awake if the leader is already reported lost, because nothing would wake this node again.
   const isLost = raft.tracker.isLost(message.from)
   if (!same || !log.unstable.empty || isLost || raft.recovery !== null || raft.options.quiesceAfterTicks === 0) {
     sendHeartbeatResponse(raft, message.from, 0)

@@ -1,12 +1,12 @@
 /**
  * The basic types of Raft: node ids, group ids, log positions and terms.
  *
- * A *position* is the exclusive end of a prefix: position p means "the log up to and not including offset p", so 0 is the
- * empty log, `commit` is the high watermark and nothing ever needs a `- 1`. For entries of one index each, numbered from 1,
- * a position is the classic Raft index.
+ * A *position* is the exclusive end of a prefix of the log: position p covers all offsets below p. Position 0 is the
+ * empty log, and the commit position is the high watermark. If every entry covers one offset, a position equals the
+ * classic Raft index, which counts from 1.
  */
 
-/** Identity of one replica of a group; integer >= 0. A wiped disk must come back under a new id. */
+/** The id of one replica of a group; integer >= 0. A replica whose disk was wiped must rejoin under a new id. */
 export type NodeId = number
 
 /** Identity of a Raft group. Compared with `===`, never interpreted. */
@@ -21,7 +21,7 @@ export type Term = number
 /** "No node" inside the core; public types use `null`. */
 export const NO_NODE: NodeId = -1
 
-/** Largest term: terms travel as int32 in the formats that embed Raft (Kafka's leader epoch). */
+/** The largest term. Formats that embed Raft store terms as int32, such as Kafka's leader epoch. */
 export const TERM_MAX: Term = 0x7fff_ffff
 
 /** True for an integer that can name a log position. */

@@ -4,7 +4,7 @@
  * After a rejection or a loss, the window restarts at one message and grows with each acknowledgement, as in TCP slow
  * start. On a link that reorders, a follower rejects messages that arrive early. Resending a whole window for each
  * rejection would multiply the messages without limit.
- * Invariant: ends are added in increasing order; freeing one frees all before it.
+ * Invariant: messages are added in increasing order of their end position. Freeing one frees all earlier ones.
  * Invariant: 1 <= countLimit <= countMax.
  * The ring buffer grows on demand, so that idle groups use no memory for it.
  */
@@ -12,7 +12,7 @@
 import type { Position } from './ids.ts'
 import { invariant } from './invariant.ts'
 
-/** Shared by all windows that have sent nothing yet. It is replaced before the first message is added. */
+/** An empty array that windows share until their first message is added. It is never written to. */
 const NONE: number[] = []
 
 export class Inflights {
@@ -61,7 +61,7 @@ export class Inflights {
     }
   }
 
-  /** The greatest end in flight at or below `end`, 0 if there is none. */
+  /** The greatest end position of an in-flight message that is at or below `end`; 0 if there is none. */
   endAtOrBelow(end: Position): Position {
     let low = 0
     let high = this.#count

@@ -114,7 +114,7 @@ function acceptedEnd<D>(raft: Raft<D>, peer: Progress, end: Position): Position 
   const sent = peer.sentAtOrBelow(end)
   if (sent === end) return end
   if (log.insideEntry(end)) return null
-  // If storage does not know the boundary, the last known one before it is confirmed.
+  // Storage may not know every boundary, so confirm only up to the last known boundary at or below `end`.
   return Math.max(sent, log.boundaryAtOrBelow(end))
 }
 
@@ -134,7 +134,7 @@ function handleRejected<D>(raft: Raft<D>, peer: Progress, message: AppendRejecte
   const { prev, hint, hintTerm } = message
   if (raft.tracing) raft.trace({ kind: 'rejection-received', from: message.from, prev, hint, hintTerm })
   if (message.unconfigured) {
-    // A peer that has matched once knows the members, so its rejection is outdated.
+    // A peer with a nonzero match already has the configuration, so its rejection is outdated.
     if (peer.state !== 'snapshot' && peer.match === 0) handOver(raft, peer)
     return
   }
@@ -143,14 +143,14 @@ function handleRejected<D>(raft: Raft<D>, peer: Progress, message: AppendRejecte
     return
   }
   const bounded = Math.min(hint, log.lastEnd())
-  // Where this log has a later term than the follower has at `hint`, the two cannot agree: skip those terms at once.
+  // The logs cannot match where this log's term is later than the follower's term at `hint`. Skip those terms.
   let probe = floorBoundary(raft, hintTerm > 0 ? log.lastAtMostTerm(bounded, hintTerm) : bounded)
   if (message.recovery !== undefined) {
     const from = probe < prev ? probe : log.boundaryBelow(Math.min(prev, log.lastEnd()))
     if (peer.restart(prev, from, message.recovery, raft.ticks)) sendAppend(raft, peer, true)
     return
   }
-  // A boundary that storage does not know may have been rounded down past what is known to match.
+  // If storage does not know every boundary, `probe` may have been rounded down below the position known to match.
   if (bounded >= peer.match) probe = Math.max(probe, peer.match)
   if (probe >= prev) probe = log.boundaryBelow(Math.min(prev, log.lastEnd()))
   if (!peer.maybeDecrease(prev, probe)) return
@@ -160,11 +160,12 @@ function handleRejected<D>(raft: Raft<D>, peer: Progress, message: AppendRejecte
 }
 
 /**
- * A follower has entries, although this log was empty when it sent `quiesce`. They are not committed, or this node
- * would not have been elected. The leader's entry, which was skipped at the election, replaces them.
+ * Handles a follower that has entries although this leader's log was empty when it sent `quiesce`. The follower's
+ * entries cannot be committed, or this node would not have been elected. To replace them, the leader now appends the
+ * entry that it skipped at its election.
  */
 function replaceLongerLog<D>(raft: Raft<D>, peer: Progress): void {
-  // Entries appended in the meantime replace them as well.
+  // If the leader has appended entries in the meantime, those already replace the follower's.
   if (raft.log.lastEnd() > raft.termStart) return
   peer.flowPaused = false
   appendLeaderEntry(raft)
@@ -180,7 +181,7 @@ function handleHeartbeatResponse<D>(raft: Raft<D>, peer: Progress, message: Hear
   let isProbeInFlight = peer.state === 'probe' && peer.flowPaused && !peer.mayRepeatProbe()
   peer.flowPaused = false
   if (raft.ticks - peer.handOverAt >= raft.options.electionTicks) {
-    // A snapshot without data is one small message whose loss is not reported, so it times out here.
+    // The loss of a snapshot without data is not reported, so assume that it was lost after an election timeout.
     peer.pendingSnapshot = 0
     peer.becomeProbe()
     // The probe was lost or is still in transit on a slow link. Repeat it without entries.

@@ -1,5 +1,5 @@
 /**
- * The log as the core sees it: storage, covered by the unstable tail from `unstable.from` on.
+ * The log as the core sees it: stored entries below `unstable.from`, and the unstable tail from there on.
  * Invariant: start <= applied <= applying <= committed <= lastEnd. Committed entries never change.
  * Invariant: `configEntries` lists the config entries above `confPosition` in order, committed or not.
  * Only the core's step functions change the log.
@@ -10,13 +10,13 @@ import { invariant } from './invariant.ts'
 import type { InitialState, RaftStorage, Snapshot } from './storage.ts'
 import { TERM_UNKNOWN, UnstableLog } from './unstable-log.ts'
 
-/** `termAt` below the start of the log. */
+/** Returned by `termAt` for a position below the start of the log. */
 export const TERM_COMPACTED = -2
 
-/** `termAt` past the end of the log. */
+/** Returned by `termAt` for a position past the end of the log. */
 export const TERM_UNAVAILABLE = -3
 
-/** First difference between received entries and the log; `index` equals their number if there is none. */
+/** The first received entry that differs from the log. If none differs, `index` is the number of received entries. */
 export interface Conflict {
   readonly index: number
   /** This log's term at the conflict; negative if the conflict is past its end. */
@@ -36,7 +36,7 @@ export class RaftLog<D> {
   /** End of the newest config entry applied since this node was created; 0 if none was. */
   confChangedAt: Position = 0
   configEntries: Entry<D>[] = []
-  /** Committed entries are being loaded from storage: `ready()` returns none until `loaded`. */
+  /** Whether committed entries are being loaded from storage. `ready()` returns none until `loaded()` is called. */
   #loading = false
   /** End of the stored log once all writes in flight are done. A new write below it must truncate first. */
   #submittedEnd: Position
@@ -86,7 +86,7 @@ export class RaftLog<D> {
     return stored === 'unavailable' ? TERM_UNAVAILABLE : stored
   }
 
-  /** True if an entry of `term` ends (or a span of that term passes) at `position`. */
+  /** Whether the entry that covers offset `position - 1` has the term `term`. */
   matches(position: Position, term: Term): boolean {
     return this.termAt(position) === term
   }
@@ -109,16 +109,19 @@ export class RaftLog<D> {
     return this.boundaryAtOrBelow(position - 1)
   }
 
-  /** True if the log of a candidate ends no earlier than this one: later term, or same term and no shorter (Raft §5.4.1). */
+  /**
+   * Whether a candidate's log is at least as up to date as this one: it has a later last term, or the same last term
+   * and is no shorter (Raft §5.4.1).
+   */
   isUpToDate(end: Position, term: Term): boolean {
     const ownTerm = this.lastTerm()
     return term > ownTerm || (term === ownTerm && end >= this.lastEnd())
   }
 
   /**
-   * Greatest position at or below `position` whose entry has at most `term`: where two logs may match, given one
-   * (position, term) of the other. Terms never decrease, so a binary search finds it. It may lie inside an entry;
-   * senders round it down.
+   * Finds the greatest position at or below `position` whose term is at most `term`. Given a (position, term) of
+   * another log, this is the last position at which the two logs can match. Terms never decrease, so a binary search
+   * finds it. The result may lie inside an entry; senders round it down.
    * @returns a position below the start if every known entry has a later term.
    */
   lastAtMostTerm(position: Position, term: Term): Position {
@@ -137,7 +140,7 @@ export class RaftLog<D> {
     return low
   }
 
-  /** First of `entries` that the log does not have. They begin right after a position that matches. */
+  /** Finds the first of `entries` that the log does not have. The log must match at the base of the first entry. */
   findConflict(entries: readonly Entry<D>[]): Conflict {
     const end = this.lastEnd()
     for (let i = 0; i < entries.length; i++) {
@@ -181,7 +184,9 @@ export class RaftLog<D> {
     return Math.max(limit, this.applying)
   }
 
-  /** The next committed entries up to `to`, within the limit on what is being applied; null while they are loaded. */
+  /**
+   * Returns the next committed entries up to `to`, limited by `maxApplyingBytes`; null if storage must load them first.
+   */
   nextCommitted(to: Position): readonly Entry<D>[] | null {
     const entries = this.slice(this.applying, to, this.#applyingBytesMax - this.#applyingBytes)
     if (entries === 'pending') {
@@ -195,7 +200,7 @@ export class RaftLog<D> {
     return entries
   }
 
-  /** Entries that were pending can be read now. */
+  /** Records that the entries for which storage returned `pending` can now be read. */
   loaded(): void {
     this.#loading = false
   }
@@ -205,7 +210,7 @@ export class RaftLog<D> {
     return this.configEntries.filter((entry) => entry.end > this.applying && entry.end <= to)
   }
 
-  /** Whether a committed membership change is not applied yet: such a node must not campaign. */
+  /** Whether a committed membership change is not applied yet. The node must not campaign until it is. */
   hasUnappliedConfigEntry(): boolean {
     for (const entry of this.configEntries) {
       if (entry.end > this.committed) return false
@@ -233,7 +238,7 @@ export class RaftLog<D> {
     }
   }
 
-  /** The config entry that ends at `end` (and all before it) is in force. */
+  /** Records that the config entry that ends at `end`, and all earlier ones, are applied. */
   configAppliedTo(end: Position): void {
     this.confChangedAt = Math.max(this.confChangedAt, end)
     this.confPosition = Math.max(this.confPosition, end)
@@ -241,10 +246,9 @@ export class RaftLog<D> {
   }
 
   /**
-   * Entries from boundary `from` to boundary `to`, at most `maxBytes` but at least one.
+   * Returns the entries from boundary `from` to boundary `to`: at most `maxBytes`, but at least one entry.
    *
-   * If the range spans storage and the unstable tail, and storage returns only part of its share, that part is
-   * returned.
+   * If storage returns fewer entries than requested, the result ends there and includes nothing from the unstable tail.
    */
   slice(from: Position, to: Position, maxBytes: number): readonly Entry<D>[] | 'compacted' | 'pending' {
     if (from >= to) return []

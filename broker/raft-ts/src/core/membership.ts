@@ -1,8 +1,13 @@
 /**
- * Computes new configurations from changes, with checks that prevent two disjoint majorities. Pure.
- * Invariant: learners are disjoint from voters; learnersNext holds only outgoing voters; only a joint configuration has
- * `votersOutgoing`, `learnersNext` or `autoLeave`. Source: dissertation chapter 4; the safety argument for joint
- * configurations is Raft §6.
+ * Pure functions that apply a change to a configuration, with checks that prevent two disjoint majorities. A joint
+ * configuration has two halves: the incoming voters (`voters`) and the outgoing voters (`votersOutgoing`).
+ *
+ * Invariants:
+ * - No node is both a learner and a voter.
+ * - `learnersNext` holds only outgoing voters.
+ * - Only a joint configuration has `votersOutgoing`, `learnersNext` or `autoLeave`.
+ *
+ * See chapter 4 of the dissertation, and Raft §6 for the safety of joint configurations.
  */
 import { type ConfChange, type ConfChangeStep, type ConfState, entersJoint, isLeaveJoint } from './conf-change.ts'
 import { isNodeId, type NodeId } from './ids.ts'
@@ -16,7 +21,10 @@ export type MembershipError =
   | 'several-voters'
   | 'all-voters-removed'
 
-/** A new configuration, and the members whose progress restarts (new ones, and those removed and added back). */
+/**
+ * The new configuration, or why the change was refused. `fresh` lists the members whose progress must be reset: new
+ * members, and members that were removed and added back.
+ */
 export type MembershipResult =
   | { readonly kind: 'changed'; readonly confState: ConfState; readonly fresh: ReadonlySet<NodeId> }
   | { readonly kind: 'refused'; readonly reason: MembershipError }
@@ -82,8 +90,8 @@ export function simpleChange(confState: ConfState, steps: readonly ConfChangeSte
 }
 
 /**
- * Describes the defect of a configuration, or returns null. An empty one is valid, for a node that does not know the
- * members yet.
+ * Returns why a configuration is invalid, or null. An empty configuration is valid: it belongs to a node that does not
+ * know the members yet.
  */
 export function confStateDefect(confState: ConfState): string | null {
   const { voters, votersOutgoing, learners, learnersNext } = confState

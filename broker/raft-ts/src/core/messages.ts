@@ -16,7 +16,9 @@ export interface Envelope {
   readonly group: GroupId
   readonly from: NodeId
   readonly to: NodeId
-  /** The sender's term; in a pre-vote request and its grant, the term that would be campaigned for. */
+  /**
+   * The sender's term. A pre-vote request and its grant instead carry the term in which the candidate would campaign.
+   */
   readonly term: Term
 }
 
@@ -27,7 +29,7 @@ export interface AppendMessage<D> extends Envelope {
   readonly prevTerm: Term
   readonly entries: readonly Entry<D>[]
   readonly commit: Position
-  /** The response to a recovering follower: its recovery round, and the end of the leader's log. */
+  /** Set in the reply to a recovering follower: the follower's recovery round, and the end of the leader's log. */
   readonly recovery?: { readonly round: number; readonly end: Position }
 }
 
@@ -50,7 +52,10 @@ export interface AppendRejectedMessage extends Envelope {
   readonly hintTerm: Term
   /** The logs match, but the sender does not know the members and needs a snapshot with the configuration first. */
   readonly unconfigured: boolean
-  /** The sender's recovery round (> 0) if it may have lost accepted entries and requests a target; see recovery.ts. */
+  /**
+   * The sender's recovery round (> 0). Set if the sender may have lost acknowledged entries, and asks how far it must
+   * catch up; see recovery.ts.
+   */
   readonly recovery?: number
 }
 
@@ -62,7 +67,7 @@ export interface StaleTermMessage extends Envelope {
 /** Leader to follower, when there is nothing to append. */
 export interface HeartbeatMessage extends Envelope {
   readonly type: 'heartbeat'
-  /** Never past what the follower is known to match. */
+  /** The commit position, capped at the position up to which the follower is known to match. */
   readonly commit: Position
   /** Read round to confirm; 0 = none. */
   readonly readRound: number
@@ -83,8 +88,8 @@ export interface QuiesceMessage extends Envelope {
 }
 
 /**
- * The sender's commit position. Votes carry it for nodes that cannot be elected because they do not know that a
- * membership change in their log is committed.
+ * The sender's commit position. Vote messages carry it so that a node can learn that a membership change in its log is
+ * committed. Until it knows, that node may be unable to win an election.
  */
 interface CommitInfo {
   readonly commit: Position
@@ -103,7 +108,10 @@ export interface VoteRequestMessage extends Envelope, CommitInfo {
 export interface VoteResponseMessage extends Envelope, CommitInfo {
   readonly type: 'vote-response' | 'pre-vote-response'
   readonly granted: boolean
-  /** With `granted` false: granted by a recovering node. Counts only if every voter has granted; see recovery.ts. */
+  /**
+   * Marks the vote of a recovering node, which is sent with `granted` false. Such a vote counts only if every voter
+   * grants its vote; see recovery.ts.
+   */
   readonly provisional?: boolean
 }
 
@@ -113,7 +121,7 @@ export interface SnapshotMessage extends Envelope {
   readonly snapshot: Snapshot
 }
 
-/** Leader to the follower that is to take over: campaign now. */
+/** Tells the target of a leadership transfer to campaign immediately. */
 export interface TimeoutNowMessage extends Envelope {
   readonly type: 'timeout-now'
 }
@@ -125,8 +133,8 @@ export interface TransferRequestMessage extends Envelope {
 }
 
 /**
- * Follower to leader: a forwarded proposal (data, or a membership change if `change` is set). Only with
- * `forwardProposals`.
+ * Follower to leader: a forwarded proposal, either data or (if `change` is set) a membership change. Sent only if
+ * `forwardProposals` is enabled.
  */
 export interface ForwardProposalMessage<D> extends Envelope {
   readonly type: 'forward-proposal'

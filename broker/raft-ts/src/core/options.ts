@@ -7,10 +7,10 @@ import type { TraceListener } from './trace.ts'
 export interface RaftOptions<D> {
   /** This node; integer >= 0. */
   id: NodeId
-  /** The group; messages of any other are refused. Default 0. */
+  /** The id of the group. Messages for any other group are refused. Default 0. */
   group?: GroupId
   storage: RaftStorage<D>
-  /** Ticks without a message of the leader before an election; the actual wait is random in [n, 2n). 2..1e6. */
+  /** Ticks without a message from the leader before an election; 2..1e6. The actual wait is random in [n, 2n). */
   electionTicks: number
   /** Ticks between heartbeats; 1..electionTicks-1. */
   heartbeatTicks: number
@@ -26,20 +26,21 @@ export interface RaftOptions<D> {
   maxInflightMessages?: number
   /** Bytes in flight to one follower; >= maxBytesPerMessage. Default unlimited. */
   maxInflightBytes?: number
-  /** Bytes of proposals that are not committed yet; the next one is refused as `overloaded`. Default unlimited. */
+  /** Maximum bytes of uncommitted proposals. Further proposals are refused as `overloaded`. Default unlimited. */
   maxUncommittedBytes?: number
-  /** Largest single proposal, refused above as `too-large`. Default unlimited. */
+  /** Maximum size of a proposal. A larger one is refused as `too-large`. Default unlimited. */
   maxProposalBytes?: number
   /**
    * Maximum bytes of committed entries that were returned but not yet reported as applied. At least one entry is always
    * returned. Default unlimited.
    */
   maxApplyingBytes?: number
-  /** Reads waiting for confirmation; refused above as `overloaded`. Default 100,000. */
+  /** Maximum number of reads waiting for confirmation. Further reads are refused as `overloaded`. Default 100,000. */
   maxPendingReads?: number
   /**
-   * How soon this node campaigns: 10 without delay, lower values later, 0 only after `campaign()` or a transfer (a node
-   * that is being drained). Never delays a vote. Default 10.
+   * How soon this node campaigns, 0..10. With 10 there is no extra delay, and each lower value waits longer. With 0,
+   * meant for a node that is being drained, the node campaigns only after `campaign()` or a leadership transfer.
+   * Priority does not affect how the node votes. Default 10.
    */
   priority?: number
   /**
@@ -47,11 +48,14 @@ export interface RaftOptions<D> {
    * follower to which it sends `quiesce` has a longer log. Default `always`.
    */
   leaderEntry?: 'always' | 'unless-empty'
-  /** `positions`: Ready.committed carries only config entries, and nothing is read back. Default `entries`. */
+  /**
+   * With `positions`, Ready.committed contains only config entries, so committed data is never read back from storage.
+   * Default `entries`.
+   */
   committed?: 'entries' | 'positions'
   /**
-   * The catch-up data for a follower below the log start: the application's snapshot, or only the start position.
-   * Default `snapshot`.
+   * What to send to a follower that is behind the start of the leader's log: the application's snapshot, or only the
+   * start position. Default `snapshot`.
    */
   catchUp?: 'snapshot' | 'start-position'
   /**
@@ -62,19 +66,20 @@ export interface RaftOptions<D> {
   /** `lease` serves reads without contacting a majority, relying on clocks; needs checkQuorum. Default `quorum`. */
   readOnly?: 'quorum' | 'lease'
   /**
-   * Combine proposals between two Readys into one append per follower. Without it each is sent by itself, as the
-   * conformance scripts expect. Default true.
+   * Combine the proposals made between two Readys into one append per follower. If false, each proposal is sent
+   * separately, as the conformance scripts expect. Default true.
    */
   batchAppends?: boolean
   /**
-   * How followers learn of a new commit position: `at-once` in a message of its own if nothing else is sent, or
-   * `carried` by the next append or heartbeat, which saves two messages for each peer and entry. Only with
-   * `batchAppends`. Default `at-once`.
+   * How followers learn of a new commit position. With `at-once`, the leader sends an empty append if it has nothing
+   * else to send. With `carried`, the position waits for the next append or heartbeat, which saves two messages per
+   * peer and entry. `carried` requires `batchAppends`. Default `at-once`.
    */
   commitNews?: 'at-once' | 'carried'
   /**
-   * Ticks for which a peer needs no heartbeat after an append or a heartbeat, unless there is a commit position or a
-   * read to send. 0..electionTicks-1. Default 0: each gets one every `heartbeatTicks`.
+   * For this many ticks after sending a peer an append or a heartbeat, the leader skips further heartbeats to it,
+   * unless there is a new commit position or a read to confirm. 0..electionTicks-1. With the default of 0, every peer
+   * gets a heartbeat every `heartbeatTicks`.
    */
   contactTicks?: number
   /**
@@ -97,9 +102,9 @@ export interface RaftOptions<D> {
    */
   quiesceAfterTicks?: number
   /**
-   * Called before each election caused by a timeout; false delays it by a tick or two. For hosts with thousands of
-   * groups, whose elections would otherwise take longer than the timeout and be repeated without end. Default: always
-   * true.
+   * Called before each election that a timeout causes. Returning false delays the election by a tick or two. A host
+   * with thousands of groups can use it to limit concurrent elections, which would otherwise take longer than the
+   * election timeout and repeat forever. Default: always true.
    */
   mayStand?: () => boolean
   /**

@@ -9,14 +9,17 @@
 import type { NodeId, Position } from './ids.ts'
 import type { Inflights } from './inflights.ts'
 
-/** One append at a time, pipelined, or waiting for a snapshot to arrive. */
+/**
+ * How the leader sends to a replica: `probe` sends one append at a time, `replicate` pipelines appends, and `snapshot`
+ * waits for a snapshot to arrive.
+ */
 export type ProgressState = 'probe' | 'replicate' | 'snapshot'
 
 export class Progress {
   readonly id: NodeId
   /** The replica's log is known to match the leader's, durably, up to here. */
   match: Position = 0
-  /** Position after which the next append begins: its `prev`. A boundary of the leader's log. */
+  /** The `prev` of the next append. It is always an entry boundary of the leader's log. */
   next: Position
   state: ProgressState = 'probe'
   learner: boolean
@@ -32,12 +35,16 @@ export class Progress {
   wantsCommits = false
   /** End of the latest probe. */
   probeEnd: Position = 0
-  /** Heartbeat responses between two repeats of a probe's entries, and how many remain until the next repeat. */
+  /** The number of heartbeat responses to wait for between resends of a probe's entries. */
   #probePause = 1
+  /** The heartbeat responses that remain until the next resend. */
   #probeWait = 1
   /** Position of the snapshot in flight; 0 if there is none. */
   pendingSnapshot: Position = 0
-  /** Leader's tick count when a start position was sent; Infinity for a snapshot, whose delivery is reported. */
+  /**
+   * The leader's tick count when it sent a snapshot without data, which can time out. Infinity otherwise: the caller
+   * reports the delivery of a snapshot with data.
+   */
   handOverAt: number = Number.POSITIVE_INFINITY
   /** Leader's tick count at the last append or heartbeat that was sent. */
   contactedAt: number = Number.NEGATIVE_INFINITY
@@ -85,8 +92,8 @@ export class Progress {
   }
 
   /**
-   * Resets the progress of a replica that has lost entries, and probes it from `hint`. To keep duplicate messages from
-   * multiplying, this happens at most once per tick unless the rejection is for the latest probe.
+   * Resets the progress of a replica that has lost entries, and probes it from `hint`. This happens at most once per
+   * tick, so that duplicate rejections do not each cause an append. A rejection of the latest probe is exempt.
    * @returns whether an append must be sent now.
    */
   restart(rejected: Position, hint: Position, recoveryRound: number, tick: number): boolean {
@@ -105,7 +112,7 @@ export class Progress {
     return true
   }
 
-  /** Probes after a delivered snapshot, otherwise after the last match. */
+  /** Enters the probe state. Probing starts at the position of a delivered snapshot, or otherwise at `match`. */
   becomeProbe(): void {
     const from = this.state === 'snapshot' ? Math.max(this.match, this.pendingSnapshot) : this.match
     if (this.state === 'replicate') this.inflights.narrow()
@@ -135,7 +142,7 @@ export class Progress {
     this.inflights.reset()
   }
 
-  /** An append that reaches `end` and carries `bytes` was sent; `end` equals `next` when it carries no entry. */
+  /** Records an append that reaches `end` and carries `bytes`. For an empty append, `end` equals `next`. */
   sentEntries(end: Position, bytes: number): void {
     if (this.state === 'replicate') {
       if (end > this.next) {
@@ -167,7 +174,10 @@ export class Progress {
     this.#probeWait = 1
   }
 
-  /** The greatest recently sent end at or below `position`: a boundary, even if storage does not know it. */
+  /**
+   * The greatest position at or below `position` at which a recently sent message ended. Such a position is an entry
+   * boundary, even if storage does not know it.
+   */
   sentAtOrBelow(position: Position): Position {
     let end = this.inflights.endAtOrBelow(position)
     for (const sent of [this.match, this.next, this.probeEnd, this.pendingSnapshot]) {
@@ -181,7 +191,7 @@ export class Progress {
     return commit > this.sentCommit && this.sentCommit < this.next
   }
 
-  /** The replica matches up to `end`. Returns false if that was known. */
+  /** Records that the replica matches up to `end`. Returns false if that was already known. */
   maybeUpdate(end: Position): boolean {
     if (end <= this.match) return false
     this.match = end

@@ -15,7 +15,7 @@ import type { ProposeRefusal, ProposeResult } from './results.ts'
 
 /** Data to append. */
 export interface Proposal<D> {
-  /** Offsets the entry covers; >= 1. */
+  /** The number of offsets that the entry covers; >= 1. */
   readonly length: number
   /** Payload size, as counted against size limits; >= 0. */
   readonly bytes: number
@@ -34,7 +34,7 @@ export function propose<D>(raft: Raft<D>, proposal: Proposal<D>): ProposeResult 
   return append(raft, length, bytes, 'data', data, null)
 }
 
-/** The change takes effect when it is applied, not here. */
+/** Appends a membership change at the leader. The change takes effect only when it is applied. */
 export function proposeConfChange<D>(raft: Raft<D>, change: ConfChange): ProposeResult {
   const defect = changeDefect(change)
   if (defect !== null) return { kind: 'malformed', detail: defect }
@@ -131,8 +131,8 @@ function changeConflict<D>(raft: Raft<D>, change: ConfChange): string | null {
 }
 
 /**
- * Removing live voters while others are down can leave a group without a majority permanently. So a smaller voter set
- * is accepted only if a majority of it responded within two election timeouts; new voters count as alive.
+ * Whether a change removes voters and leaves no live majority, which could stop the group permanently. A voter counts
+ * as live if it is new, or has responded within two election timeouts and is not reported lost.
  */
 function losesQuorum<D>(raft: Raft<D>, next: ConfState): boolean {
   const removes = raft.confState.voters.some((id) => !next.voters.includes(id))

@@ -2,12 +2,13 @@
  * Quiescence: idle groups send no heartbeats, run no election timers and do no work per tick.
  *
  * When all logs are equal, everything is committed and nothing was requested for a while, the leader tells its
- * followers and all stop their timers. Any message, proposal or read wakes a node. The caller must watch the nodes
- * themselves (once for all groups) and call `peerLost` and `peerFound`. Safety never depends on timers.
+ * followers and all stop their timers. Any message, proposal or read wakes a node. Without heartbeats, a group cannot
+ * detect failures. The caller must monitor the other hosts (once for all groups) and call `peerLost` and `peerFound`.
+ * Safety never depends on timers.
  *
- * A group that was woken unnecessarily is quiescent again after one round of heartbeats, and a group with a reachable
- * majority does not wait for lost members. With 9,000 groups on a host, an outage would otherwise keep all of them
- * awake, and the load would prevent elections from completing.
+ * A group that was woken unnecessarily is quiescent again after one round of heartbeats. A group with a reachable
+ * majority becomes quiescent without waiting for lost members. Otherwise an outage would keep every group on a host
+ * awake, and with 9,000 groups that load would prevent elections from completing.
  */
 import { NO_NODE, type NodeId } from './ids.ts'
 import { isJoint } from './membership.ts'
@@ -18,10 +19,12 @@ import { successionTicks } from './succession.ts'
 
 /** Ticks that a leader has to contact a follower that has become reachable again. */
 const LEADER_CONTACT_TICKS = 2
-/** Ticks that a leader waits for responses to `quiesce` before it starts heartbeats: busy hosts can take that long. */
+/**
+ * Ticks that a leader waits for responses to `quiesce` before it resumes heartbeats. A busy host may need that long.
+ */
 const QUIESCE_WAIT_TICKS = 5
 
-/** Leader, at each heartbeat interval. Returns whether the group became quiescent. */
+/** Makes an idle group quiescent, and returns whether it did. The leader calls this at each heartbeat interval. */
 export function maybeQuiesce<D>(raft: Raft<D>): boolean {
   const { quiesceAfterTicks } = raft.options
   if (quiesceAfterTicks === 0) return false
@@ -44,7 +47,10 @@ function becomeQuiescent<D>(raft: Raft<D>): void {
   if (raft.tracing) raft.trace({ kind: 'quiesced' })
 }
 
-/** A follower whose log differs responds, which wakes the leader. With `answer`, every follower responds. */
+/**
+ * Sends `quiesce`. Normally a follower responds only if its log differs, which wakes the leader. With `answer`, it
+ * always responds.
+ */
 function sendQuiesce<D>(raft: Raft<D>, to: NodeId, answer?: true): void {
   const { log, group, id: from, term } = raft
   const message = { type: 'quiesce', group, from, to, term, end: log.lastEnd(), endTerm: log.lastTerm() } as const
@@ -52,9 +58,9 @@ function sendQuiesce<D>(raft: Raft<D>, to: NodeId, answer?: true): void {
 }
 
 /**
- * Sends `quiesce` to followers that are up to date; the leader becomes quiescent when all have responded. This takes
- * two messages per follower instead of eight, which matters when thousands of groups elect a leader or regain a
- * follower.
+ * Sends `quiesce` to followers that are up to date. The leader becomes quiescent when all have responded. This takes
+ * two messages per follower, compared with eight for waking the group and letting it become quiescent again. The
+ * difference matters when thousands of groups elect a leader or regain a follower.
  * @returns false if quiescence is disabled.
  */
 export function requestQuiesce<D>(raft: Raft<D>, followers: readonly Progress[]): boolean {
@@ -86,7 +92,11 @@ export function handleQuiesceAck<D>(raft: Raft<D>, peer: Progress): void {
   becomeQuiescent(raft)
 }
 
-/** Leader, at each tick. @returns whether it is still waiting for `quiesce` acknowledgements and must skip the tick. */
+/**
+ * Called by the leader at each tick.
+ *
+ * @returns whether the leader is still waiting for `quiesce` acknowledgements and must skip the tick.
+ */
 export function tickQuiesceWait<D>(raft: Raft<D>): boolean {
   if (raft.quiesceWaitTicks === 0) return false
   if (raft.quiesceWaitTicks++ < QUIESCE_WAIT_TICKS) return true
@@ -142,9 +152,9 @@ export function peerFound<D>(raft: Raft<D>, id: NodeId): void {
 }
 
 /**
- * Without a leader, as after a whole cluster starts, voters campaign in a fixed order as soon as a majority is
- * reachable, instead of after a random timeout. An existing leader has a few ticks to announce itself, and pre-votes do
- * not disrupt it.
+ * Brings an election forward when no leader is known, for example after the whole cluster starts. Once a majority is
+ * reachable, voters campaign in the order of succession instead of after a random timeout. If a leader does exist, it
+ * has a few ticks to announce itself, and pre-votes do not disrupt it.
  */
 function campaignSoon<D>(raft: Raft<D>): void {
   if (!raft.promotable() || !raft.tracker.quorumReachable()) return

@@ -1,8 +1,8 @@
 /**
- * Majorities, single and joint.
+ * Majority calculations for simple and joint configurations.
  *
- * Invariant: any two majorities of one voter set share a voter; a joint decision needs a majority of both of its
- * halves, so it shares a voter with every decision of either. An empty half agrees with everything (it has no voters).
+ * Invariant: any two majorities of one voter set share a voter. A joint decision needs a majority of both the incoming
+ * and the outgoing set, so it shares a voter with every decision of either set. An empty set agrees with everything.
  */
 import type { NodeId } from './ids.ts'
 
@@ -22,7 +22,7 @@ export function majorityOf(count: number): number {
 export function reachedByMajority(values: number[]): number {
   const count = values.length
   if (count === 0) return Number.POSITIVE_INFINITY
-  // Insertion sort: voter sets are tiny, and this neither allocates nor calls back.
+  // Use insertion sort, because voter sets are tiny and it needs neither an allocation nor a comparator.
   for (let i = 1; i < count; i++) {
     const value = values[i]!
     let j = i - 1

@@ -1,8 +1,8 @@
 /**
  * The state of one node of one group, and operations that all roles share.
  *
- * Its behaviour is in one file per role (`follower`, `leader`; candidates in `step`) and per concept (`replication`,
- * `election`, `proposals`, `configuration`, `read-index`, `snapshots`, `quiescence`).
+ * The behaviour is split into one file per role (`follower`, `leader`; candidates are in `step`) and one per concept
+ * (`replication`, `election`, `proposals`, `configuration`, `read-index`, `quiescence`).
  * Invariant: `term` never decreases; `vote` is set at most once per term; `log.committed` never decreases.
  * Invariant: a message that makes a promise (a vote, an accepted append) stays in `afterPersist` until the state that
  * it depends on is durable; everything in `messages` may be sent immediately.
@@ -34,7 +34,7 @@ interface UncommittedSpan {
   readonly bytes: number
 }
 
-/** State of a node that recovers. */
+/** The state of a node that is recovering lost entries; see recovery.ts. */
 export interface Recovery {
   /** Identifies this incarnation of the node; > 0. */
   readonly round: number
@@ -69,9 +69,11 @@ export class Raft<D> {
   ticks = 0
   electionElapsed = 0
   heartbeatElapsed = 0
-  /** Ticks without a message of the leader until this node campaigns; random for each role. */
+  /**
+   * Ticks without a message from the leader before this node campaigns. It is drawn at random when the role changes.
+   */
   electionTimeout = 0
-  /** Pre-candidate after the leader was lost: remaining repeats of the pre-vote, one per tick. */
+  /** Pre-candidate: how many more times the pre-vote is resent, once per tick, after the leader was lost. */
   preVoteRepeats = 0
   priority: number
 
@@ -94,8 +96,8 @@ export class Raft<D> {
   /** Leader: appends are due at the next Ready, combined into as few messages as possible. */
   sendsPending = false
   /**
-   * Leader: a membership change is being applied. Until the application has stored it, a snapshot would contain the
-   * change but the old configuration.
+   * Leader: set while a membership change is being applied, to postpone sending snapshots. Until the application has
+   * stored the new configuration, a snapshot would cover the config entry but carry the old configuration.
    */
   snapshotsHeld = false
 
@@ -143,7 +145,7 @@ export class Raft<D> {
     return this.#trace !== null
   }
 
-  /** Whether this node could win an election: a voter with a complete log. */
+  /** Whether this node may campaign: it is a voter and has no snapshot waiting to be stored. */
   promotable(): boolean {
     return isVoter(this.confState, this.id) && this.log.unstable.snapshot === null
   }
@@ -185,7 +187,7 @@ export class Raft<D> {
     if (this.tracing) this.trace({ kind: 'woken' })
   }
 
-  /** Random in [n, 2n), longer for nodes with lower priority. */
+  /** Draws an election timeout in [electionTicks, 2 * electionTicks), and adds the delay for this node's priority. */
   resetElectionTimeout(): void {
     const { electionTicks, random } = this.options
     const drawn = electionTicks + Math.min(electionTicks - 1, Math.floor(random() * electionTicks))

@@ -12,7 +12,7 @@ import type { PendingRead, Raft } from './raft.ts'
 import { broadcastHeartbeat } from './replication.ts'
 import type { ReadIndexResult } from './results.ts'
 
-/** A read requested at this node. */
+/** Starts a read that was requested at this node. A follower forwards it to the leader. */
 export function readIndex<D>(raft: Raft<D>, context: ReadContext): ReadIndexResult {
   if (raft.role === 'leader') return addRead(raft, context, raft.id)
   if (raft.leaderId === NO_NODE) return { kind: 'not-leader', leaderId: null }
@@ -21,7 +21,7 @@ export function readIndex<D>(raft: Raft<D>, context: ReadContext): ReadIndexResu
   return { kind: 'pending' }
 }
 
-/** Leader: a read by `from`, which may be this node itself. */
+/** Leader: starts a read requested by `from`, which may be this node itself. */
 export function addRead<D>(raft: Raft<D>, context: ReadContext, from: NodeId): ReadIndexResult {
   raft.wake()
   raft.activeAt = raft.ticks

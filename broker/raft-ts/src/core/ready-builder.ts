@@ -1,9 +1,9 @@
 /**
  * Builds the next Ready from a node's state, and applies finished writes to the state.
  * Invariant: persist requests finish in the order of their Readys; out-of-order reports are refused.
- * Invariant: a finished write confirms the log up to (term, end) only if this node's term is unchanged, because only
- * then can no write in flight replace those entries. Otherwise the next request confirms them again, and every change
- * of term causes a request. This covers a flush that completes after a truncation and a new append.
+ * Invariant: a finished write confirms the log up to (term, end) only if this node's term has not changed since the
+ * request. After a term change, another write in flight may truncate and replace those entries. Every term change
+ * causes a new request, which confirms the entries again.
  */
 import type { Entry } from './entry.ts'
 import { NO_NODE, type NodeId, type Position, type Term } from './ids.ts'
@@ -20,7 +20,7 @@ import type { HardState } from './storage.ts'
 /** The shared value for every empty list in a Ready. */
 const NOTHING: readonly never[] = Object.freeze([])
 
-/** Remembers what the last Readys had, to find what is new. */
+/** Builds Readys. It remembers the state that earlier Readys reported, so that each Ready contains only changes. */
 export class ReadyBuilder<D> {
   readonly #raft: Raft<D>
   #role: Role
@@ -85,7 +85,7 @@ export class ReadyBuilder<D> {
     return { softState, persist, messages, committed, readStates, leaderReady }
   }
 
-  /** The write is durable: releases its messages and counts its entries. */
+  /** Handles a finished write: releases its messages and marks its entries as durable. */
   persisted(request: PersistRequest<D>): ReportResult {
     const raft = this.#raft
     if (this.#outstanding[0] !== request) {
@@ -169,9 +169,12 @@ export class ReadyBuilder<D> {
   }
 
   /**
-   * Whether a membership change is written while the stored commit position is behind. A change is proposed only after
-   * the previous one has committed; a node that acknowledges it must remember that, or after a restart it could act on
-   * a configuration two changes old, whose majorities need not overlap with the current ones.
+   * Whether the commit position must be stored with these entries, because they contain a membership change and the
+   * stored commit position is outdated.
+   *
+   * A change is proposed only after the previous change has committed, and a node that acknowledges the new change must
+   * remember that commit. Otherwise, after a restart, it could act on a configuration that is two changes old, whose
+   * majorities need not overlap with the current ones.
    */
   #provesOlderChange(entries: readonly Entry<D>[]): boolean {
     const { log } = this.#raft
@@ -204,7 +207,7 @@ function attestationOf<D>(raft: Raft<D>): Attestation {
   return { nodeTerm: raft.term, end: log.lastEnd(), term: log.lastTerm() }
 }
 
-/** Counts the entries that a finished write confirms. */
+/** Marks the entries and the snapshot of a finished write as durable. */
 export function stored<D>(raft: Raft<D>, request: PersistRequest<D>): void {
   const { nodeTerm, end, term } = request.attestation
   if (term > 0) {

@@ -17,7 +17,10 @@ export interface SoftState {
   readonly term: Term
 }
 
-/** The log end that a persist request confirms on completion. It is then checked by term as well as by position. */
+/**
+ * The end of the log that becomes durable when a persist request completes. On completion, the node checks that its log
+ * still has an entry with this end and term.
+ */
 export interface Attestation {
   /** The node's term when the request was created. If the term has changed since, the request confirms no entries. */
   readonly nodeTerm: Term
@@ -31,8 +34,8 @@ export interface Attestation {
  * One write to storage: apply its parts in the order snapshot, truncate, entries, hard state, all or nothing, then sync
  * if `mustSync`. `RawNode.persisted(request)` reports it as durable and releases `responses`.
  *
- * A storage that keeps log and hard state apart may store term and vote before the entries, but never the commit
- * position: after a crash it would declare old entries committed.
+ * A storage that keeps the log and the hard state separately may store term and vote before the entries. It must not
+ * store the commit position first: after a crash, entries that were about to be replaced would count as committed.
  */
 export interface PersistRequest<D> {
   /** New hard state, when changed. */
@@ -52,7 +55,7 @@ export interface PersistRequest<D> {
 
 /** Committed entries, to be applied in order. */
 export interface Committed<D> {
-  /** `to` of the last Ready that had committed entries. */
+  /** Start of the range. It equals `to` of the previous Ready that had committed entries. */
   readonly from: Position
   readonly to: Position
   /** All entries of [from, to), or only the config entries among them with `committed: 'positions'`. */
@@ -73,6 +76,9 @@ export interface Ready<D> {
   readonly messages: readonly Message<D>[]
   readonly committed: Committed<D> | null
   readonly readStates: readonly ReadState[]
-  /** Set once per leadership, when the first entry of its own term is committed: from here on it may serve clients. */
+  /**
+   * The commit position, set once per term as leader when the leader may start serving clients. That is when the first
+   * entry of its own term is committed.
+   */
   readonly leaderReady: Position | null
 }

@@ -1,5 +1,5 @@
 /**
- * Recovery of a node that may lack entries which it has acknowledged: they were only in memory when its host lost
+ * Recovery of a node that may have lost acknowledged entries, because they were only in memory when its host lost
  * power.
  *
  * ```
@@ -8,14 +8,17 @@
  *    ◀────── append {recovery: {round, end}}       its log end, after the follower's restart
  *    has the log up to there: recovered
  * ```
- * Invariant: every vote of a recovering node is provisional. It does not count towards a majority. It counts only if
- * every voter has granted its vote, in which case the leader's log is at least as complete as every remaining log.
- * Acknowledged entries are therefore lost only if a majority of the voters lose them before one of those has recovered.
+ * Invariant: every vote of a recovering node is provisional, which means that it does not count towards a majority. It
+ * counts only if every voter grants its vote, in which case the leader's log is at least as complete as every remaining
+ * log. An acknowledged entry can therefore be lost only if a majority of the voters lose it before any of them has
+ * recovered.
  *
- * The end of the leader's log covers everything that the node has acknowledged. Entries acknowledged to this leader
- * came from its log. Entries acknowledged to earlier leaders are in its log if they are or will be committed. A
- * response to an earlier incarnation of the node does not count, because the leader's log may have been shorter then.
- * The round, a random number chosen at each start, identifies the incarnation.
+ * The *recovery target* is the end of the leader's log, which covers everything that the node has acknowledged. Entries
+ * acknowledged to this leader came from its log. Entries acknowledged to earlier leaders are in its log if they are or
+ * will be committed.
+ *
+ * The *round* is a random number that the node chooses at each start. A target sent for an earlier round is ignored,
+ * because the leader's log may have been shorter then.
  *
  * A node that finds no leader for `recoveryTicks` ends its recovery with its remaining log. Otherwise a group that has
  * permanently lost a voter could never elect a leader again.
@@ -43,7 +46,7 @@ export function noteTarget<D>(raft: Raft<D>, { recovery: response, term }: Appen
   recovery.ticks = 0
 }
 
-/** The log matches that of the leader of this term up to `end`. */
+/** Records that the log matches the current leader's log up to `end`. */
 export function noteMatch<D>(raft: Raft<D>, end: Position): void {
   const { recovery, term } = raft
   if (recovery === null) return

@@ -11,7 +11,7 @@ import type { Raft } from './raft.ts'
 import { noteMatch } from './recovery.ts'
 import type { Snapshot } from './storage.ts'
 
-/** Appends entries that this leader created; it acknowledges them to itself once they are durable. */
+/** Appends an entry that this leader created. The leader acknowledges the entry to itself once it is durable. */
 export function appendOwn<D>(raft: Raft<D>, entry: Entry<D>): void {
   raft.log.append([entry])
   raft.activeAt = raft.ticks
@@ -84,8 +84,9 @@ function sendAppendOf<D>(raft: Raft<D>, peer: Progress, evenIfEmpty: boolean, wi
   const prevTerm = log.termAt(prev)
   if (prevTerm < 0) return sendSnapshot(raft, peer)
   let entries: readonly Entry<D>[] = []
-  // A full window gets only empty appends: if all messages in flight were lost, the rejection frees it. A peer without
-  // disk space still reports where its log ends, and learns the commit position.
+  // A peer with a full window gets only empty appends. If all messages in flight were lost, the peer rejects the empty
+  // append, which frees the window. A peer without disk space also gets only empty appends, so that it still reports
+  // its log end and learns the commit position.
   if (withEntries && !peer.heldOff && (peer.state !== 'replicate' || !peer.inflights.full())) {
     const found = log.slice(prev, log.lastEnd(), raft.options.maxBytesPerMessage)
     if (found === 'compacted') return sendSnapshot(raft, peer)
@@ -114,12 +115,15 @@ function sendAppendOf<D>(raft: Raft<D>, peer: Progress, evenIfEmpty: boolean, wi
   return true
 }
 
-/** Sends the members and the log start to a new node: a snapshot if state is needed, else only the start. */
+/**
+ * Sends the configuration and the log start to a node that has no configuration. If the log starts at 0, a snapshot
+ * without data is enough. Otherwise the node gets the usual catch-up snapshot.
+ */
 export function handOver<D>(raft: Raft<D>, peer: Progress): boolean {
   return raft.log.start() === 0 ? sendSnapshotOf(raft, peer, startOfLog(raft)) : sendSnapshot(raft, peer)
 }
 
-/** Sends the newest snapshot, or the start of a plain log, to a reachable peer. */
+/** Sends a recently active peer the newest snapshot, or only the log start if `catchUp` is `start-position`. */
 function sendSnapshot<D>(raft: Raft<D>, peer: Progress): boolean {
   if (!peer.recentActive) return false
   return sendSnapshotOf(raft, peer, raft.options.catchUp === 'snapshot' ? currentSnapshot(raft) : startOfLog(raft))
@@ -174,7 +178,7 @@ function isInContact<D>(raft: Raft<D>, peer: Progress): boolean {
 }
 
 function sendHeartbeat<D>(raft: Raft<D>, peer: Progress, readRound: number): void {
-  // A peer commits only what it is known to have: the rest of its log may differ.
+  // A peer may commit only as far as its log is known to match, because the rest of its log may differ.
   const commit = Math.min(peer.match, raft.log.committed)
   const { group } = raft
   raft.send({ type: 'heartbeat', group, from: raft.id, to: peer.id, term: raft.term, commit, readRound })

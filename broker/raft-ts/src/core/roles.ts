@@ -65,8 +65,8 @@ export function becomeCandidate<D>(raft: Raft<D>): void {
 }
 
 /**
- * Becomes leader and appends an entry, which lets it commit entries of earlier terms (Raft §8). With `leaderEntry:
- * 'unless-empty'` and an empty log, that entry is deferred until a follower reports a longer log.
+ * Becomes leader and appends an entry, which lets it commit entries of earlier terms (Raft §8). If the log is empty and
+ * `leaderEntry` is `unless-empty`, that entry is deferred until a follower reports a longer log.
  */
 export function becomeLeader<D>(raft: Raft<D>): void {
   invariant(raft.role === 'candidate', () => `a ${raft.role} cannot become leader`)
@@ -77,7 +77,7 @@ export function becomeLeader<D>(raft: Raft<D>): void {
   endRecovery(raft, 'elected')
   const own = raft.tracker.get(raft.id)
   invariant(own !== undefined, 'elected without being a member')
-  // Its own match counts only durable entries; the others are acknowledged when written.
+  // The leader's own match covers only durable entries. It acknowledges the rest to itself once they are written.
   own.match = raft.log.unstable.from
   own.becomeReplicate()
   own.next = raft.log.lastEnd()

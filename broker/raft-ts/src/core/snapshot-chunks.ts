@@ -4,7 +4,7 @@
  * The sender splits the state and keeps a few chunks in flight. The receiver assembles them and responds with the next
  * offset that it needs. Chunks may be lost, duplicated and reordered, and both sides may restart. This module uses
  * nothing of Raft except the position and term that identify a snapshot.
- * Invariant: a receiver holds at most one state, the newest that was offered, of at most `bytesMax`.
+ * Invariant: a receiver holds at most one snapshot, the newest that was offered. Its size is at most `bytesMax`.
  */
 import { isPosition, isTerm, type Position, type Term } from './ids.ts'
 import { invariant } from './invariant.ts'
@@ -19,7 +19,9 @@ export interface SnapshotChunk {
   readonly bytes: Uint8Array
 }
 
-/** `nextOffset` is the length received so far: continue there. */
+/**
+ * The receiver's response to a chunk. `nextOffset` is the number of bytes received so far, where the sender continues.
+ */
 export type ChunkResult =
   | { readonly kind: 'more'; readonly nextOffset: number }
   | { readonly kind: 'complete'; readonly data: Uint8Array }
@@ -49,7 +51,10 @@ export class SnapshotSender {
     this.#windowBytes = chunkBytes * window
   }
 
-  /** Null if the window is full or everything was sent. An empty state is one empty chunk. */
+  /**
+   * Returns the next chunk, or null if the window is full or everything was sent. An empty snapshot is sent as one
+   * empty chunk.
+   */
   next(): SnapshotChunk | null {
     const offset = this.#sent
     const end = Math.min(offset + this.#chunkBytes, this.#data.length, this.#acknowledged + this.#windowBytes)
@@ -80,7 +85,7 @@ export class SnapshotSender {
   }
 }
 
-/** Assembles chunks. An unfinished state is kept indefinitely: create a new receiver when it is abandoned. */
+/** Assembles chunks. An unfinished snapshot is kept indefinitely, so discard the receiver to abandon a transfer. */
 export class SnapshotReceiver {
   readonly #bytesMax: number
   #position: Position = 0

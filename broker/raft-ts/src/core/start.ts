@@ -19,13 +19,14 @@ export function startRaft<D>(options: ResolvedOptions<D>): Raft<D> {
   if (raft.tracing) raft.trace({ kind: 'configuration', confState: raft.confState })
   if (hardState !== null) {
     const { term, vote, commit } = hardState
-    // A commit position that was written ahead of the entries it covers means that synced entries are gone.
+    // The commit position is stored after the entries that it covers. If it is past the log end, synced entries are
+    // lost.
     invariant(commit <= log.lastEnd(), () => `stored commit ${commit} is past the end of the log at ${log.lastEnd()}`)
     log.committed = Math.max(log.committed, commit)
     raft.term = term
     raft.vote = vote ?? NO_NODE
   }
-  // A membership change is in force only once committed, so the commit position is at least there.
+  // Only committed membership changes are applied, so the commit position is at least `confPosition`.
   if (log.confPosition <= log.lastEnd()) log.committed = Math.max(log.committed, log.confPosition)
   const lastTerm = log.lastTerm()
   invariant(

@@ -1,4 +1,6 @@
-/** The internal state of a node, for operators and tests. Allocates. */
+/**
+ * Reports the internal state of a node to operators and tests. These functions allocate, so avoid them on hot paths.
+ */
 import type { ConfState } from './conf-change.ts'
 import { NO_NODE, type NodeId, type Position, type Term } from './ids.ts'
 import type { Progress, ProgressState } from './progress.ts'

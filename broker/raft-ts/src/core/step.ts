@@ -84,7 +84,7 @@ function isLateVote<D>({ role, term }: Raft<D>, message: Message<D>): boolean {
 function handleHigherTerm<D>(raft: Raft<D>, message: Message<D>): boolean {
   if (message.type === 'vote-request' || message.type === 'pre-vote-request') {
     if (!message.transfer && leaderIsProtected(raft)) {
-      // There is a live leader: a node that lost contact with it gets neither its vote nor a new term.
+      // This node has a live leader, so it neither votes for the candidate nor adopts the candidate's term.
       if (raft.tracing) traceVote(raft, message, 'vote-ignored')
       return false
     }
@@ -98,8 +98,8 @@ function handleHigherTerm<D>(raft: Raft<D>, message: Message<D>): boolean {
   const { role, electionElapsed, electionTimeout } = raft
   becomeFollower(raft, message.term, isFromLeader(message) ? message.from : NO_NODE)
   if (message.type === 'vote-request' && role !== 'leader') {
-    // Only a granted vote restarts the timeout (Raft §5.2): otherwise candidates that cannot win, but campaign earlier,
-    // would block the one that can.
+    // Only a granted vote restarts the timeout (Raft §5.2). Otherwise candidates that campaign early but cannot win
+    // would keep delaying the candidate that can.
     raft.electionElapsed = electionElapsed
     raft.electionTimeout = electionTimeout
   }

@@ -1,9 +1,9 @@
 /**
  * The interface through which the core reads stored state. Writes are persist requests in a Ready.
  *
- * All methods are synchronous and reflect everything the storage has *accepted* for writing, including its own cache:
- * the core reads only what was reported with `persisted()`. The conformance suite in `raft-ts/testing` specifies the
- * details.
+ * All methods are synchronous. They must reflect every write that the storage has *accepted*, including writes still in
+ * its cache. The core reads only data that was reported with `persisted()`. The conformance suite in `raft-ts/testing`
+ * specifies the details.
  */
 import type { ConfState } from './conf-change.ts'
 import type { Entry } from './entry.ts'
@@ -18,7 +18,7 @@ export interface HardState {
   readonly commit: Position
 }
 
-/** Application state at a position, or (`data` null) only the start of a log. */
+/** The application's state at a position. A snapshot with null `data` carries only a log start and a configuration. */
 export interface Snapshot<D = unknown> {
   readonly position: Position
   /** Term of the entry that ends at `position`. */
@@ -57,8 +57,8 @@ export interface RaftStorage<D> {
    * Entries from boundary `from` (inclusive) to boundary `to` (exclusive), at most `maxBytes` but always at least one.
    * Fewer than would fit may be returned, for example only those in memory.
    *
-   * @returns `compacted` when `from` lies below {@link startPosition}; `pending` when they must be loaded first: call
-   * `RawNode.storageReady()` once they are.
+   * @returns `compacted` if `from` is below {@link startPosition}, or `pending` if the entries must be loaded first.
+   *   After `pending`, call `RawNode.storageReady()` once they are loaded.
    */
   entries(from: Position, to: Position, maxBytes: number): readonly Entry<D>[] | 'compacted' | 'pending'
   /**
@@ -73,8 +73,9 @@ export interface RaftStorage<D> {
   /** End of the log. */
   endPosition(): Position
   /**
-   * The greatest entry boundary at or below `position`; the start and the end of the log are boundaries. A storage that
-   * would have to read its log to know may return a lower one, if it declares that in {@link boundaries}.
+   * The greatest entry boundary at or below `position`; the start and the end of the log are boundaries. If finding the
+   * exact boundary would require reading the log, a storage may return a lower boundary. It must then set {@link
+   * boundaries} to `some`.
    */
   boundaryAtOrBelow(position: Position): Position
   /**
@@ -83,8 +84,9 @@ export interface RaftStorage<D> {
    */
   readonly boundaries?: 'all' | 'some'
   /**
-   * The newest snapshot (for a plain log its start, with `data` null); `unavailable` makes the core retry later. Its
-   * configuration is the one in force at its position. Never called during `RawNode.applyConfChange`.
+   * Returns the newest snapshot. A log without application state returns its start, with `data` null. The snapshot must
+   * carry the configuration in force at its position. After `unavailable`, the core retries later. Never called during
+   * `RawNode.applyConfChange`.
    */
   snapshot(): Snapshot | 'unavailable'
 }

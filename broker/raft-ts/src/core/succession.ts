@@ -7,14 +7,16 @@
  * predecessors time to be elected. A voter that rejects a predecessor for its outdated log stops waiting. The hash of
  * the group's id varies the order, so that the groups of a lost node get different leaders.
  *
- * Safety does not depend on it: voters with different configurations may campaign at the same time. Those that split
- * the votes between them campaign in this order again.
+ * Safety does not depend on this order: voters with different configurations may campaign at the same time. After a
+ * split vote, the candidates campaign in this order again.
  */
 import type { ConfState } from './conf-change.ts'
 import type { GroupId, NodeId } from './ids.ts'
 import { invariant } from './invariant.ts'
 
-/** Ticks between two voters: enough for an election with votes written to disk. */
+/**
+ * Ticks between the campaigns of consecutive voters. This is enough for an election, including writing votes to disk.
+ */
 const STEP_TICKS = 3
 
 /** Ticks until voter `id` campaigns in place of `lost`: 1 for the first. */

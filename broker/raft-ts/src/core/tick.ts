@@ -8,8 +8,8 @@ import { tickRecovery } from './recovery.ts'
 import { broadcastHeartbeat } from './replication.ts'
 
 /**
- * Number of times that a pre-vote is resent, once per tick, to voters that have not responded. They may detect the loss
- * of the leader some ticks later if it hangs without closing its connections.
+ * Number of times that a pre-vote is resent, once per tick, after the leader is lost. If the leader hangs without
+ * closing its connections, other voters may detect the loss a few ticks later, and ignore pre-votes until then.
  */
 const REPEAT_COUNT = 5
 
@@ -34,7 +34,7 @@ function tickElection<D>(raft: Raft<D>): void {
   campaignOnTimeout(raft)
 }
 
-/** Starts an election that the host had deferred. @returns whether it starts: a leader may be known by now. */
+/** Starts an election that `mayStand` deferred. @returns false if it is no longer needed, e.g. a leader is known. */
 export function standAfterWait<D>(raft: Raft<D>): boolean {
   if (raft.quiescent || raft.role === 'leader' || raft.priority === 0 || !raft.promotable()) return false
   if (raft.electionElapsed < raft.options.electionTicks) return false

@@ -29,7 +29,10 @@ export type TraceDetail =
       readonly lastTerm: Term
       readonly candidateEnd: Position
       readonly candidateTerm: Term
-      /** Ticks for which the current leader is still protected; only with `vote-ignored`. */
+      /**
+       * For `vote-ignored`, the ticks for which this node will keep ignoring vote requests because it has a live
+       * leader. Otherwise 0.
+       */
       readonly leaseTicks: number
     }
   | {

@@ -1,7 +1,8 @@
 /**
  * The current configuration and, on a leader, the progress of its members. The two change together.
- * Invariant: a leader has one Progress for each voter of both halves and each learner. Other nodes have none, to save
- * memory on hosts with thousands of groups. The lists avoid lookups and allocation on the hot path (commit, broadcast).
+ * Invariant: a leader has one Progress for each learner and for each incoming and outgoing voter. Other nodes have
+ * none, to save memory on hosts with thousands of groups. The Progress objects are also kept in separate lists, so that
+ * committing and broadcasting need no lookups or allocation.
  */
 import type { ConfState } from './conf-change.ts'
 import type { NodeId, Position } from './ids.ts'
@@ -18,7 +19,7 @@ const SCRATCH: number[] = []
 
 export class Tracker {
   confState: ConfState
-  /** In order of id; empty unless this node leads. */
+  /** The progress of each member, ordered by id; empty unless this node leads. */
   members: readonly Progress[] = NONE
   #votes: Map<NodeId, boolean> | null = null
   /** Voters that have granted provisionally; see recovery.ts. */
@@ -47,7 +48,7 @@ export class Tracker {
     return undefined
   }
 
-  /** All members, in order. */
+  /** The ids of all members, in ascending order. */
   get ids(): NodeId[] {
     const { voters, votersOutgoing, learners } = this.confState
     return [...new Set([...voters, ...votersOutgoing, ...learners])].sort((a, b) => a - b)
@@ -84,7 +85,8 @@ export class Tracker {
 
   /**
    * Switches to `confState` and keeps the progress of remaining members.
-   * @param fresh members whose progress restarts. @param probeFrom position at which new members are probed first.
+   * @param fresh members whose progress is reset.
+   * @param probeFrom the position at which new members are first probed.
    */
   configure(confState: ConfState, fresh: ReadonlySet<NodeId>, probeFrom: Position): void {
     this.confState = confState
@@ -110,7 +112,9 @@ export class Tracker {
     this.#outgoing = confState.votersOutgoing.map((id) => this.get(id)!)
   }
 
-  /** Position that a majority (of both halves) matches. Infinity without voters. */
+  /**
+   * The highest position that a majority matches (in a joint configuration, both majorities). Infinity without voters.
+   */
   committed(): Position {
     const incoming = reachedByMajority(this.#matches(this.#incoming))
     if (this.#outgoing.length === 0) return incoming
@@ -156,7 +160,8 @@ export class Tracker {
   }
 
   /**
-   * Provisional votes do not count towards a majority, but they decide an election in which all voters have granted.
+   * The state of the current election. Provisional votes do not count towards a majority, but the election is won if
+   * every voter has granted its vote, provisionally or not.
    */
   voteResult(): VoteResult {
     const { voters, votersOutgoing } = this.confState

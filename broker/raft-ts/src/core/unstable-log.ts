@@ -13,7 +13,7 @@ import type { Position, Term } from './ids.ts'
 import { invariant } from './invariant.ts'
 import type { Snapshot } from './storage.ts'
 
-/** The position is outside of this part of the log. */
+/** Returned by `termAt` for a position outside the unstable part of the log. */
 export const TERM_UNKNOWN = -1
 
 export class UnstableLog<D> {
@@ -22,7 +22,7 @@ export class UnstableLog<D> {
   snapshot: Snapshot | null = null
   #snapshotInProgress = false
   #entries: Entry<D>[] = []
-  /** Dropped entries at the start of the array. */
+  /** Index of the first live entry in `#entries`. The slots before it belong to dropped entries. */
   #head = 0
   #inProgressEnd: Position
   /** Term at `from`, remembered when the entry that ended there was dropped. */
@@ -33,12 +33,12 @@ export class UnstableLog<D> {
     this.#inProgressEnd = from
   }
 
-  /** No entry waits for storage. */
+  /** Whether no entries are waiting to be stored. */
   get empty(): boolean {
     return this.#head === this.#entries.length
   }
 
-  /** End of the log if this part has entries, else -1. */
+  /** The end of the log if this part has entries or a snapshot, otherwise -1. */
   lastEnd(): Position {
     if (!this.empty) return this.#entries[this.#entries.length - 1]!.end
     return this.snapshot === null ? -1 : this.snapshot.position
@@ -63,7 +63,7 @@ export class UnstableLog<D> {
     return entry.end === position ? position : entry.base
   }
 
-  /** Entries from boundary `from` to boundary `to`; both within. */
+  /** The entries from boundary `from` to boundary `to`. Both must lie within the unstable part. */
   slice(from: Position, to: Position): Entry<D>[] {
     if (from === to) return []
     const first = this.#indexCovering(from + 1)
@@ -73,7 +73,7 @@ export class UnstableLog<D> {
     return this.#entries.slice(first, last + 1)
   }
 
-  /** The first entry begins at a boundary of the log; entries after it are replaced. */
+  /** Appends `entries`, replacing any entries from their base on. The base must be an entry boundary of the log. */
   truncateAndAppend(entries: readonly Entry<D>[]): void {
     const base = entries[0]!.base
     const end = this.empty ? this.from : this.#entries[this.#entries.length - 1]!.end
@@ -96,7 +96,7 @@ export class UnstableLog<D> {
     }
   }
 
-  /** The new entries, which count as being written from now on. */
+  /** Returns the entries that are not being written yet, and marks them as being written. */
   takeEntries(): Entry<D>[] {
     const end = this.empty ? this.from : this.#entries[this.#entries.length - 1]!.end
     if (end === this.#inProgressEnd) return []
@@ -121,8 +121,8 @@ export class UnstableLog<D> {
   }
 
   /**
-   * Storage has everything up to the entry that ends at `end` with `term`, and no running write will replace it.
-   * @returns `stable`, or why the confirmation does not fit this log any more.
+   * Records that storage has the log up to the entry with this `end` and `term`. No write in flight may replace it.
+   * @returns `stable`, or why the confirmation no longer applies to this log.
    */
   stableTo(end: Position, term: Term): 'stable' | 'already-stable' | 'replaced' {
     if (end <= this.from || this.empty || end > this.lastEnd()) return 'already-stable'
@@ -159,7 +159,7 @@ export class UnstableLog<D> {
     const entries = this.#entries
     let low = this.#head
     let high = entries.length - 1
-    // Finds entries of one index each, and the newest entry, without a search.
+    // Avoid the search in two common cases: every entry covers one offset, or the position is in the newest entry.
     const guess = low + (position - this.from) - 1
     if (guess <= high && entries[guess]!.end === position) return guess
     if (entries[high]!.base < position) return high
@@ -176,12 +176,13 @@ export class UnstableLog<D> {
     const entries = this.#entries
     const dropped = entries[last]!
     if (last + 1 === entries.length) {
-      // In place: a discarded array of the old generation would keep the payloads alive until a full collection.
+      // Clear the array in place. A discarded array in V8's old generation would keep the payloads alive until a full
+      // collection.
       entries.length = 0
       this.#head = 0
       return
     }
-    // Unused slots refer to one entry, so that the others can be freed.
+    // Point all unused slots at the same entry, so that the other dropped entries can be freed.
     for (let i = this.#head; i < last; i++) entries[i] = dropped
     this.#head = last + 1
     if (this.#head >= 64 && this.#head * 2 > entries.length) {

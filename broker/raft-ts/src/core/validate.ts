@@ -32,7 +32,10 @@ function refused(reason: Refusal['reason'], detail: string): StepResult {
   return { kind: 'refused', reason, detail }
 }
 
-/** Responses count only from members. Requests count from any node, as this one may not know a new member yet. */
+/**
+ * Whether a message is a response, which is accepted only from members. Requests are accepted from any node, because
+ * this node may not know of a new member yet.
+ */
 function isResponse<D>(message: Message<D>): boolean {
   switch (message.type) {
     case 'append-accepted':
