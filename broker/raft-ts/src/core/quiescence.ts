@@ -58,9 +58,9 @@ function sendQuiesce<D>(raft: Raft<D>, to: NodeId, answer?: true): void {
 }
 
 /**
- * Sends `quiesce` to followers that are up to date. The leader becomes quiescent when all have responded. This takes
- * two messages per follower, compared with eight for waking the group and letting it become quiescent again. The
- * difference matters when thousands of groups elect a leader or regain a follower.
+ * Sends `quiesce` to followers that are up to date. The leader becomes quiescent when all have responded. This exchange
+ * takes two messages per follower instead of eight. The saving matters when thousands of groups elect a leader or
+ * regain a follower.
  * @returns false if quiescence is disabled.
  */
 export function requestQuiesce<D>(raft: Raft<D>, followers: readonly Progress[]): boolean {

@@ -32,7 +32,7 @@ export interface MemoryGroupOptions {
   readonly learners?: readonly NodeId[]
   /** Further nodes that exist, but are not members yet. */
   readonly spares?: readonly NodeId[]
-  /** For every node; times default to 10 ticks for an election and 1 for a heartbeat. */
+  /** Raft options for every node. `electionTicks` defaults to 10 and `heartbeatTicks` to 1. */
   readonly raft?: Partial<RaftOptions<string>>
   /** Terms of the one-offset entries that a node's log begins with. */
   readonly logs?: Readonly<Record<NodeId, readonly Term[]>>
@@ -97,7 +97,7 @@ export class MemoryGroup {
     return best === null ? null : best.id
   }
 
-  /** Makes `id` campaign and the group settle. Throws if it does not win. */
+  /** Makes `id` campaign, and delivers messages until the group is idle. Throws if `id` does not win. */
   elect(id: NodeId): void {
     this.at(id).node.campaign()
     this.settle()
@@ -188,7 +188,7 @@ export class MemoryGroup {
     }
   }
 
-  /** Kills a node and starts it from what its storage has. @param isRecovering see InitialState. */
+  /** Simulates a crash and restarts the node from its storage. @param isRecovering see InitialState. */
   restart(id: NodeId, { isRecovering = false }: { readonly isRecovering?: boolean } = {}): void {
     const member = this.at(id)
     member.storage = member.storage.clone()

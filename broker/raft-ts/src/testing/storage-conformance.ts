@@ -19,7 +19,7 @@ export interface StorageDriver<D> {
   compactTo: ((position: Position) => Promise<void> | void) | null
   /** Stores the configuration after the config entry that ends at `end`. Omit it if members never change. */
   saveConfState?(confState: ConfState, end: Position): Promise<void> | void
-  /** The same storage after a restart of its process: everything written must be there. */
+  /** Reopens the storage as after a process restart. Everything that was written must still be there. */
   reopen(): Promise<StorageDriver<D>> | StorageDriver<D>
   close(): Promise<void> | void
 }
@@ -30,7 +30,7 @@ export interface StorageHarness<D> {
   create(): Promise<StorageDriver<D>> | StorageDriver<D>
   /** A payload for offsets [base, end) of about `bytes` bytes, the same for the same arguments. */
   payload(base: Position, end: Position, term: Term, bytes: number): D
-  /** Size of a payload as the storage counts it, in bytes. Default: as many as were asked for. */
+  /** The size of a payload as the storage counts it, in bytes. Default: the `bytes` passed to {@link payload}. */
   sizeOf?(payload: D): number
   /** Whether two payloads are the same. */
   equal(a: D, b: D): boolean
@@ -155,7 +155,7 @@ class TestLog<D> {
   #expectSame(found: Entry<D>, expected: Entry<D>): void {
     expect(found.kind === expected.kind, `entry at ${found.base} is ${found.kind}, not ${expected.kind}`)
     expect(found.bytes === expected.bytes, `entry at ${found.base} has ${found.bytes} bytes, not ${expected.bytes}`)
-    // A storage may give Raft's own entries the bytes that they have in its log.
+    // A storage may return data for leader and config entries: the bytes that represent them in its log.
     if (expected.data === null) expect(found.data === null || found.kind !== 'data', `entry at ${found.base} has data`)
     else
       expect(found.data !== null && this.harness.equal(found.data, expected.data), `payload at ${found.base} differs`)

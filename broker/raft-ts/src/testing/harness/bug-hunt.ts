@@ -10,9 +10,9 @@ export interface BugHunt<Focus> {
   readonly bugs: readonly PlantedBug<Focus>[]
   /** Directory of the files that the mutants edit. */
   readonly sources: URL
-  /** Script that calls {@link huntSeeds}; its argument is the focus of the mutant as JSON. */
+  /** The script that calls {@link huntSeeds}. It receives {@link PlantedBug.focus} as a JSON argument. */
   readonly script: URL
-  /** A run of one seed that takes longer is stuck, which counts as caught. */
+  /** Time limit for one seed. A run that exceeds it is considered stuck, and the mutant counts as caught. */
   readonly stuckMs: number
 }
 
@@ -20,7 +20,7 @@ export interface HuntResult {
   readonly bug: PlantedBug<unknown>
   /** Name of the violated invariant; `stuck` for a timeout, `exception` for another failure; null if not caught. */
   readonly invariant: string | null
-  /** Seed that caught it, or the last one that was tried. */
+  /** The seed that caught the mutant, or the last seed that was tried. */
   readonly seed: number
   readonly seconds: number
   readonly detail: string
@@ -32,7 +32,7 @@ interface SeedMessage {
   readonly detail?: string
 }
 
-/** Checks that every edit of a mutant still matches the sources. Throws an Error that names the first that does not. */
+/** Checks that every edit of a mutant still matches the sources. Throws an Error that names the first mismatch. */
 export async function checkBug(
   { sources }: Pick<BugHunt<unknown>, 'sources'>,
   bug: PlantedBug<unknown>,

@@ -2,7 +2,8 @@
  * The command that runs every mutant of a catalogue and prints which invariant catches it. Exits with 1 if one
  * survives.
  *
- * Arguments: mutant names (default: all), `--minutes M` for each, `--jobs N` at a time (default 2).
+ * Arguments: mutant names (default: all), `--minutes M` (the time limit per mutant), and `--jobs N` (how many mutants
+ * run at a time, default 2).
  */
 import { parseArgs } from 'node:util'
 import { type BugHunt, checkBug, type HuntResult, huntBug } from './bug-hunt.ts'

@@ -16,7 +16,7 @@ export interface Simulator<Report extends SeedReport> {
   readonly optionsOf: (seed: number) => object
   /** Seeds that once found a bug. */
   readonly regressionSeeds: readonly number[]
-  /** Ends the run before its limit. */
+  /** Called after each seed. Returning true ends the run early. */
   readonly isEnough?: (totals: SimTotals) => boolean
 }
 

@@ -5,9 +5,9 @@ import { testSeedRange } from '@stratalog/test-support'
 export interface SeedTests {
   /** Throws, or rejects, if the seed finds a violation. */
   readonly run: (seed: number) => unknown
-  /** Seeds from 1 on. */
+  /** The number of fixed seeds, which start at 1. */
   readonly fixedCount: number
-  /** Seeds from `TEST_SEED` on, multiplied by `TEST_DEPTH`. */
+  /** The number of seeds to run from `TEST_SEED` on. It is multiplied by `TEST_DEPTH`. */
   readonly newCount: number
   /** Regression seeds, each with the bug that it found. */
   readonly found?: readonly (readonly [number, string])[]

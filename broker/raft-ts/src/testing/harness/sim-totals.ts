@@ -1,4 +1,4 @@
-/** Sums over many seeds of a simulator. */
+/** Aggregates a simulator's statistics over many seeds. */
 
 /** The report of a simulator for one seed. */
 export interface SeedReport {
@@ -8,7 +8,7 @@ export interface SeedReport {
   readonly events: number
   readonly messages: number
   readonly simulatedMs: number
-  /** Records or proposals. */
+  /** The number of acknowledged records or proposals. */
   readonly acknowledged: number
   /** Records read, or read requests served. */
   readonly read: number

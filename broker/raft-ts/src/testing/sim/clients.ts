@@ -76,7 +76,7 @@ export class Clients {
     })
   }
 
-  /** Usually picks a node that believes it is the leader; there may be several. */
+  /** Picks the node for a request, usually one that believes it is the leader. Several nodes may believe so. */
   #target(): SimNode | null {
     const leading = this.#idle().filter((node) => node.leads)
     if (leading.length === 0 || this.#random.chance(0.05)) return this.#any()

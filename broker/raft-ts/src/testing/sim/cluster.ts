@@ -161,7 +161,7 @@ export class Cluster {
     const start = durable.startPosition()
     const commit = durable.hardState?.commit ?? 0
     const { position } = node.app
-    // The applied state is known to be durable only if the membership and the commit position were stored with it.
+    // Resume at the applied position only if the stored configuration and commit position are consistent with it.
     const remembers =
       this.options.rememberApplied && position > start && position <= commit && confPosition === node.app.confPosition
     const at = remembers ? position : start
@@ -326,7 +326,7 @@ export class Cluster {
       this.crash(node)
       return
     }
-    // Each write is reported at the moment when it, and nothing after it, has just become durable.
+    // Report each write as soon as it is durable, before any later write becomes durable.
     for (const request of node.disk.endSync()) this.#onDurable(node, request)
     this.#sync(node)
   }
@@ -391,7 +391,7 @@ export class Cluster {
     linearizableRead(node, position, floor)
   }
 
-  /** Kills a node: what was not synced is lost, or torn. */
+  /** Kills a node. Writes that were not synced may be lost or torn. */
   crash(node: SimNode): void {
     this.#crash(node, node.disk.crash)
   }

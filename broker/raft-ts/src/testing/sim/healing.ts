@@ -133,7 +133,10 @@ export class Healing {
     return this.#members(leader).every((node) => isCaughtUpWith(node, leader))
   }
 
-  /** Whether all voters are quiescent with equal logs. Not required of a group that waits for a lost member. */
+  /**
+   * Whether all voters are quiescent with equal logs. Also true if a member's disk was wiped, because the group may be
+   * waiting for that member.
+   */
   #isQuiescedAndCaughtUp(): boolean {
     const leader = this.#operator.leader()
     if (leader === null || !leader.raw!.status().leaderReady) return false
@@ -224,8 +227,8 @@ export class Healing {
   }
 
   /**
-   * Checks that losing one follower wakes no node, and that a group that has made progress without it quiesces without
-   * it.
+   * Checks that losing one follower wakes no node. Then checks that the group becomes quiescent again after a proposal,
+   * although the follower is still down.
    */
   #checkFollowerLoss(leader: SimNode, members: readonly SimNode[]): void {
     const lost = members.find((node) => node !== leader)!
@@ -261,7 +264,7 @@ export class Healing {
   }
 }
 
-/** Whether a majority of every configuration that any node is in can run again. */
+/** Whether every configuration that any node uses still has a majority of voters with intact logs. */
 export function canRecover(cluster: Cluster): boolean {
   const confStates: ConfState[] = [...cluster.ledger.configs.map(({ confState }) => confState)].slice(-1)
   for (const node of cluster.nodes.values()) if (!node.wiped) confStates.push(node.app.confState)
@@ -273,7 +276,10 @@ export function canRecover(cluster: Cluster): boolean {
   )
 }
 
-/** Whether a node's vote counts towards a majority: some nodes become voters only after they have lost entries. */
+/**
+ * Whether a node's vote can count towards a majority. The check is needed because a node may be made a voter after it
+ * has lost entries.
+ */
 function hasIntactLog(node: SimNode | undefined): boolean {
   return node?.wiped === false && !node.disk.durable.isRecovering
 }

@@ -34,7 +34,7 @@ export class Ledger {
   readonly commits: CommitRecord[] = []
   /** Terms in which a node has campaigned. */
   readonly campaigns: Set<Term> = new Set()
-  /** Configurations by the end of the entry that made them, in order of that end. */
+  /** The configurations, each with the end of the config entry that created it, in log order. */
   readonly configs: { readonly end: Position; readonly confState: ConfState }[] = []
   committedEnd: Position = 0
   readonly #entries: Map<Position, KnownEntry[]> = new Map()
@@ -42,7 +42,7 @@ export class Ledger {
   readonly #votes: Map<string, NodeId> = new Map()
   readonly #payloads: Set<number> = new Set()
 
-  /** The entry of that end and term, if it was ever seen. */
+  /** The entry with this end and term, if it was ever in a log. */
   known(end: Position, term: Term): KnownEntry | undefined {
     return this.#entries.get(end)?.find((known) => known.entry.term === term)
   }
@@ -87,7 +87,7 @@ export class Ledger {
     this.#votes.set(`${voter}@${term}`, candidate)
   }
 
-  /** The end of what leaders of terms below `term` have committed. */
+  /** The highest position that a leader of a term below `term` has committed. */
   committedBefore(term: Term): Position {
     const { commits } = this
     for (let i = commits.length - 1; i >= 0; i--) if (commits[i]!.term < term) return commits[i]!.end

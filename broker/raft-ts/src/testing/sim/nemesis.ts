@@ -1,8 +1,8 @@
 /**
  * Injects faults one after another, each for a limited time, drawn from the kinds that the seed allows.
  *
- * Invariant: a fault only does what the algorithm must survive. Disks lose unsynced data, never more; a disk that is
- * lost entirely returns as another node.
+ * Invariant: only faults that Raft must survive are injected. A crash loses only unsynced data. A node whose disk is
+ * wiped is replaced by a node with a new id.
  */
 import type { Cluster } from './cluster.ts'
 import type { Operator } from './operator.ts'

@@ -106,7 +106,7 @@ export class Observer {
     if (node.leads && this.#checksQuorum) leaderHearsMajority(node, this.#electionTicks)
   }
 
-  /** A quiescent node has ticked and stayed quiescent. */
+  /** Checks a quiescent node after a tick that caused no work. */
   silent(node: SimNode): void {
     const leader = this.#nodes.get(node.raw!.leaderId ?? node.id)
     if (leader === undefined || leader === node || leader.raw === null || leader.term !== node.term) return
@@ -137,7 +137,7 @@ export class Observer {
     leaderCompleteness(this.#ledger, node, state.term)
   }
 
-  /** The vote of a node that had lost power counts again. */
+  /** Checks a node that has ended its recovery after a power loss. */
   recovered(node: SimNode): void {
     if (!node.leads) promisedIsRecovered(this.#ledger, node)
   }
@@ -218,7 +218,7 @@ export class Observer {
     while (count < proposals.length && proposals[count]!.end <= node.commit) {
       const proposal = proposals[count++]!
       const committed = this.#ledger.committedAt(proposal.end)
-      // Another leader's entries replaced it, so the client receives a failure.
+      // Another leader's entries replaced this proposal, so the client receives a failure.
       if (committed === undefined || committed.term !== proposal.term) continue
       acknowledgedIsKept(this.#ledger, node, proposal)
       this.acknowledgedCount++

@@ -40,7 +40,7 @@ export class Operator {
     return best
   }
 
-  /** Proposes some change of membership that makes sense now. Returns whether it was accepted. */
+  /** Proposes a random membership change for the current configuration. Returns whether it was accepted. */
   changeMembers(): boolean {
     const leader = this.leader()
     if (leader === null) return false
@@ -49,7 +49,7 @@ export class Operator {
     return change !== null && this.propose(leader, change)
   }
 
-  /** Proposes a change at a node, if it leaves enough voters that can recover. */
+  /** Proposes a change at `leader`, unless the new configuration would lack a majority of voters with intact disks. */
   propose(leader: SimNode, change: ConfChange): boolean {
     const result = changeMembership(leader.app.confState, change)
     if (result.kind === 'refused' || !this.#hasQuorum(result.confState, null)) return false
@@ -66,13 +66,13 @@ export class Operator {
     return accepted
   }
 
-  /** Leaves a joint configuration that does not leave by itself. */
+  /** Proposes leaving the joint configuration if it does not have `autoLeave`. */
   leaveJoint(leader: SimNode): void {
     const { confState } = leader.app
     if (isJoint(confState) && !confState.autoLeave) this.propose(leader, LEAVE)
   }
 
-  /** Hands leadership to some member. */
+  /** Transfers leadership to a random voter. */
   transfer(): boolean {
     const leader = this.leader()
     if (leader === null) return false
@@ -81,7 +81,7 @@ export class Operator {
     return true
   }
 
-  /** Lets a node drop a part of its log that it has applied. */
+  /** Compacts a node's log up to a random applied position. */
   compact(node: SimNode): boolean {
     const { written, durable } = node.disk
     const from = durable.startPosition()

@@ -1,5 +1,6 @@
 /**
- * Shapes of partitions, as the links that are cut (Jepsen's nemeses: isolate, halves, majorities ring, bridge, one-way).
+ * Shapes of network partitions, after Jepsen's nemeses: isolate, halves, majorities ring, bridge and one-way. Each
+ * function cuts the links that form its shape.
  */
 import type { NodeId } from '../../core/ids.ts'
 import type { Random } from './random.ts'
@@ -19,7 +20,7 @@ export function halves(ids: readonly NodeId[], random: Random, cut: Cut): void {
   for (let i = 0; i < size; i++) for (let j = size; j < order.length; j++) both(cut, order[i]!, order[j]!)
 }
 
-/** Every node sees a majority, and no two see the same one. */
+/** Connects each node only to its neighbours in a ring, so that the nodes see different, overlapping majorities. */
 export function ring(ids: readonly NodeId[], random: Random, cut: Cut): void {
   const order = random.shuffled(ids)
   const count = order.length

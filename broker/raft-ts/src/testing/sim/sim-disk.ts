@@ -1,7 +1,7 @@
 /**
- * A simulated disk: what was written, what is durable, and what a crash does to the difference.
+ * A simulated disk. It tracks which writes were submitted and which are durable, and decides which survive a crash.
  *
- * Invariant: `durable` is what `written` was after some request, or lags behind it; writes become durable in order.
+ * Invariant: writes become durable in order, so `durable` is an earlier state of `written`.
  * Invariant: a crash leaves `durable` plus a prefix of the writes in flight, the last of which may be torn.
  *
  * Log and hard state are in different files, so term and vote may be ahead of the log or behind it. A request that
@@ -56,7 +56,10 @@ export class SimDisk {
     this.#queue.push(request)
   }
 
-  /** Begins to sync the oldest write (and those after it that need no sync), or all that wait. */
+  /**
+   * Begins a sync. It covers all waiting writes if `all` is set, otherwise the oldest write and the writes directly
+   * after it that need no sync.
+   */
   beginSync(all: boolean): void {
     let count = all ? this.#queue.length : 1
     while (count < this.#queue.length && !this.#queue[count]!.mustSync) count++
@@ -98,7 +101,7 @@ export class SimDisk {
     return new SimDisk(left, this.#memoryAcks)
   }
 
-  /** The node has recovered what it had acknowledged, or leads. */
+  /** Clears the recovery flag, because the node has recovered its acknowledged entries or has become leader. */
   recovered(): void {
     this.durable.isRecovering = false
     this.written.isRecovering = false
@@ -138,9 +141,12 @@ function tear(left: MemoryStorage<number>, request: PersistRequest<number>, rand
 }
 
 /**
- * The startup repair required of a storage that keeps log and hard state separately. Term and vote may be ahead of the
- * log, and are kept. Entries may have a later term than the stored one: the term arrived with them, and no vote in it
- * was sent. The commit position is never taken from a write whose entries were lost.
+ * Repairs the hard state at startup, as a storage that keeps log and hard state separately must.
+ *
+ * - Term and vote may be ahead of the log, and are kept.
+ * - If the last entry has a later term than the stored one, that term is adopted without a vote. The term arrived
+ *   together with the entry, so no vote in it can have been sent.
+ * - The commit position is never taken from a write whose entries were lost.
  */
 function reconcile(voted: HardState | null, left: MemoryStorage<number>): HardState | null {
   const logTerm = left.termAt(left.endPosition())

@@ -1,9 +1,8 @@
 /**
  * The network between simulated nodes: loss, duplication and delay are drawn for each message when it is sent.
  *
- * Links are one-way and can be cut one by one; partition shapes are sets of cut links. What was sent before a cut still
- * arrives, as it does in a real network. A snapshot with state travels in chunks, each of which is treated like a
- * message.
+ * Links are one-way and can be cut individually; a network partition is a set of cut links. Messages sent before a cut
+ * still arrive, as in a real network. A snapshot with data travels in chunks, each of which is treated like a message.
  */
 import type { NodeId } from '../../core/ids.ts'
 import type { Message, SnapshotMessage } from '../../core/messages.ts'
@@ -15,7 +14,7 @@ import type { Timeline } from './timeline.ts'
 export const LATE_MAX_MS = 10_000
 const ID_RANGE = 1024
 
-/** Callbacks for messages that arrive, or that the sender learns are lost. */
+/** Callbacks for messages that arrive or are lost. */
 export interface NetworkCallbacks {
   arrived(message: Message<number>): void
   lost(message: Message<number>): void

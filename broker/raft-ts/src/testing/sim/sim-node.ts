@@ -1,8 +1,8 @@
 /**
  * One simulated process: a RawNode, its disk, the application's state, and what the observer remembers of it.
  *
- * A node that is down has no `raw`; it restarts from its disk. Fields below "observed" belong to the checks and survive
- * restarts where a real promise would.
+ * A node that is down has no `raw`, and restarts from its disk. The fields below the comment "Observed" are used only
+ * by the invariant checks. Those that record a promise to other nodes survive restarts.
  */
 import type { ConfState } from '../../core/conf-change.ts'
 import type { NodeId, Position, Term } from '../../core/ids.ts'
@@ -28,7 +28,7 @@ export interface PendingProposal {
   readonly payload: number
 }
 
-/** Longest state of an application, in bytes. */
+/** Maximum size of the application's state, in bytes. */
 export const STATE_BYTES_MAX = 1000
 
 /** One node. */
@@ -53,9 +53,9 @@ export class SimNode {
   /** Time until which its disk is slow. */
   slowDiskUntilMs = 0
   diskFails = false
-  /** Its disk is gone: it never comes back under this id. */
+  /** Whether the node's disk was wiped. It never returns under this id. */
   wiped = false
-  /** It was shut down permanently, because it is no longer a member. */
+  /** Whether the node was shut down because it is no longer a member. */
   retired = false
   proposals: PendingProposal[] = []
 
@@ -98,7 +98,7 @@ export class SimNode {
     return { position, term, confState, confPosition, data: hash }
   }
 
-  /** The last position of the log that the disk was given. */
+  /** The end of the log, including writes that are not durable yet. */
   get writtenEnd(): Position {
     return this.disk.written.endPosition()
   }

@@ -1,8 +1,8 @@
 /**
  * The options that a seed selects: the size of the group, its Raft options, and the faults.
  *
- * Swarm testing: every seed draws its own mix. Omitting most faults from a run lets the others explore deeper than a
- * mix of everything would, and mutually exclusive options are all covered.
+ * This is swarm testing: every seed draws its own mix. A run with only a few kinds of faults explores them more deeply
+ * than a run with all kinds would. Mutually exclusive options are covered by different seeds.
  */
 import type { RaftOptions } from '../../core/options.ts'
 import { Random } from './random.ts'
@@ -55,7 +55,7 @@ export interface SimOptions {
   readonly seed: number
   readonly voterCount: number
   readonly learnerCount: number
-  /** Length of the part with faults, in virtual milliseconds. */
+  /** Duration of the phase with faults, in virtual milliseconds. */
   readonly faultyMs: number
   readonly tickMs: number
   /** Options that all nodes share. */
@@ -91,7 +91,7 @@ export interface SimOptions {
   /** A node restarts knowing how far it had applied, instead of applying its log again. */
   readonly rememberApplied: boolean
   readonly link: LinkOptions
-  /** Kinds of faults that occur, each as often as it is listed. */
+  /** The kinds of faults to inject. Listing a kind several times makes it more frequent. */
   readonly faults: readonly FaultKind[]
   /** Mean time between faults, in milliseconds. */
   readonly faultEveryMs: number

@@ -136,7 +136,7 @@ export class SnapshotTransfer {
     else {
       const { nextOffset } = result
       if (result.kind === 'more') this.#sender.acknowledge(nextOffset)
-      // Every chunk that overtook another reports the same gap: resuming for each would multiply the chunks sent.
+      // All chunks after a missing one report the same gap. Resume only once, or the chunks sent would multiply.
       else if (nextOffset !== this.#resumedAt) {
         this.#resumedAt = nextOffset
         this.#sender.resumeAt(nextOffset)

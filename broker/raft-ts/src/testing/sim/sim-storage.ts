@@ -29,7 +29,7 @@ export class SimStorage implements RaftStorage<number> {
     this.#source = source
   }
 
-  /** From now on reads may have to wait: the node has started. */
+  /** Called once the node has started. From then on, reads may return `pending`. */
   start(): void {
     this.#warm = false
   }

@@ -5,7 +5,7 @@
  */
 
 interface Event {
-  /** Time in milliseconds times 2^32, plus a sequence number: unique, so that order is total. */
+  /** The time in milliseconds times 2^32, plus a sequence number that orders simultaneous events. */
   readonly key: number
   readonly run: () => void
 }

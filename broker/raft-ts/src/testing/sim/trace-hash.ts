@@ -2,7 +2,7 @@
  * A running hash over everything that happens in a run. Two runs of one seed must agree on it, on any machine.
  */
 
-/** 64 bits in two lanes, fed with integers. */
+/** A 64-bit hash of a sequence of integers, computed as two 32-bit halves. */
 export class TraceHash {
   #low = 0x811c9dc5 | 0
   #high = 0x9747b28c | 0

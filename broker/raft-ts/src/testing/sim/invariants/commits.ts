@@ -29,7 +29,9 @@ export function committedIsImmutable(ledger: Ledger, node: SimNode, commit: Posi
   )
 }
 
-/** At the moment of a commit a majority of the voters (of both halves) has it on disk. */
+/**
+ * When a position is committed, a majority of the voters has it on disk (in a joint configuration, both majorities).
+ */
 export function commitIsHeldByMajority(
   nodes: ReadonlyMap<NodeId, SimNode>,
   leader: SimNode,
@@ -55,10 +57,10 @@ export function commitIsHeldByMajority(
 }
 
 function holds(node: SimNode | undefined, commit: Position, term: Term): boolean {
-  // A disk lost after acknowledging still counts: its node is gone too and never votes again.
+  // A disk that was wiped after acknowledging still counts, because its node never votes again.
   if (node === undefined) return false
   const { durable } = node.disk
-  // The same holds for entries that a recovering node has lost: its vote does not count towards a majority.
+  // Entries that a recovering node has lost also count, because its vote does not count towards a majority.
   if (durable.isRecovering) return true
   return durable.startPosition() >= commit || durable.termAt(commit) === term
 }
@@ -81,7 +83,7 @@ export function stateMachineSafety(ledger: Ledger, node: SimNode, app: AppState,
   }
 }
 
-/** Applies whole entries to the state; returns it unchanged below what was applied before. */
+/** Applies a batch of entries to the state, skipping those that were already applied. */
 export function applyEntries(app: AppState, batch: Committed<number>): void {
   let end = app.position
   for (const entry of batch.entries) {

@@ -20,7 +20,7 @@ export function oneLeaderPerTerm(ledger: Ledger, node: SimNode, term: Term): voi
   ledger.leaders.set(term, node.id)
 }
 
-/** Only a voter of its own configuration leads. */
+/** A leader is a voter in its own configuration. */
 export function leaderIsVoter(node: SimNode, confState: ConfState): void {
   assertInvariant(
     isVoter(confState, node.id),
@@ -74,7 +74,7 @@ export function hearsMajority(node: SimNode, voters: readonly NodeId[], election
   return voters.length === 0 || heard >= majorityOf(voters.length)
 }
 
-/** Votes are requested only with a durable log: they may be counted after a crash of the candidate. */
+/** A candidate requests votes only once its log is durable, because the votes may be counted after it has crashed. */
 export function candidacyIsDurable(node: SimNode, message: Message<number>): void {
   if (message.type !== 'vote-request') return
   const end = node.disk.durable.endPosition()
@@ -83,7 +83,7 @@ export function candidacyIsDurable(node: SimNode, message: Message<number>): voi
     'promise-durable',
     () => `${node.id} asks for votes with a log up to ${message.lastEnd}, its disk ends at ${end}`,
   )
-  // With a shorter log it must not campaign in the same term again.
+  // If a power loss can shorten the log, the term must be durable, so that the node cannot campaign in it again.
   const term = node.disk.durable.hardState?.term ?? 0
   assertInvariant(
     !node.disk.mayForget || term >= message.term,
@@ -149,7 +149,7 @@ export function voteIsDurable(node: SimNode, term: Term, candidate: NodeId): voi
   )
 }
 
-/** Term and vote as they are written only move forward: no lower term, no second vote. */
+/** A node never writes a lower term, or a different vote in the same term. */
 export function termAndVoteMonotonic(node: SimNode, next: HardState): void {
   assertInvariant(
     next.term >= node.term,

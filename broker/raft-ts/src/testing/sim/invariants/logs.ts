@@ -121,8 +121,9 @@ export function notePromise(node: SimNode, message: Message<number>): void {
 }
 
 /**
- * A node that lost entries has recovered everything it acknowledged to the leader of this term. Of what it acknowledged
- * to an earlier leader, it has everything committed; uncommitted entries may still be committed by a message in flight.
+ * A node that ends its recovery has every entry that it acknowledged to the current leader. It also has every committed
+ * entry that it acknowledged to an earlier leader. Uncommitted entries of earlier terms are not checked, although a
+ * message in flight may still commit them.
  */
 export function promisedIsRecovered(ledger: Ledger, node: SimNode): void {
   const { term, end } = node.promised

@@ -81,7 +81,7 @@ export function removalKeepsLiveMajority(
   )
 }
 
-/** A configuration in a few characters: voters, outgoing voters, learners, learners to be. */
+/** Formats a configuration compactly: voters, outgoing voters, learners and `learnersNext`. */
 export function showConf(confState: ConfState): string {
   const { voters, votersOutgoing, learners, learnersNext, autoLeave } = confState
   return `(${voters})(${votersOutgoing})l(${learners})n(${learnersNext})${autoLeave ? 'auto' : ''}`
