@@ -46,6 +46,7 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
   implements AsyncIterable<ConsumerRecord<K, V>>, AsyncDisposable
 {
   protected readonly client: Client
+  /** The state machine of the subscription's partitions. */
   protected readonly core: SubscriptionState
   protected readonly delivery: Delivery<K, V>
   protected readonly fetcher: Fetcher
@@ -76,7 +77,7 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
     })
   }
 
-  /** Internal: whether `method` is being called from code that `close` would wait for. */
+  /** Internal: whether `method` is being called from a handler, hook or loop body that `close` would wait for. */
   isCalledWithin(method: (...args: never[]) => unknown): boolean {
     if (isCalledWithin(this)) return true
     const entries = this.core.partitions.flatMap(({ tracker }) => [...(tracker?.processing ?? [])])
@@ -110,8 +111,8 @@ export abstract class BaseSubscription<K, V, Events extends SubscriptionEvents &
    * closed.
    *
    * Errors, thrown by the iteration: CANCELLED when a signal is aborted; CLIENT_CLOSED; OFFSET_OUT_OF_RANGE,
-   * CORRUPT_MESSAGE, UNKNOWN_TOPIC_OR_PARTITION and other non-retriable errors, which every iteration throws again
-   * until a `seek` on the affected partition.
+   * CORRUPT_MESSAGE, UNKNOWN_TOPIC_OR_PARTITION and other non-retriable errors. A non-retriable error is thrown by
+   * every later iteration too, until `seek` is called on the affected partition.
    */
   records(options: IterationOptions = {}): RecordIterator<K, V> {
     return new RecordIterator(this.sourceFor(this.observerFor(options)), options)

@@ -1,4 +1,7 @@
-/** The records of one batch, verified and decompressed. The only place where the CRC is checked. */
+/**
+ * The records section of one batch, verified and decompressed. This is the only place where a subscription checks the
+ * CRC.
+ */
 import type { StratalogError, TopicPartition } from '@stratalog/proto'
 import {
   type BatchHeader,
@@ -51,7 +54,10 @@ export function opensInPool(header: BatchHeader): boolean {
   return header.codec !== 'none' && header.sizeBytes - RECORD_BATCH_OVERHEAD_BYTES > SYNC_DECOMPRESS_BYTES_MAX
 }
 
-/** @returns a promise only if the thread pool decompresses the batch. Errors, thrown or as a rejection: CORRUPT_MESSAGE. */
+/**
+ * Verifies and decompresses a batch. Returns a promise only if decompression runs in the thread pool.
+ * Errors, thrown or as a rejection: CORRUPT_MESSAGE.
+ */
 export function openSection(
   header: BatchHeader,
   bytes: Buffer,

@@ -1,8 +1,9 @@
 /**
- * Detects whether `close` is called while a record is being processed, where waiting for that record would deadlock.
+ * Detects whether `close` is called from the code that is processing a record. In that case `close` must not wait for
+ * the record, or it would deadlock.
  *
- * Handlers and hooks are identified by their async context. A loop body has no context of its own, so it is identified
- * by its enclosing function, if that is on the synchronous or asynchronous call stack.
+ * Handlers and hooks are identified by their async context. A loop body has no context of its own. It is identified by
+ * finding its enclosing function on the synchronous or asynchronous call stack.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
 
@@ -24,7 +25,9 @@ const frames = new AsyncLocalStorage<Frame>()
 const DEPTH_MAX = 50
 
 /**
- * Runs a handler or a hook. @param scope the subscription that it belongs to. @param isFinished whether it has finished.
+ * Runs a handler or hook in an async context that {@link isCalledWithin} can detect.
+ * @param scope the subscription that the handler or hook belongs to.
+ * @param isFinished returns whether the handler or hook has finished.
  */
 export function callWithin<T>(scope: object, isFinished: () => boolean, work: () => T): T {
   return frames.run({ scope, isFinished, outer: frames.getStore() }, work)

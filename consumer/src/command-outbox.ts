@@ -1,8 +1,8 @@
 /**
  * Collects the pending commands of each stream, so that they are sent in one message.
  *
- * Memory: bounded by the number of partitions, because the credits of a handle are summed, and an unsent start is
- * withdrawn instead of followed by a stop.
+ * Memory: bounded by the number of partitions. The credits for one partition handle are summed. Stopping a partition
+ * whose start is still unsent removes the start instead of adding a stop.
  */
 import type { stratalog } from '@stratalog/proto'
 

@@ -18,7 +18,10 @@ export class ConsumerRecord<K = Buffer, V = Buffer> {
   readonly topic: string
   readonly partition: number
   readonly offset: number
-  /** In ms since 1970, set by the producer or, with message.timestamp.type=LogAppendTime, by the leader; -1 = none. */
+  /**
+   * The timestamp in ms since 1970; -1 = none. It is set by the producer, or by the leader if the topic has
+   * `message.timestamp.type=LogAppendTime`.
+   */
   readonly timestamp: number
   readonly leaderEpoch: number
   readonly #view: LogRecord
@@ -54,7 +57,7 @@ export class ConsumerRecord<K = Buffer, V = Buffer> {
     return this.#value
   }
 
-  /** In the producer's order; keys may repeat. Errors: CORRUPT_MESSAGE. */
+  /** The headers in the producer's order; keys may repeat. Errors: CORRUPT_MESSAGE. */
   get headers(): readonly RecordHeader[] {
     try {
       return this.#view.headers
@@ -72,8 +75,8 @@ export class ConsumerRecord<K = Buffer, V = Buffer> {
   }
 
   /**
-   * With `onDeserializationError: 'raw'`: the error that left `key` or `value` a raw Buffer, once it was read;
-   * otherwise null.
+   * The deserializer's error if `key` or `value` was returned as a raw Buffer under `onDeserializationError: 'raw'`;
+   * otherwise null. It is set only after that field has been read.
    */
   get deserializationError(): StratalogError | null {
     return this.#error

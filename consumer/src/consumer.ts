@@ -1,4 +1,4 @@
-/** The consumer: a client, options and at most one open subscription, to which `prefetchBytesMax` applies. */
+/** The consumer. It has a client and at most one open subscription, so `prefetchBytesMax` limits the whole consumer. */
 import {
   Client,
   type ClientOptions,
@@ -34,7 +34,7 @@ import { planStart } from './start-plan.ts'
 import { Subscription, type SubscriptionPartition } from './subscription.ts'
 
 export interface AssignCallOptions {
-  /** Cancels the call, and later the subscription, whose iterations then throw CANCELLED. */
+  /** Cancels the call. After the call has resolved, it cancels the subscription, whose iterations throw CANCELLED. */
   readonly signal?: AbortSignal | undefined
 }
 

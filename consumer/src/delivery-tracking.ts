@@ -1,6 +1,6 @@
 /**
- * Tracks which delivered records are processed. The record at which a loop exits is redelivered: always in a group, and
- * with manual assignment only if the loop requests it.
+ * Tracks which delivered records are processed. When a loop exits early, its current record is redelivered by default
+ * in a group, but not with manual assignment. The iteration option `onLeave` overrides the default.
  */
 import { ConsumerBatch, restOf } from './consumer-batch.ts'
 import { ConsumerRecord } from './consumer-record.ts'
@@ -81,7 +81,8 @@ function firstDelivery<K, V>(
   const { offset, nextOffset } = offsetsOf(item)
   // The out-of-range policy has moved the position back.
   if (offset < tracker.endOffset) tracker.rewind({ offset, leaderEpoch: -1 })
-  // Control batches of a later leader may follow a batch.
+  // If the item spans several offsets, its `nextOffset` may lie past control batches that a later leader wrote. Use the
+  // later epoch then, so that the committed position is not mistaken for log truncation.
   const isPlain = nextOffset === offset + 1
   const leaderEpoch = isPlain ? item.leaderEpoch : Math.max(item.leaderEpoch, state.lastEpoch)
   return tracker.deliver(offset, nextOffset, leaderEpoch, sinceMs)

@@ -1,11 +1,11 @@
 /**
  * Delivers buffered batches: chooses the next partition and opens its next batch.
  *
- * Partitions are served round-robin, one batch at a time. A batch that is partly read when a loop exits or its
- * partition is paused stays open, and the next iteration continues after the last delivered record. Returned items are
- * delivered first.
+ * Partitions are served round-robin, one batch at a time. A partly read batch stays open when a loop exits or its
+ * partition is paused, and the next iteration continues after the last delivered record. Returned items (records or
+ * batches at which an earlier loop exited) are delivered first.
  *
- * Invariant: a cursor is held by at most one iterator; it is in the ready queue at most once, and never while held.
+ * Invariant: a cursor is held by at most one iterator. It is in the ready queue at most once, and never while held.
  * Invariant: in the whole subscription, at most one batch is decompressed ahead of its turn.
  */
 import type { StratalogError } from '@stratalog/proto'
@@ -22,6 +22,7 @@ import type { SubscriptionState } from './subscription-state.ts'
 export type DeliveryOptions<K, V> = BatchReadOptions<K, V>['decoding'] &
   Pick<ResolvedConsumerOptions<K, V>, 'verifyCrc'>
 
+/** The read state of one partition. An iterator holds the cursor while it reads from the partition's open batch. */
 export class PartitionCursor<K, V> {
   readonly state: PartitionState
   /** Notified when a record may be available, and when the partition or subscription ends. */
@@ -172,7 +173,7 @@ export class Delivery<K, V> {
     return isRead ? null : new ConsumerBatch({ ...open.options, fromOffset })
   }
 
-  /** Fails the partition at its position because the held cursor's batch is corrupt. @returns the error. */
+  /** Fails the partition at its current position because the held cursor's batch is corrupt. @returns the error. */
   damaged(cursor: PartitionCursor<K, V>, error: StratalogError): StratalogError {
     cursor.open = null
     cursor.held = false
@@ -255,7 +256,8 @@ export class Delivery<K, V> {
   }
 
   /**
-   * Refetches a corrupt batch, because it may have been corrupted in transit, or only this client has checked its CRC.
+   * Refetches a corrupt batch, and returns whether it did. The batch may have been corrupted in transit, or the broker
+   * may have sent it without checking its CRC.
    */
   #fetchAgain(cursor: PartitionCursor<K, V>, error: unknown): boolean {
     if (!(error instanceof CorruptMessageError) || !this.#core.fetchAgain(cursor.state)) return false

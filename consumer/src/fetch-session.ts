@@ -58,7 +58,7 @@ export class FetchSession {
     })
   }
 
-  /** With `silent`, also closes the connection, because it is unresponsive. */
+  /** Closes the stream. Set `silent` if the broker is unresponsive, to close the connection too. */
   close(options: { readonly silent: boolean } = { silent: false }): void {
     this.#stream.close({ discardConnection: options.silent })
   }

@@ -1,8 +1,10 @@
 /**
- * A fetch stream to one broker. When the broker has much to send, responses and credit move to a data connection, where
- * they cost half the CPU time. If the broker offers none, or it is unreachable, the stream continues unchanged.
+ * A fetch stream to one broker. When the broker has much to send, responses and credit move to a data connection (a
+ * plain socket without gRPC), which halves their CPU cost. If the broker offers no data connection, or the connection
+ * fails to open, the stream continues unchanged.
  *
- * Invariant: credit never overtakes the start of its handle. It may cross a stop, which the broker tolerates.
+ * Invariant: credit for a partition handle never reaches the broker before the handle's start command. Credit may
+ * arrive after the stop command, which the broker tolerates.
  */
 import {
   type BrokerAddress,
@@ -27,8 +29,8 @@ export interface FetchStreamHandlers {
 const SUSPECT_RETRY_BYTES = 4 * 1024 * 1024
 
 /**
- * Per client, the brokers whose last data connection delivered nothing. A middlebox may cut every data connection, and
- * streams that moved immediately would then never receive a batch.
+ * The brokers whose last data connection delivered nothing, per client. Streams to these brokers delay their upgrade. A
+ * middlebox may cut every data connection, and a stream that upgraded immediately would then never receive a batch.
  */
 const SUSPECT_BROKERS = new WeakMap<Client, Set<string>>()
 
@@ -39,7 +41,7 @@ export class FetchStream {
   readonly #stream: BrokerStream<FetchRequest, stratalog.v1.FetchResponse>
   readonly #suspectBrokers: Set<string>
   readonly #name: string
-  /** Handles whose start the broker may not have seen yet. It responds to every start. */
+  /** Handles whose start the broker may not have seen yet. The broker responds to every start. */
   readonly #pendingStarts = new Set<number>()
   /** Batch bytes received on the gRPC stream itself. */
   #batchBytes = 0
@@ -68,7 +70,7 @@ export class FetchStream {
     })
   }
 
-  /** Includes partial messages, which take long on a slow link. */
+  /** Bytes received so far. Includes partial messages, so that progress is visible on a slow link. */
   get receivedBytes(): number {
     return this.#stream.receivedBytes + (this.#data?.receivedBytes ?? 0)
   }

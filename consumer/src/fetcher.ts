@@ -1,7 +1,7 @@
 /**
  * Keeps every partition of a subscription attached to the fetch stream of its leader, or of the follower that the
- * leader names (read-replicas.ts). It finds leaders, opens sessions, and retries after any failure until it succeeds,
- * the error is fatal, or the subscription is closed.
+ * leader names (read-replicas.ts). The fetcher finds leaders and opens sessions. It retries after any failure, unless
+ * the error is fatal or the subscription is closed.
  *
  * ```
  *   detached --(leader found)--> attached --(stream lost, not leader, ...)--> detached, after a backoff
@@ -33,7 +33,7 @@ export interface FetcherOptions {
   readonly emit: EmitEvent
   readonly onOutOfRange: OutOfRangePolicy
   readonly stallTimeoutMs: number
-  /** Empty for none. */
+  /** The consumer's rack; empty if it has none. */
   readonly rack: string
   /** Whether this fatal error will cause the partition to be revoked, in which case the application does not see it. */
   readonly willBeRevoked: (partition: PartitionState, error: StratalogError) => boolean
@@ -285,7 +285,8 @@ export class Fetcher {
     } else if (onOutOfRange === 'fail') {
       core.fail(partition, error)
     } else {
-      // Under either policy a re-created topic is read from its start, because all of it is newer than what was read.
+      // Read a re-created topic from its start under both `earliest` and `latest`, because all of its records are newer
+      // than the last one read.
       partition.topicId = topicId
       this.#reset(partition, 0, error)
       this.#failures.delete(partition)
@@ -375,7 +376,10 @@ export class Fetcher {
   }
 }
 
-/** Copies a small part of a large message, so that an unread partition retains at most twice its bytes in memory. */
+/**
+ * Returns a partition's batches as a Buffer. If they are less than half of their message, they are copied, so that an
+ * unread partition retains at most twice its buffered bytes.
+ */
 function ownBytes(batches: Uint8Array | null, messageBytes: number): Buffer | null {
   if (batches === null || batches.length === 0) return null
   // Batches from a data connection already have their own buffer, and are not copied.

@@ -9,7 +9,7 @@ import { type DeliveryObserver, type IterationOptions, PullIterator, type PullSo
 /** The tracing context of a batch. All its events share the same object. */
 export interface BatchTrace {
   readonly batch: ConsumerBatch<unknown, unknown>
-  /** In `asyncEnd`: `processed`, or `left` when the loop ended at it by `break` or an error. */
+  /** Set before `asyncEnd`: `processed`, or `left` if the loop exited at this batch by `break` or an error. */
   result?: 'processed' | 'left'
 }
 
@@ -50,7 +50,7 @@ export class RecordIterator<K, V> extends PullIterator<K, V, ConsumerRecord<K, V
   }
 }
 
-/** The position moves to the end of a batch as soon as the batch is delivered. */
+/** Iterates over batches. The position moves to the end of a batch as soon as the batch is delivered. */
 export class BatchIterator<K, V> extends PullIterator<K, V, ConsumerBatch<K, V>> {
   readonly #tracer = new BatchTracer<K, V>()
 

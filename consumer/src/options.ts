@@ -49,12 +49,12 @@ export interface ConsumerOptions<K = Buffer, V = Buffer> {
   readonly valueSerde?: Deserialize<V> | undefined
   /**
    * The action when a deserializer throws. `fail` (the default) makes reading `key` or `value` throw
-   * SERIALIZATION_FAILED. `skip` drops the record and emits a `skipped` event, so it deserializes before delivery.
+   * SERIALIZATION_FAILED. `skip` deserializes each record before delivery, drops those that fail and emits `skipped`.
    * `raw` returns the Buffer instead and sets `deserializationError`.
    */
   readonly onDeserializationError?: DeserializationPolicy | undefined
   /**
-   * Time without a response after which a broker counts as stalled, which emits `stalled` and reconnects;
+   * Time without a response after which a broker counts as stalled. The consumer then emits `stalled` and reconnects.
    * 100..3,600,000 ms, default 30,000.
    */
   readonly stallTimeoutMs?: number | undefined
@@ -62,7 +62,7 @@ export interface ConsumerOptions<K = Buffer, V = Buffer> {
    * How long `close` waits unless the call gives a timeout; 0..3,600,000 ms. Default: the client's `closeTimeoutMs`.
    */
   readonly closeTimeoutMs?: number | undefined
-  /** Whether each batch's CRC-32C is checked, which takes a fraction of a second of a core per GB. Default true. */
+  /** Whether to check each batch's CRC-32C. That costs less than a second of CPU time per GB. Default true. */
   readonly verifyCrc?: boolean | undefined
 }
 

@@ -2,7 +2,10 @@
 import { StratalogError, type TopicPartition } from '@stratalog/proto'
 import type { PartitionBounds } from './partition-state.ts'
 
-/** The range extends to the high watermark, which is the position of a reader that has skipped control batches. */
+/**
+ * Whether the offset is valid. Offsets up to the high watermark are valid, because a reader that has skipped control
+ * batches is positioned there.
+ */
 export function isInRange(offset: number, bounds: PartitionBounds): boolean {
   return offset >= bounds.logStartOffset && offset <= Math.max(bounds.visibleEnd, bounds.highWatermark)
 }

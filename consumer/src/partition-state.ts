@@ -1,7 +1,7 @@
 /**
- * One partition of a subscription: the delivery and fetch positions, the data buffered between them, and the credit
- * that the leader holds. Only SubscriptionState modifies it, except for `position`, which the delivery advances within
- * a batch.
+ * The state of one partition of a subscription: the delivery and fetch positions, the data buffered between them, and
+ * the credit that the leader holds. Only SubscriptionState modifies this state, except that Delivery advances
+ * `position` within a batch.
  *
  * ```
  *     delivered          taken batch        buffered slices             in flight, not yet committed ...
@@ -9,8 +9,8 @@
  *              position          taken.nextOffset        fetchPosition
  * ```
  * Invariant: offsets do not decrease from slice to slice, except where the out-of-range policy has moved the position.
- * Invariant: outstandingBytes + bufferedBytes <= the window at the time of the last grant; a batch that exceeds the
- * remaining credit makes outstandingBytes negative by at most that batch.
+ * Invariant: outstandingBytes + bufferedBytes is at most the partition's prefetch window at the time of the last credit
+ * grant. A batch that exceeds the remaining credit makes outstandingBytes negative by at most its size.
  * Invariant: handle is set exactly while phase is `attached`.
  */
 import type { StratalogError, TopicPartition } from '@stratalog/proto'
@@ -37,8 +37,8 @@ export interface PartitionBounds {
 }
 
 /**
- * A range of fetched batches. With `bytes` null, it only advances the position: past control batches or gaps, or by the
- * out-of-range policy.
+ * A range of fetched batches. If `bytes` is null, the slice only moves the position, either past control batches and
+ * gaps or as the out-of-range policy requires.
  */
 export interface FetchedSlice {
   readonly bytes: Buffer | null
@@ -61,6 +61,7 @@ export interface TakenBatch {
   readonly generation: number
 }
 
+/** A record or batch at which a loop exited, and which must be redelivered. */
 export interface ReturnedItem {
   readonly item: unknown
   /** Must be called if the item has no deliverable record. */
@@ -77,8 +78,8 @@ export interface PartitionStart extends TopicPartition {
   /** Leader epoch of the record before `offset`, or a later epoch, if known. Used to detect log truncation. */
   readonly lastEpoch?: number | undefined
   /**
-   * Whether `offset` was resolved from `earliest`, `latest` or a timestamp. If so, it follows the log start until a
-   * record is read.
+   * Whether `offset` was resolved from `earliest`, `latest` or a timestamp. If so, and retention deletes that offset
+   * before a record is read, reading starts at the new log start instead of failing.
    */
   readonly isSymbolic?: boolean | undefined
 }
@@ -99,11 +100,11 @@ export class PartitionState {
   phase: PartitionPhase = 'detached'
   paused = false
   /**
-   * Records are fetched but not delivered, because the partition is not announced to the application yet or is being
-   * revoked.
+   * If true, records are fetched but not delivered: `onAssigned` has not returned yet, the partition is being revoked,
+   * or the member is suspended.
    */
   halted = false
-  /** Too many of its records are unfinished, so only returned items are delivered. */
+  /** If true, only returned items are delivered, because too many of the partition's records are unfinished. */
   onlyReturned = false
   readonly returned: ReturnedItems<ReturnedItem> = new ReturnedItems()
   /** Null if deliveries are not tracked. */
@@ -112,8 +113,10 @@ export class PartitionState {
   generation = 0
   handle: number | null = null
   sessionId: number | null = null
+  /** Credit that the broker has been granted and has not used yet, in bytes. */
   outstandingBytes = 0
   bufferedBytes = 0
+  /** Whether the partition counts among those that share `prefetchBytesMax`. */
   isSharing = false
   /** Set after a corrupt batch has arrived. From then on, the leader verifies batches before it sends them. */
   isSuspect = false

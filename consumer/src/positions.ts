@@ -18,8 +18,8 @@ export type Position = 'earliest' | 'latest' | { readonly offset: number } | { r
 export type StartPosition = Position | { readonly offsets: OffsetsByPartition }
 
 /**
- * An exclusive end. `end` is the visible end when `assign` is called; a timestamp selects the first record at or after
- * it.
+ * An exclusive end position. `end` is the visible end at the time of `assign`. A timestamp ends reading at the first
+ * record at or after that time.
  */
 export type EndPosition =
   | 'end'
@@ -27,7 +27,7 @@ export type EndPosition =
   | { readonly timestamp: Instant }
   | { readonly offsets: OffsetsByPartition }
 
-/** The offset takes precedence over `from`. */
+/** A partition to read. If `offset` is set, it takes precedence over `from`. */
 export interface PartitionAssignment extends TopicPartition {
   readonly offset?: number | undefined
 }
@@ -37,7 +37,7 @@ export interface AssignOptions {
   readonly partitions?: readonly PartitionAssignment[] | undefined
   /** The start position. Required unless every partition has its own `offset`. */
   readonly from?: StartPosition | undefined
-  /** Default: never. */
+  /** The end position. Default: none, so reading continues indefinitely. */
   readonly until?: EndPosition | undefined
 }
 

@@ -5,8 +5,8 @@
  * After TURN_MS without waiting, an iterator therefore yields to the event loop. Overlapping calls of `next()` resolve
  * in order.
  *
- * `next()` marks earlier items as processed. `return()` does not, because JavaScript calls it for `break`, `return` and
- * `throw` alike.
+ * `next()` marks earlier items as processed. By default in a group, `return()` does not, because JavaScript calls it
+ * for `throw` as well as for `break` and `return`.
  */
 import { abortError, checkedChoice, isStratalogError, onAbort } from '@stratalog/client'
 import { checkOptions, type OptionNames } from '@stratalog/proto'
@@ -46,9 +46,9 @@ export interface DeliveryObserver<K, V> {
 
 export interface IterationOptions {
   /**
-   * The treatment of the record (or batch) at which the loop exits by `break`, `return` or an error. `again`: the next
-   * loop starts with it, unless `done` was called for it. `done`: the next loop continues after it. Default: `again` in
-   * a group, `done` with manual assignment.
+   * What happens to the current record or batch when the loop exits by `break`, `return` or an error. With `again`, the
+   * next loop starts with that item, unless it was passed to the subscription's `done` method. With `done`, the next
+   * loop continues after it. Default: `again` in a group, `done` with manual assignment.
    */
   readonly onLeave?: 'again' | 'done' | undefined
   /** Ends the iteration with CANCELLED; the subscription stays open. */

@@ -6,7 +6,8 @@
  *     ^────────────(a seek, a new leader)────┘                                                                   │
  *     ^──────────────────────────────────────────────────────────────────────────────────────────────────────────┘
  * ```
- * A follower serves only committed records and offsets are the same on all replicas, so a change of replica neither skips nor repeats any.
+ * A follower serves only committed records, and offsets are the same on all replicas. Switching replicas therefore
+ * neither skips nor repeats records.
  */
 import type { BrokerAddress } from '@stratalog/client'
 import type { PartitionState } from './partition-state.ts'

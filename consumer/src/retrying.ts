@@ -2,10 +2,10 @@
 import { backoffDelayMs, delay, isStratalogError, RETRY_BACKOFF, type StratalogError } from '@stratalog/client'
 
 /**
- * Errors: CANCELLED; the first non-transient error; any error after `timeoutMs`.
+ * Retries `attempt` with a backoff, and returns its first successful result.
  *
- * @param isTransient whether an error is transient; default: retriable errors. @returns the result of the first successful
- * attempt.
+ * @param isTransient whether an error is transient; default: retriable errors.
+ * Errors: CANCELLED; the first non-transient error; any error after `timeoutMs`.
  */
 export async function retrying<T>(
   timeoutMs: number,

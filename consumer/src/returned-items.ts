@@ -1,6 +1,7 @@
 /**
- * The records and batches of one partition at which loops exited. They are redelivered in offset order, before the
- * partition's other records. Each retains its batch in memory.
+ * The returned items of one partition. An item is returned when a loop exits at a record or batch without processing
+ * it. Returned items are redelivered in offset order, before the partition's other records. Each retains its batch in
+ * memory.
  */
 export class ReturnedItems<T> {
   readonly #byOffset = new Map<number, T>()

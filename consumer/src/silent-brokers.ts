@@ -1,6 +1,6 @@
 /**
- * Detects unresponsive brokers and partitions. A session without any response for the stall timeout is closed. Long
- * before that, the client checks whether its partitions have a new leader.
+ * Detects unresponsive brokers and partitions. A session that receives no response for the stall timeout is closed.
+ * Much earlier, after a second or two of silence, the client checks whether the session's partitions have a new leader.
  */
 import { afterReading, type Client, DOUBT_SILENCE_MS, formatAddress } from '@stratalog/client'
 import { FetchSession } from './fetch-session.ts'
@@ -11,7 +11,9 @@ import { Watchdog } from './watchdog.ts'
 
 /** If a session has no first response after this time, its broker may no longer be the leader. */
 const FIRST_RESPONSE_MS = 1_000
-/** Kept short, because it adds to the failover time. */
+/**
+ * How often silent sessions are checked for a new leader. The interval is short because it adds to the failover time.
+ */
 const LEADER_CHECK_INTERVAL_MS = 250
 
 export interface SilentBrokersOptions {
@@ -70,7 +72,9 @@ export class SilentBrokers {
     )
   }
 
-  /** Watches the partitions that should be read, attached or not, and the sessions that have any. */
+  /**
+   * Watches the partitions that should be fetched, whether attached or not, and the sessions with attached partitions.
+   */
   #updateWatched(): void {
     const { core, sessions } = this.#options
     const busy = this.#progress.busyStreams(sessions.values())
@@ -81,7 +85,7 @@ export class SilentBrokers {
       if (session !== undefined) active.add(session)
       if (phase === 'detached' || phase === 'attached') this.#watchdog.watch(partition)
       else this.#watchdog.forget(partition)
-      // On a slow link, a complete response takes long to arrive.
+      // On a slow link, the partition's response may be queued behind other data.
       if (session !== undefined && busy.has(session) && this.#progress.mayBeQueuedBehind(session, partition)) {
         this.#watchdog.restart(partition)
       }

@@ -12,7 +12,7 @@ export interface PartitionRequest extends TopicPartition {
   readonly start: ResolvedPosition
   /** The end of the log at the time when the application requested `start: 'latest'`, if known. */
   readonly latestOffset?: number | undefined
-  /** null = never. */
+  /** The end position; null = read indefinitely. */
   readonly end: ResolvedPosition | null
 }
 

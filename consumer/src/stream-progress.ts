@@ -1,9 +1,9 @@
 /**
  * Tracks which streams are receiving data, and whether a partition's response may still be queued behind that data.
  *
- * A broker reports on each partition every few seconds, but the report queues behind earlier data: several MB, which
- * take seconds or minutes on a slow link. A partition counts as silent only after more than that has arrived without a
- * response for it.
+ * A broker reports on each partition every few seconds, but the report queues behind earlier data. That can be several
+ * MB, which take seconds or minutes on a slow link. A partition therefore counts as silent only after more than
+ * AHEAD_BYTES_MAX have arrived without a response for it.
  */
 
 /** A stream that receives this much within a second carries more than heartbeats. */
@@ -16,7 +16,7 @@ export class StreamProgress<Stream extends { readonly receivedBytes: number }, P
   /** The bytes that the partition's stream had received when a response was first overdue. */
   readonly #missedFrom = new WeakMap<Partition, { readonly stream: Stream; readonly bytes: number }>()
 
-  /** @returns the streams that have received data since the last call. */
+  /** @returns the streams that have received at least BUSY_BYTES since the last call. */
   busyStreams(streams: Iterable<Stream>): ReadonlySet<Stream> {
     const busy = new Set<Stream>()
     for (const stream of streams) {

@@ -73,11 +73,11 @@ export interface PoisonedEvent extends TopicPartition {
 }
 
 export interface GroupSubscriptionEvents extends SubscriptionEvents {
-  /** After `onAssigned`. */
+  /** Emitted after `onAssigned`. */
   assigned: [readonly TopicPartition[]]
-  /** After `onRevoked`. */
+  /** Emitted after `onRevoked`. */
   revoked: [readonly TopicPartition[]]
-  /** After `onLost`. */
+  /** Emitted after `onLost`. */
   lost: [LostEvent]
   handlerStalled: [HandlerStalledEvent]
   committed: [readonly (TopicPartition & { readonly offset: number })[]]

@@ -1,10 +1,12 @@
 /**
- * The state machine of one subscription's partitions: handles, positions, credit, pauses, seeks and ends. fetcher.ts
- * owns streams, leaders and time, and sends the commands that `drain` returns; delivery.ts takes batches.
+ * The state machine of one subscription's partitions: positions, credit, pauses, seeks and end offsets. While a
+ * partition is attached to a fetch stream, a numeric handle identifies it on that stream. fetcher.ts manages streams,
+ * leaders and timers, and sends the commands that `drain` returns. delivery.ts takes the batches.
  *
  * Memory: every partition has a window, which is an equal share of `prefetchBytesMax` and at most
- * `partitionCreditBytes`. Credit at the leader plus bytes buffered here stay within it, except for the one batch that
- * exceeded the last credit. Shares are never borrowed, so an unread partition cannot starve another.
+ * `partitionCreditBytes`. The credit at the leader plus the bytes buffered here stay within the window, except for one
+ * batch that may exceed the last credit. A partition never borrows from another's window, so an unread partition cannot
+ * starve the others.
  */
 import { invariant, isStratalogError, type StratalogError, type stratalog } from '@stratalog/proto'
 import { type BatchHeader, CorruptMessageError, iterateBatches, readBatchHeader } from '@stratalog/proto/records'
@@ -49,7 +51,7 @@ export interface Redirect {
 /** The FetchStart fields for fetching from followers. */
 export type Placement = Pick<stratalog.v1.FetchStart.$Properties, 'rack' | 'redirectEpoch'>
 
-/** `error` or `redirect` is set when the broker ended the handle. */
+/** The result of `receive`. `error` or `redirect` is set if the broker has ended the handle. */
 export interface Received {
   readonly partition: PartitionState
   readonly redirect?: Redirect
@@ -180,7 +182,11 @@ export class SubscriptionState {
     return this.#outbox.drain(sessionId)
   }
 
-  /** @param bytes the record batches, which must not change later. @returns null for a handle that is no longer used. */
+  /**
+   * Handles a broker's response for one partition.
+   * @param bytes the record batches, which must not change later.
+   * @returns null if the handle is no longer in use.
+   */
   receive(data: stratalog.v1.FetchData.$Properties, bytes: Buffer | null): Received | null {
     const partition = this.#byHandle.get(data.handle ?? 0)
     if (partition === undefined) return null
@@ -393,7 +399,10 @@ export class SubscriptionState {
     this.#count(partition)
   }
 
-  /** Must be called after each change of a phase, and of bufferedBytes from or to 0. */
+  /**
+   * Updates the number of partitions that share `prefetchBytesMax`. Must be called after every phase change, and
+   * whenever bufferedBytes changes from or to 0.
+   */
   #count(partition: PartitionState): void {
     const { phase, bufferedBytes } = partition
     const isSharing = bufferedBytes > 0 || !IDLE_PHASES.has(phase)
@@ -408,8 +417,9 @@ export class SubscriptionState {
   }
 
   /**
-   * Grants the free part of the window, but only once that is at least half, so that grants are few and reads are
-   * large. With less free, the leader still has credit, or taking a buffered batch will call this again.
+   * Grants the free part of the window as credit, but only once at least half of the window is free. That keeps grants
+   * few and reads large. Waiting cannot stall the partition: either the leader still has credit, or taking a buffered
+   * batch calls this method again.
    */
   #replenish(partition: PartitionState): void {
     if (partition.phase !== 'attached' || partition.paused) return
@@ -422,7 +432,7 @@ export class SubscriptionState {
     this.#outbox.grant(sessionId, handle, freeBytes)
   }
 
-  /** Skips empty slices at the head of the queue, and reports whether the partition is deliverable. */
+  /** Skips empty slices at the head of the queue. Calls `onReady` if the partition is deliverable or has ended. */
   #settle(partition: PartitionState): void {
     if (partition.taken !== null) return
     for (let head = partition.queue[0]; head !== undefined && head.bytes === null; head = partition.queue[0]) {
@@ -451,8 +461,9 @@ function readWholeHeader(bytes: Buffer, position: number): BatchHeader {
 }
 
 /**
- * Returns the leader epoch of the batch that ends at `nextOffset`. Null if that was a control batch, which readers do
- * not receive and whose epoch is at most the leader's own, or if the bytes are corrupt, which is reported on delivery.
+ * Returns the leader epoch of the batch that ends at `nextOffset`. Returns null if that was a control batch, which
+ * readers do not receive; the caller then uses the leader's own epoch as an upper bound. Also returns null for corrupt
+ * bytes, which are reported on delivery.
  */
 function lastEpochOf(bytes: Buffer | null, nextOffset: number): number | null {
   if (bytes === null) return null

@@ -2,8 +2,8 @@
  * A subscription with manual assignment. The application chooses the partitions and reads records, batches, or one
  * stream per partition.
  *
- * After a `break`, the next iteration continues after the last delivered record, or starts with it under `onLeave:
- * 'again'`.
+ * After a `break`, the next iteration continues after the last delivered record. With `onLeave: 'again'`, it starts
+ * with that record instead.
  */
 import { Readable } from 'node:stream'
 import { type CloseOptions, closeTimeoutOf, onAbort, StratalogError, throwIfAborted } from '@stratalog/client'
@@ -31,8 +31,8 @@ export class Subscription<K = Buffer, V = Buffer> extends BaseSubscription<K, V,
   readonly #stopListening: () => void
   readonly #unread: UnreadNotice
   /**
-   * Whether any loop has used `onLeave: 'again'`. Its record may be redelivered to any later loop, so all loops are
-   * then tracked.
+   * Whether any loop has used `onLeave: 'again'`. From then on all loops are tracked, because any later loop may
+   * receive the redelivered record.
    */
   #isTracking = false
   readonly #observer: DeliveryObserver<K, V> = {
@@ -54,7 +54,7 @@ export class Subscription<K = Buffer, V = Buffer> extends BaseSubscription<K, V,
       client,
       group: null,
       partitions: () => this.assignment,
-      // Whether a loop is processing a record is not known here.
+      // Assume that a record is being processed, because a manual subscription does not track that.
       isBusy: () => true,
       maxProcessingTimeMs: MAX_PROCESSING_TIME_MS,
     })
@@ -82,8 +82,8 @@ export class Subscription<K = Buffer, V = Buffer> extends BaseSubscription<K, V,
   }
 
   /**
-   * Records as a Node stream in object mode. Destroying it leaves the subscription open: the next loop continues after the
-   * last record that was read from the stream.
+   * Returns the records as a Node stream in object mode. Destroying the stream leaves the subscription open, and the
+   * next loop continues after the last record that was read from the stream.
    */
   readable(options: IterationOptions = {}): Readable {
     return recordStream(this.core, this.sourceFor(this.observerFor(options)), options)
@@ -95,7 +95,7 @@ export class Subscription<K = Buffer, V = Buffer> extends BaseSubscription<K, V,
     return this.core.ended || (wasRead && readerCount === 0)
   }
 
-  /** Called by the consumer when a later subscription replaces this one. Loops that begin afterwards throw the error. */
+  /** Called by the consumer when a later subscription replaces this one. Later loops throw INVALID_REQUEST. */
   giveWay(): void {
     const text = 'this subscription was replaced by a later one of the same consumer'
     this.end(new StratalogError('INVALID_REQUEST', text, { hint: 'Create another consumer to read both.' }))
@@ -130,7 +130,7 @@ interface ReadAhead {
   readonly item: { readonly offset: number }
 }
 
-/** Records that the stream has buffered when it is destroyed are redelivered to the next loop. */
+/** Creates the stream for `readable`. If it is destroyed, its buffered records are redelivered to the next loop. */
 function recordStream<K, V>(core: SubscriptionState, source: PullSource<K, V>, options: IterationOptions): Readable {
   const { observer } = source
   /** The records in the stream's buffer and the one before them, which the application is processing. */

@@ -23,8 +23,8 @@ interface State {
 }
 
 /**
- * How often `check` must be called, in ms. A late call counts the same, so that a process pause does not count as idle
- * time.
+ * How often `check` must be called, in ms. Each call counts as this much time even if it is late, so that a process
+ * pause does not count as idle time.
  */
 export const UNREAD_CHECK_MS = 5_000
 const IDLE_MS = 60_000
@@ -77,7 +77,7 @@ export class UnreadWatch {
 
   /**
    * @param idleMs the time after which a partition counts as unread.
-   * @param busyMs the same limit while other records are being processed.
+   * @param busyMs the time after which a partition counts as unread while other records are being processed.
    */
   constructor(idleMs: number, busyMs: number) {
     this.#idleMs = idleMs

@@ -1,13 +1,15 @@
 /**
  * Limits the number of batches in flight to one broker. Pure: time is a parameter.
  *
- * Each batch pending at a broker keeps a Raft group awake, and the heartbeats of thousands of groups take most of the
- * broker's time. Batches count only in the round in which they were sent, so unresponsive partitions cannot block the
- * others indefinitely.
+ * Each batch that is pending at a broker keeps a Raft group active, and the heartbeats of thousands of active groups
+ * would take most of the broker's time.
+ *
+ * Batches are counted in rounds. If the limit is reached and the round is at least ROUND_MS old, a new round starts
+ * with a count of zero. Unresponsive partitions therefore cannot block the others indefinitely.
  */
 
 const ROUND_COUNT_MAX = 400
-/** Maximum duration of a full round. */
+/** Age at which a round that has reached the limit is replaced. */
 const ROUND_MS = 3_000
 
 export class BatchLimit {
@@ -20,7 +22,7 @@ export class BatchLimit {
     return this.#count < ROUND_COUNT_MAX || nowMs >= this.#roundEndMs
   }
 
-  /** @returns the batch's round, for {@link settled}. */
+  /** Counts a batch as in flight. @returns the batch's round, to be passed to {@link settled}. */
   sent(nowMs: number): number {
     if (this.#count >= ROUND_COUNT_MAX) this.clear()
     if (this.#count++ === 0) this.#roundEndMs = nowMs + ROUND_MS

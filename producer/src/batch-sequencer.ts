@@ -1,9 +1,10 @@
 /**
- * Assigns the producer identity and sequence numbers to one partition's batches, for idempotent producers.
+ * Stamps one partition's batches for an idempotent producer: assigns them the producer identity (id and epoch) and
+ * sequence numbers.
  *
  * Invariant: the sequence numbers of an identity have no gaps. After a stamped batch fails permanently, no batch is
- * stamped until a new identity is adopted, which happens only when no batch that may have been written under the old
- * one is outstanding.
+ * stamped until a new identity is adopted.
+ * Invariant: a new identity is adopted only when no outstanding batch may have been written under the old identity.
  */
 import { invariant, type StratalogError } from '@stratalog/proto'
 import { addSequence } from '@stratalog/proto/records'

@@ -1,11 +1,12 @@
 /**
  * Accounts for a producer's buffer memory, and queues callers that wait for space in FIFO order.
  *
- * Records being sent *use* bytes, which are released without action by the application. Records buffered in open
- * transactions *hold* bytes: at most half of the buffer, so that every waiter eventually gets space.
+ * Records that are being sent *use* bytes, which are released without action by the application. Records buffered in
+ * open transactions *hold* bytes. At most half of the buffer can be held, so that every waiter eventually gets space.
  *
- * Invariant: no grant lets `usedBytes` exceed `capacityBytes`, or `boundBytes` except for a single larger record. A new
- * caller queues behind existing waiters, so that records keep the order of their `send` calls.
+ * Invariant: a reservation never raises `usedBytes` above `capacityBytes`. It exceeds the dynamic limit `boundBytes`
+ * only if the buffer is otherwise empty.
+ * Invariant: a new caller queues behind existing waiters, so that records keep the order of their `send` calls.
  */
 import { onAbort } from '@stratalog/client'
 import { invariant, StratalogError } from '@stratalog/proto'

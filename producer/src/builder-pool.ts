@@ -6,9 +6,9 @@
  * far more often than objects do.
  *
  * Invariant: the caller ensures that a returned slab has no other references.
- * Bound: at most BUILDERS_MAX idle builders, whose slabs are at most IDLE_BYTES_MAX. The same limit applies to the idle
- * slabs, or BUSY_BYTES_MAX while batches are outstanding. Idle slabs are dropped one per small batch, and when they
- * have become too small.
+ * Memory: there are at most BUILDERS_MAX idle builders, and their slabs total at most IDLE_BYTES_MAX. The other idle
+ * slabs total at most IDLE_BYTES_MAX, or BUSY_BYTES_MAX while batches are outstanding. Each small batch drops one idle
+ * slab. Slabs that are too small for current batches are dropped too.
  */
 import { type CompressionName, RecordBatchBuilder } from '@stratalog/proto/records'
 
@@ -20,8 +20,8 @@ const SMALL_BYTES = 16 * 1024
 /** Sizes of new slabs are multiples of this, so that a slab fits other batches of about its size. */
 const SLAB_STEP_BYTES = 32 * 1024
 /**
- * Decay of the expected size per large batch that does not exceed it. Slow, because sizes vary and outgrowing a slab
- * costs a copy.
+ * Factor by which the expected size shrinks after each large batch that stays below it. The decay is slow, because
+ * sizes vary and outgrowing a slab costs a copy.
  */
 const EXPECTED_SIZE_DECAY = 0.99
 /** A slab is reused if it has at least this fraction of the expected size. */

@@ -16,7 +16,10 @@ import type { DeliveryFailure } from './record-ack.ts'
 /** The acknowledgement that a batch requires: from a majority of replicas (`all`), from the leader, or none. */
 export type AcksName = 'all' | 'leader' | 'none'
 
-/** @returns 0..partitionCount-1, or `null` for the built-in choice: by key, or sticky without one. */
+/**
+ * Chooses a record's partition.
+ * @returns 0..partitionCount-1, or `null` for the built-in choice: by key, or the sticky partition if there is no key.
+ */
 export type Partitioner<K, V> = (record: ProducerRecord<K, V>, partitionCount: number) => number | null
 
 export interface ProducerOptions<K, V> {
@@ -110,8 +113,8 @@ const MIB = 1024 * KIB
 export const IDEMPOTENT_IN_FLIGHT_MAX = 5
 const RANGES = {
   lingerMs: { default: 0, min: 0, max: 60_000 },
-  // Batches grow only while `maxInFlight` are in flight, so a large limit adds no latency. Every replica has a fixed
-  // cost per batch: 1 MiB instead of 512 KiB cut the CPU time of three brokers by an eighth.
+  // Batches grow only while `maxInFlight` batches are in flight, so a large limit adds no latency. Every batch has a
+  // fixed cost on each replica: raising the limit from 512 KiB to 1 MiB cut the CPU time of three brokers by an eighth.
   batchBytesMax: { default: MIB, min: KIB, max: 16 * MIB },
   recordBytesMax: { default: 8 * MIB, min: KIB, max: 48 * MIB },
   bufferMemoryBytes: { default: 64 * MIB, min: 64 * KIB, max: 16 * KIB * MIB },

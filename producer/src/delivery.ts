@@ -1,6 +1,7 @@
 /**
- * Tracks the callers that wait for the records of a batch. Consecutive records sent by the same method form a run, so
- * that a record costs only its promise.
+ * Tracks the callers that wait for the records of a batch. Consecutive records that were sent by the same method
+ * (`send`, `sendBatch` or `enqueue`) form a run. They share one run object, so the only allocation per record is its
+ * promise.
  *
  * Invariant: each run is settled exactly once, by its batch.
  */
@@ -10,8 +11,8 @@ import { type BatchAck, type RecordAck, SendBatchError } from './record-ack.ts'
 export interface DeliveryRun {
   readonly recordCount: number
   /**
-   * Moves the records `[start, end)` to a new run. `firstDelta` is the offset delta of its first record in the new
-   * batch.
+   * Returns a new run with the records `[start, end)`.
+   * @param firstDelta the offset delta of the new run's first record in its batch.
    */
   slice(start: number, end: number, firstDelta: number): DeliveryRun
   acknowledged(topic: string, partition: number, ack: BatchAck): void
@@ -21,6 +22,7 @@ export interface DeliveryRun {
 export type ResolveAck = (ack: RecordAck) => void
 export type RejectAck = (error: StratalogError) => void
 
+/** Records sent with `send`, each with its own promise. */
 export class SendRun implements DeliveryRun {
   readonly #firstDelta: number
   readonly #resolves: ResolveAck[] = []
@@ -60,6 +62,7 @@ export class SendRun implements DeliveryRun {
   }
 }
 
+/** Records of one `sendBatch` call. */
 export class BulkRun implements DeliveryRun {
   readonly bulk: BulkSend
   readonly #firstDelta: number
@@ -136,6 +139,7 @@ export class UnawaitedRun implements DeliveryRun {
   failed(): void {}
 }
 
+/** One `sendBatch` call. Its promise settles when all of its records have a result. */
 export class BulkSend {
   readonly promise: Promise<RecordAck[]>
   readonly #results: (RecordAck | StratalogError)[]

@@ -1,6 +1,6 @@
 /**
- * Limits a producer's buffered bytes by the acknowledgement rate. Otherwise a full 64 MiB buffer would time out on a
- * slow link.
+ * Limits a producer's buffered bytes according to the rate at which they are acknowledged. Otherwise the records in a
+ * full 64 MiB buffer would time out on a slow link.
  */
 import { LineRate } from '@stratalog/proto'
 import type { ProducerBatch } from './producer-batch.ts'

@@ -1,9 +1,9 @@
 /**
- * Tracks the contiguous prefix of `enqueue` records that are acknowledged, which is where to resume an input after a
- * failure.
+ * Tracks how many leading `enqueue` records are all acknowledged. After a failure, the application resumes its input
+ * from that count.
  *
- * Records are numbered from 0 in call order. Batches know the numbers of their records. Only records that are in no
- * batch or have a callback are stored here, so the others cost nothing.
+ * Records are numbered from 0 in call order. Batches normally track the numbers of their records. A number is stored
+ * here only if its record is not in a batch yet or has a callback.
  */
 
 export class EnqueuedRecords {
@@ -12,6 +12,7 @@ export class EnqueuedRecords {
   /** Numbers of the records that no batch tracks, in ascending order. */
   readonly #unbatched = new Set<number>()
 
+  /** Assigns the next number to a record that a batch tracks. */
   take(): number {
     return this.#takenCount++
   }
@@ -33,7 +34,10 @@ export class EnqueuedRecords {
     this.#firstLost = Math.min(this.#firstLost, number)
   }
 
-  /** @param oldestOutstanding lowest record number in unsettled batches; Infinity if there is none. */
+  /**
+   * Returns the number of leading records that are all acknowledged.
+   * @param oldestOutstanding lowest record number in unsettled batches; Infinity if there is none.
+   */
   acknowledgedEnd(oldestOutstanding: number): number {
     const [oldestUnbatched = Infinity] = this.#unbatched
     return Math.min(this.#takenCount, this.#firstLost, oldestOutstanding, oldestUnbatched)

@@ -39,13 +39,17 @@ const LEADER_ERRORS: ReadonlySet<ErrorName> = new Set([
 ] as const)
 
 /**
- * A leader that steps down may reject a batch that it has written, so other retriable errors leave the outcome unknown.
+ * Returns the action for an error. Retriable errors that are not listed in ACTIONS leave the outcome unknown, because a
+ * leader that steps down may reject a batch that it has already written.
  */
 export function actionFor(error: StratalogError): ErrorAction {
   return ACTIONS.get(error.code) ?? (error.retriable ? 'retry' : 'fail')
 }
 
-/** Whether the broker and this client reject each other's connection or credentials. A retry cannot fix that. */
+/**
+ * Whether the broker rejected this client's credentials, or this client rejected the broker's certificate. A retry
+ * cannot fix either.
+ */
 export function isAuthenticationError({ code }: StratalogError): boolean {
   return code === 'SASL_AUTHENTICATION_FAILED' || code === 'BROKER_NOT_TRUSTED'
 }

@@ -1,5 +1,6 @@
 /**
- * Manages the producer id and epoch (the identity): requested once, and renewed after a sequence number is abandoned.
+ * Manages the producer identity, which is the producer id and epoch. The identity is requested once. It is renewed when
+ * a failed batch leaves a gap in the sequence numbers.
  *
  * A renewal keeps the id and bumps the epoch, which fences in-flight batches of the old epoch. When the epochs are
  * exhausted, the broker assigns a new id. Each partition adopts the new identity once it has no outstanding batch of
@@ -24,7 +25,8 @@ export interface IdentitySource {
   /** `null` while there is none. */
   readonly current: ProducerIdentity | null
   /**
-   * Requests a new identity because some partition can no longer use `stale`, which is `null` for the first request.
+   * Requests a new identity.
+   * @param stale the identity that a partition can no longer use; `null` for the first request.
    */
   renew(stale: ProducerIdentity | null): void
 }

@@ -1,11 +1,13 @@
 /**
  * Refreshes the metadata of topics whose partition leaders are unknown, failed or unresponsive.
  *
- * At most one lookup per topic is in flight. Consecutive lookups back off until each affected partition has had a batch
- * acknowledged; the SenderEnvironment backs off after failed lookups. Between lookups, a long poll returns as soon as
- * the partition has a new leader, which keeps the gap after an election short. Brokers of release 0.1.0 lack the long
- * poll and are polled repeatedly. A lookup includes only the partitions that have requested one since their last
- * lookup, because thousands of others may be queued for a known leader.
+ * - At most one lookup per topic is in flight.
+ * - Consecutive lookups back off until each affected partition has had a batch acknowledged. After a failed lookup, the
+ * SenderEnvironment adds its own backoff.
+ * - Between lookups, a long poll returns as soon as the partition has a new leader, which shortens the gap after an
+ * election. Brokers of release 0.1.0 do not support the long poll, so only the repeated lookups apply.
+ * - A lookup includes only the partitions that have requested one since their last lookup. The topic may have thousands
+ * of other partitions whose leaders are known.
  */
 import { leaderBackoffDelayMs } from '@stratalog/client'
 import type { StratalogError } from '@stratalog/proto'

@@ -1,6 +1,6 @@
 /**
- * The produce stream to one broker. A message carries batches of several partitions; each is acknowledged by its
- * correlation id.
+ * The produce stream to one broker. A message carries batches of several partitions. Each batch is acknowledged
+ * separately, by its correlation id.
  *
  * Invariant: a batch is in `#inFlight` from when it is added to a message until its response or the end of the stream.
  * With `acks: 'none'` it counts as acknowledged once the message is written to the socket, and moves to `#unconfirmed`.
@@ -35,7 +35,7 @@ export interface InFlightBatch {
 interface SentBatch extends InFlightBatch {
   readonly frame: FrameLease
   readonly sizeBytes: number
-  /** See BatchLimit. */
+  /** The BatchLimit round in which the batch was sent and counted. */
   readonly round: number
 }
 
@@ -56,9 +56,9 @@ const RESPONSE_GRACE_MS = 2_000
 /** A transfer may take this many times as long as the link's rate predicts. */
 const TRANSFER_TIME_FACTOR = 3
 /**
- * A broker that is silent for this long after a response was due may have lost its leaderships, so other brokers are
- * queried. This is shorter than the brokers' own failure detection, so the client is already waiting when the next
- * leader is elected.
+ * If a broker stays silent for this long after a response was due, it may no longer lead its partitions, so other
+ * brokers are queried. This time is shorter than the brokers' own failure detection, so the client is already waiting
+ * when the next leader is elected.
  */
 const SILENCE_MS = 400
 /**
@@ -78,7 +78,10 @@ const BATCH_OVERHEAD_BYTES = 64
  */
 const CONFIRM_INTERVAL_MS = 10_000
 const UNCONFIRMED_BATCHES_MAX = 50_000
-/** Maximum duration of a confirmation, in request timeouts, while data still arrives from the broker (a slow link). */
+/**
+ * Maximum duration of a confirmation, as a multiple of the request timeout. A confirmation is extended only while data
+ * still arrives from the broker, as on a slow link.
+ */
 const CONFIRM_TIMEOUTS_MAX = 4
 
 const ACKS: Readonly<Record<AcksName, stratalog.v1.Acks>> = {
@@ -93,8 +96,8 @@ const NO_ACK: BatchAck = { baseOffset: -1, leaderEpoch: 0, logAppendTimeMs: -1, 
 export class LeaderStream {
   readonly broker: BrokerAddress
   /**
-   * The broker lost a partition's leadership while unresponsive and has not responded since. It may have lost all of
-   * them.
+   * True if the broker lost the leadership of a partition while unresponsive, and has not responded since. It has
+   * probably lost its other partitions too.
    */
   isDeposed = false
   readonly #environment: SenderEnvironment
@@ -121,8 +124,8 @@ export class LeaderStream {
   #cancelConfirmTimer: (() => void) | null = null
   #failureCount = 0
   /**
-   * Not initialized to 0, because V8 would store an integer until the first failure and then repeatedly deoptimize the
-   * sender.
+   * The end of the backoff. It is not initialized to 0, because V8 would then store it as an integer until the first
+   * failure, and afterwards deoptimize the sender repeatedly.
    */
   #retryAtMs = -Infinity
   #lastResponseMs = 0
@@ -154,11 +157,11 @@ export class LeaderStream {
     this.#retryAtMs = 0
   }
 
-  /** How long batches should grow before they are sent because the broker is busy, in ms; 0 if it is not. */
+  /** Returns how long batches should keep filling because the broker is busy, in ms; 0 if it is not busy. */
   growthMs(nowMs: number): number {
     const isBusy = this.#inFlightBytes >= BUSY_BYTES || this.#inFlight.size >= BUSY_BATCH_COUNT
-    // No long delay for a silent broker, because only sending a batch triggers the lookup of its partition's new
-    // leader.
+    // Do not use the long delay if the broker is silent. A partition's new leader is looked up only after one of its
+    // batches has been sent.
     if (isBusy && nowMs < this.silentAtMs) return BUSY_GROWTH_MS
     return isBusy || this.#window.isBusy ? GROWTH_MS : 0
   }
@@ -250,8 +253,8 @@ export class LeaderStream {
   }
 
   /**
-   * Ends the stream when a response is overdue. That forces a resend of everything in flight, so the limit includes
-   * transfer time.
+   * Ends the stream if a response is overdue. Everything in flight must then be resent, so the time limit allows for
+   * the expected transfer time.
    */
   checkStall(nowMs: number): void {
     const transferMs = Math.ceil(this.#window.expectedMs * TRANSFER_TIME_FACTOR)
@@ -287,7 +290,7 @@ export class LeaderStream {
     for (const each of undelivered) this.#events.onUndelivered(each)
   }
 
-  /** Fails the stream if the broker does not end it in time. Time for which the broker throttles the client does not count. */
+  /** Fails the stream if the broker does not end it in time. Time spent throttled by the broker does not count. */
   #limitConfirmation(stream: ProduceStream, timeoutCount: number): void {
     const limitMs = this.#options.requestTimeoutMs + RESPONSE_GRACE_MS
     const startMs = this.#environment.now()
@@ -433,8 +436,8 @@ export class LeaderStream {
 }
 
 /**
- * The memory of one message. It is freed once the message is written and any of its batches has a response, which shows
- * that the broker has read all of it.
+ * The memory of one message. It is freed once the message is written and any of its batches has a response. That
+ * response shows that the broker has read the whole message.
  */
 class FrameLease implements WriteListeners {
   #frame: Uint8Array | null = null

@@ -1,6 +1,7 @@
 /**
- * Reports lost records that no promise or callback covers: those of `enqueue` and of `acks: 'none'`. Without a logger,
- * the first loss of each kind is emitted as a process warning; later ones are counted and reported together.
+ * Reports lost records that have no promise or callback: those sent with `enqueue` or `acks: 'none'`. With a logger,
+ * every loss is logged. Without one, the first loss per topic and error code is emitted as a process warning, and later
+ * losses are summed and reported periodically.
  */
 import type { Client } from '@stratalog/client'
 import type { DeliveryFailure } from './record-ack.ts'
@@ -9,7 +10,7 @@ const INTERVAL_MS = 30_000
 
 export class LostRecordReporter {
   readonly #client: Client
-  /** Losses not reported yet, by topic and error. Kinds without losses for an interval are removed. */
+  /** Losses not reported yet, by topic and error code. An entry is removed after an interval without losses. */
   readonly #kinds = new Map<string, { count: number; last: DeliveryFailure }>()
   #timer: NodeJS.Timeout | null = null
   /** Pending until Node has printed the warnings, which it does in a later event loop turn. */

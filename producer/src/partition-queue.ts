@@ -8,14 +8,14 @@
  *                                 v   |   nothing in flight, backoff over
  *                               resend
  * ```
- * Invariant: batches are sent in ordinal order. After a failure, nothing is sent until every batch in flight has a
+ * Invariant: batches are sent in creation order. After a failure, nothing is sent until every batch in flight has a
  * response; then the retries go first, with their original order and sequence numbers.
  * Invariant (idempotent): the first batch after a start, a failure or a long pause is sent alone. A broker accepts any
  * sequence number from an unknown producer, so a second batch could overtake the first and make it look like a
  * duplicate.
- * Invariant: an oversized batch of several records is split in place. The parts keep its sequence numbers and its
- * `uncertain` flag, so they fail rather than be written twice. With `keepsBatchesWhole`, an oversized batch fails
- * instead.
+ * Invariant: an oversized batch of several records is split in place. The parts inherit its sequence numbers and its
+ * `uncertain` flag (it may already have been written), so they fail instead of being written twice. With
+ * `keepsBatchesWhole`, an oversized batch fails without being split.
  * Invariant (not idempotent): a batch that may have been written is never retried.
  */
 import { type BackoffOptions, backoffDelayMs } from '@stratalog/client'
@@ -42,7 +42,7 @@ export interface QueueOptions
   readonly keepsBatchesWhole?: boolean
 }
 
-/** Called synchronously. */
+/** The queue's event callbacks, which are called synchronously. */
 export interface QueueEvents {
   readonly sealed: (batch: ProducerBatch, queue: PartitionQueue) => void
   /** Splits a batch (ProducerBatch.split). Returns the parts, which are outstanding in its place. */
@@ -82,7 +82,7 @@ export class PartitionQueue {
   #lastAckMs = 0
   #failureCount = 0
   #retryAtMs = 0
-  /** As last given to {@link prepare}. */
+  /** The `growthMs` argument of the last call of {@link prepare}. */
   #growthMs = 0
   /** Epoch of the last known leader; 0 = none yet. */
   #leaderEpoch = 0
@@ -141,9 +141,9 @@ export class PartitionQueue {
   }
 
   /**
-   * Returns whether `take` may return a batch, provided there is an identity. Seals the open batch when it is due; it
-   * keeps filling while `maxInFlight` batches are in flight.
-   * @param growthMs how long the batch should grow because the leader is busy; 0 if it is not.
+   * Returns whether `take` may return a batch, provided there is an identity. Seals the open batch when it is due. The
+   * open batch keeps filling while `maxInFlight` batches are in flight.
+   * @param growthMs how long the batch should keep filling because the leader is busy; 0 if it is not busy.
    */
   prepare(nowMs: number, flushing: boolean, growthMs: number): boolean {
     this.#growthMs = growthMs
@@ -234,7 +234,7 @@ export class PartitionQueue {
 
   /**
    * Retries the batches of a lost stream. They may have been written, unless the broker was never reached. The queue
-   * does not back off, because the stream does.
+   * adds no backoff, because LeaderStream already delays reconnecting.
    */
   onConnectionLost(batches: readonly ProducerBatch[], error: StratalogError, nowMs: number): void {
     const isUncertain = error.code !== 'BROKER_NOT_AVAILABLE'

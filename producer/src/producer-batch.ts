@@ -2,8 +2,8 @@
  * One batch through its life cycle: collecting records, encoded, settled.
  *
  * Invariant: `builder` is set until the batch is encoded, `bytes` from then on.
- * Invariant: a stamped batch keeps its identity and sequence for every attempt. It may get a new stamp only if it is
- * certain that no attempt has written it.
+ * Invariant: once a batch is stamped with a producer identity and sequence number, it keeps them for every attempt. It
+ * may be stamped again only if it is certain that no attempt has written it.
  */
 import { invariant, type StratalogError, type UnderWay } from '@stratalog/proto'
 import {
@@ -90,8 +90,8 @@ export class ProducerBatch {
   }
 
   /**
-   * The bytes, if their memory can be reused after the acknowledgement; otherwise null. Only after a single attempt is
-   * it certain that no socket still needs them.
+   * The bytes, if their memory can be reused after the acknowledgement; otherwise null. The memory of a retried batch
+   * is not reused, because the socket of an earlier attempt may still be reading it.
    */
   get reusableBytes(): Buffer | null {
     return this.attemptCount === 1 && !this.#isShared ? this.bytes : null
@@ -107,7 +107,7 @@ export class ProducerBatch {
     return count
   }
 
-  /** Lowest number among the records without a callback; Infinity if there is none. */
+  /** Lowest number among the batch's `enqueue` records (see EnqueuedRecords); Infinity if there is none. */
   get firstUnawaited(): number {
     for (const run of this.#runs) if (run instanceof UnawaitedRun) return run.firstNumber
     return Number.POSITIVE_INFINITY
@@ -137,7 +137,7 @@ export class ProducerBatch {
     run.add(number)
   }
 
-  /** Encodes an uncompressed batch unless that was done, and stamps identity and sequence. */
+  /** Returns the bytes to send, stamped with the identity and sequence. Encodes the batch first if necessary. */
   finish(pool: BuilderPool): Buffer {
     if (this.bytes === null) {
       const builder = this.#takeBuilder()
@@ -231,8 +231,8 @@ export class ProducerBatch {
   }
 
   /**
-   * Settles the batch and drops its references. An old-generation batch would otherwise retain its promises until the
-   * next full GC.
+   * Settles the batch and drops its references. A batch in V8's old generation would otherwise keep its promises alive
+   * until the next full garbage collection.
    */
   #settle(): DeliveryRun[] {
     invariant(!this.done, 'a batch is settled once')

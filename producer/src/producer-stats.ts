@@ -2,7 +2,7 @@
 import type { ProducerBatch } from './producer-batch.ts'
 import type { BatchAck } from './record-ack.ts'
 
-/** Transactional records are counted only in `bufferedBytes`. */
+/** A snapshot of a producer's counters. Transactional records are counted only in `bufferedBytes`. */
 export interface ProducerStats {
   readonly recordsAcknowledged: number
   readonly recordsFailed: number

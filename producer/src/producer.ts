@@ -2,8 +2,8 @@
  * The producer: accepts records, waits for buffer space, passes them to the accumulator and settles their promises.
  *
  * Order: records of one partition are written in the order of their `send`, `sendBatch` and `enqueue` calls.
- * Bound: the bytes of unsettled records never exceed `bufferMemoryBytes`, nor what the brokers accept in a quarter of
- * the delivery timeout.
+ * Memory: the bytes of unsettled records never exceed `bufferMemoryBytes`. On a slow link they are further limited to
+ * what the brokers accept in a quarter of the delivery timeout, or in 3 s if that is shorter (drain-rate.ts).
  */
 import type { Writable } from 'node:stream'
 import {
@@ -63,6 +63,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
   readonly #enqueued = new EnqueuedRecords()
   #resolveAck: ResolveAck = () => {}
   #rejectAck: RejectAck = () => {}
+  /** A reusable promise executor, which saves allocating a closure per record. */
   readonly #capture = (resolve: ResolveAck, reject: RejectAck): void => {
     this.#resolveAck = resolve
     this.#rejectAck = reject
@@ -381,7 +382,7 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     }
   }
 
-  /** Throws if the producer is closed, which may have happened while the record waited for buffer space. */
+  /** Returns the topic's buffer. Throws if the producer has closed, for example while the record waited for space. */
   #admit(topicName: string, prepared: PreparedRecord): TopicBuffer {
     if (this.#closedError === null) return this.#topics.topic(topicName)
     this.#memory.release(prepared.recordBytes)
@@ -418,7 +419,10 @@ export class Producer<K = Bytes, V = Bytes> implements AsyncDisposable {
     })
   }
 
-  /** A reservation of zero bytes is granted after all current waiters, so their records are in batches by then. */
+  /**
+   * Waits for all accepted records. The reservation of zero bytes queues behind the callers that are waiting for buffer
+   * space, so their records are included.
+   */
   async #flushAll(): Promise<void> {
     this.#flushCount++
     try {

@@ -28,7 +28,7 @@ export class RecordAccumulator implements SenderQueues {
   #nextOrdinal = 0
   #settleWaiters: SettleWaiter[] = []
 
-  /** @param active shared with other accumulators that have the same sender. */
+  /** @param active the set of queues with unsent batches. Accumulators with the same sender share one set. */
   constructor(
     pool: BuilderPool,
     options: QueueOptions,
@@ -58,7 +58,7 @@ export class RecordAccumulator implements SenderQueues {
     return this.#outstanding.size
   }
 
-  /** Lowest number among the records without a callback in unsettled batches; Infinity if there is none. */
+  /** Lowest number among the `enqueue` records in unsettled batches; Infinity if there is none. */
   get oldestUnawaited(): number {
     let oldest = Number.POSITIVE_INFINITY
     for (const batch of this.#outstanding) oldest = Math.min(oldest, batch.firstUnawaited)

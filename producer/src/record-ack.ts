@@ -6,7 +6,8 @@ export interface RecordAck {
   readonly topic: string
   readonly partition: number
   /**
-   * -1 if the broker did not report it: with `acks: 'none'`, or for a duplicate of a batch that it no longer remembers.
+   * The record's offset, or -1 if the broker did not report it. That happens with `acks: 'none'`, and for a duplicate
+   * batch whose original offset the broker no longer knows.
    */
   readonly offset: number
   /** In ms since 1970: the record's own timestamp, or the broker's append time if the topic is configured for that. */

@@ -1,5 +1,6 @@
 /**
- * Serializes and measures records. A single result object is reused, because each record is encoded in the same tick.
+ * Serializes and measures records. One result object is reused for all records, so a caller that does not encode the
+ * record immediately must copy the result.
  */
 import { type ClientWarning, isUsualTimestamp, type Serialize, unitHint, unitWarning } from '@stratalog/client'
 import { messageOf, StratalogError } from '@stratalog/proto'
@@ -46,7 +47,10 @@ export class RecordPreparer<K, V> {
     this.#onWarning = options.onWarning ?? null
   }
 
-  /** Valid until the next call. Errors: INVALID_RECORD, SERIALIZATION_FAILED, RECORD_TOO_LARGE, INVALID_TIMESTAMP. */
+  /**
+   * Serializes a record. The result is valid until the next call.
+   * Errors: INVALID_RECORD, SERIALIZATION_FAILED, RECORD_TOO_LARGE, INVALID_TIMESTAMP.
+   */
   prepare(record: ProducerRecord<K, V>, nowMs: number): PreparedRecord {
     checkFields(record)
     const scratch = this.#scratch

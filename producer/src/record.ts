@@ -23,7 +23,8 @@ export interface ProducerRecord<K = Bytes, V = Bytes> {
  * Rejects unknown fields, so that a misspelled one is not silently ignored. `offset` and `leaderEpoch` are allowed, so
  * that a consumed record can be forwarded unchanged.
  *
- * Called for every record: a switch over the names costs about 30 ns, a lookup in a table or set four times as much.
+ * This runs for every record, so it uses a switch. That takes about 30 ns, a quarter of the time of a table or set
+ * lookup.
  * Errors: INVALID_RECORD naming the field.
  */
 export function checkFields(record: ProducerRecord<unknown, unknown>): void {
@@ -56,7 +57,7 @@ function notARecordError(given: unknown): StratalogError {
   return invalidRecord({ topic: undefined }, 'record', `is an object, not ${what}`)
 }
 
-/** For error messages; the compiler checks that they match the type. */
+/** The field names, for error messages. The compiler checks that they match ProducerRecord. */
 const FIELDS: OptionNames<ProducerRecord> = {
   topic: true,
   key: true,

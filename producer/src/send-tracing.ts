@@ -18,8 +18,8 @@ export interface SendTrace {
   /** A copy of the application's record. Subscribers of `start` may add to its `headers`, or replace it. */
   record: unknown
   /**
-   * The acknowledgement. False if `enqueue` rejected the record because the buffer was full. Undefined in a
-   * transaction, and for jobs that a queue sends without a producer.
+   * The record's acknowledgement. It is false if `enqueue` rejected the record because the buffer was full. It is
+   * undefined for records in a transaction, and for jobs that a queue sends without a producer.
    */
   result?: unknown
   error?: unknown

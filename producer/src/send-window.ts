@@ -9,9 +9,15 @@ import { LineRate, UNKNOWN_LINE_BYTES, type UnderWay } from '@stratalog/proto'
 
 /** A message is written once it reaches this size. Its last batch may make it larger. */
 const MESSAGE_BYTES = 1024 * 1024
-/** With this many messages in flight, a further one only waits at the broker. Kafka's producer has the same limit. */
+/**
+ * With this many messages in flight, another message would only queue at the broker. Kafka's producer has the same
+ * limit.
+ */
 const BUSY_MESSAGE_COUNT = 5
-/** In smaller batches, headers would take half of the bytes, and each batch costs every broker a write. */
+/**
+ * The lowest batch size limit. In smaller batches, headers would take half of the bytes. Each batch also costs a write
+ * on every replica.
+ */
 const BATCH_BYTES_MIN = 16 * 1024
 
 /** The batch size limit for one broker. It follows the rate of the link. */

@@ -53,9 +53,9 @@ export interface SenderEnvironment {
    */
   readonly refresh: (topic: string, partitions: readonly number[]) => Promise<StratalogError | null>
   /**
-   * Waits until the partition has a newer leader than the known one. Resolves with true if so, and with false after
-   * `maxMs` or if no broker can report it. Never rejects. @param partitions further partitions whose leaders are
-   * updated.
+   * Waits until the partition has a newer leader than the known one, and resolves with true. Resolves with false after
+   * `maxMs`, or if no broker can report the leader. Never rejects.
+   * @param partitions further partitions whose leaders are updated.
    */
   readonly nextLeader: (
     topic: string,

@@ -23,7 +23,8 @@ import type { SenderEnvironment, SenderQueues } from './sender-environment.ts'
 import type { LostRecords } from './unconfirmed-batches.ts'
 
 /**
- * The callers that lingering would delay: those waiting for buffer space, those waiting for a flush, or none (null).
+ * Which callers lingering would delay: `for-space` if some wait for buffer space, `for-all` if some wait for a flush,
+ * and null if none is waiting.
  */
 export type WaitingCallers = 'for-space' | 'for-all' | null
 
@@ -42,10 +43,11 @@ export interface SenderOptions {
 }
 
 const TICK_MS = 250
-/** Limits the scanning of blocked queues to this many per ms, which takes about a tenth of the CPU time. */
+/** Rate limit for scanning blocked queues. At this rate, scanning takes about a tenth of the CPU time. */
 const WAITING_QUEUES_PER_MS = 250
 /**
- * A timer that fires this late indicates a process pause. Timeouts are then suspended for GRACE_MS, once per interval.
+ * A timer that fires this late indicates a process pause. Timeouts are then suspended for GRACE_MS, at most once per
+ * GRACE_INTERVAL_MS.
  */
 const PAUSE_MS = 250
 const GRACE_MS = 1_000
@@ -53,7 +55,7 @@ const GRACE_INTERVAL_MS = 10_000
 
 export class Sender {
   readonly #options: SenderOptions
-  /** Streams to leaders, by `host:environment`. */
+  /** Streams to leaders, by `host:port`. */
   readonly #streams = new Map<string, LeaderStream>()
   /** The same streams by address object, to avoid formatting the address. */
   readonly #streamsTo = new WeakMap<BrokerAddress, LeaderStream>()
@@ -121,7 +123,7 @@ export class Sender {
     this.#lookups.succeeded(queue)
   }
 
-  /** With `acks: 'none'`: resolves when every batch written so far is confirmed by its broker, or reported as undelivered. */
+  /** With `acks: 'none'`: resolves when every batch written so far is confirmed or reported as undelivered. */
   async confirm(): Promise<void> {
     await Promise.all(Array.from(this.#streams.values(), (stream) => stream.confirm()))
   }
@@ -249,8 +251,8 @@ export class Sender {
   }
 
   /**
-   * Marks the leader as suspect because the broker does not serve the partition, unless the partition already has a new
-   * leader.
+   * Marks the partition's cached leader as suspect after `broker` has failed to serve it. Does nothing if the partition
+   * already has a different leader.
    */
   #suspect(queue: PartitionQueue, broker: BrokerAddress): void {
     const leader = this.#options.environment.leaderOf(queue.topic, queue.partition)
@@ -341,8 +343,8 @@ export class Sender {
   }
 
   /**
-   * Called when a batch is no longer in flight: the queue's next batch, or that of any partition waiting for the
-   * broker, may follow.
+   * Wakes the sender when a batch is no longer in flight. The freed capacity may go to this queue or to any other queue
+   * that is waiting for the same broker.
    */
   #continue(queue: PartitionQueue): void {
     const { active } = this.#options.accumulator

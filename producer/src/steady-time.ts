@@ -3,9 +3,12 @@
  * normally costs one `Date.now()` call.
  */
 
-/** For this long after a comparison with the monotonic clock, the system time is trusted without another one. */
+/** After a comparison with the monotonic clock, the system time is trusted for this long. */
 const COMPARE_INTERVAL_MS = 50
-/** Smaller differences are ignored. They result from reading the clocks one after the other, and from clock slewing. */
+/**
+ * Smaller differences between the clocks are ignored. They result from reading one clock after the other, and from
+ * clock slewing.
+ */
 const TOLERANCE_MS = 25
 
 export class SteadyTime {

@@ -1,4 +1,7 @@
-/** A topic's partitions and batch limit, and the records that wait, in order, until these are known. */
+/**
+ * A topic's partition queues and batch size limit. Also holds, in order, the records that wait for the topic's
+ * metadata.
+ */
 import { missingPartition, type TopicMetadata } from '@stratalog/client'
 import { partitionForKey, type StratalogError } from '@stratalog/proto'
 import type { RecordBytes, RecordHeaderInput } from '@stratalog/proto/records'
@@ -82,8 +85,8 @@ export class TopicBuffer {
   }
 
   /**
-   * Chooses the partition by key. Without a key, it sticks to the last partition until its batch is closed or full, so
-   * that batches grow.
+   * Chooses the partition by key. Records without a key go to the same partition until its batch is sealed or full,
+   * which produces larger batches.
    */
   #choose({ key, recordBytes }: PreparedRecord, random: () => number): number {
     if (key !== null) return partitionForKey(key, this.partitionCount)

@@ -1,6 +1,6 @@
 /**
- * The topics that a producer writes to. Fetches each topic's metadata on first use, keeps it current, and batches the
- * records that waited for it.
+ * The topics that a producer writes to. Fetches each topic's metadata on first use and keeps it current. Records that
+ * were waiting for the metadata are appended to batches when it arrives.
  *
  * Invariant: at most one metadata request per topic is in flight. A topic that does not exist is removed together with
  * its waiting records, so that it can be created and used later.

@@ -1,6 +1,6 @@
 /**
- * Batches that were written to a stream with `acks: 'none'` and that the broker may not have received yet. The broker confirms
- * them only by ending the stream without an error; after any other end they may be lost.
+ * Batches that were written to a stream with `acks: 'none'` and that the broker may not have received yet. The broker
+ * confirms them only by ending the stream without an error. If the stream ends in any other way, they may be lost.
  */
 import type { StratalogError } from '@stratalog/proto'
 import type { ProducerBatch } from './producer-batch.ts'
@@ -16,7 +16,7 @@ export interface LostRecords extends DeliveryFailure {
 type WrittenBatch = Pick<ProducerBatch, 'topic' | 'partition' | 'recordCount' | 'firstUnawaited'>
 
 export class UnconfirmedBatches {
-  /** By correlation id. Only counts are kept, so that the memory of the batches is released. */
+  /** The batches by correlation id. Only their counts are kept, so that their memory can be released. */
   readonly #batches = new Map<number, WrittenBatch>()
   #oldestUnawaited = Infinity
 

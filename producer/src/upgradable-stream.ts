@@ -1,7 +1,7 @@
 /**
- * A produce stream to one broker that moves its requests to a data connection once the traffic is bulk. On a data
- * connection, batches are not copied and cost the broker less. If the broker offers none, or it is unreachable, the
- * stream continues unchanged.
+ * A produce stream to one broker that moves its requests to a data connection (a plain socket without gRPC) once
+ * throughput is high. On a data connection, batches are not copied and cost the broker less CPU time. If the broker
+ * offers no data connection, or the connection fails to open, the stream continues unchanged.
  *
  * When the data connection is lost, the stream is half-closed: the broker responds to what it has received and ends the
  * stream.
@@ -20,13 +20,13 @@ import type { ProduceHandlers, ProduceStream } from './sender-environment.ts'
 type ProduceRequest = stratalog.v1.ProduceRequest.$Properties
 
 /**
- * Throughput, in bytes per second, from which a data connection is used. A slower link stays on the gRPC stream, whose
- * flow control shows progress.
+ * A data connection is requested once this many bytes are written within BULK_MS. A slower link stays on the gRPC
+ * stream, where flow control makes progress visible.
  */
 const BULK_BYTES = 4 * 1024 * 1024
 const BULK_MS = 1000
 const SWITCH_MESSAGE_BYTES = 8
-/** Middleboxes may silently drop an idle connection. */
+/** The TCP keep-alive delay, because middleboxes may silently drop an idle connection. */
 const KEEP_ALIVE_MS = 30_000
 
 export class UpgradableStream implements ProduceStream {

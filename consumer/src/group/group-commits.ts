@@ -19,12 +19,12 @@ import type { MemberDriver } from './member-driver.ts'
 import { type MemberPartition, partitionKey } from './member-effects.ts'
 import type { CommitPosition } from './offset-tracker.ts'
 
-/** Timeout of a background commit. It can be short because the next commit follows anyway. */
+/** Timeout of a periodic commit. It can be short because the next periodic commit follows anyway. */
 export const INTERVAL_COMMIT_TIMEOUT_MS = 5_000
 
 /**
- * A processed record or batch, which commits through it or up to the first unprocessed record before it; or an explicit
- * offset, which is the next one to read.
+ * An argument of `commit`. A record or batch commits the offset after it, or the offset of the first unprocessed record
+ * if that is lower. An explicit offset is the next offset to read.
  */
 export type Committable<K = Buffer, V = Buffer> = ConsumerRecord<K, V> | ConsumerBatch<K, V> | OffsetToCommit
 
@@ -49,7 +49,7 @@ export interface CommitOutcome {
   readonly error: StratalogError | null
 }
 
-/** Errors that mean the coordinator and this member disagree about its epoch. The next heartbeat resolves that. */
+/** Errors that mean the coordinator and this member disagree about the member epoch. A heartbeat resolves them. */
 const STALE_EPOCH_ERRORS: ReadonlySet<ErrorName> = new Set([
   'FENCED_MEMBER_EPOCH',
   'STALE_MEMBER_EPOCH',
@@ -57,8 +57,8 @@ const STALE_EPOCH_ERRORS: ReadonlySet<ErrorName> = new Set([
 ] as const)
 
 /**
- * A new coordinator may not know a topic yet, so a few retries are useful. More would hold up the commits of all other partitions after
- * a topic is deleted.
+ * Maximum attempts to commit for an unknown topic. A new coordinator may not know the topic yet, so a few retries help.
+ * If the topic was deleted, more retries would delay the commits of all other partitions.
  */
 const UNKNOWN_TOPIC_ATTEMPTS_MAX = 7
 
@@ -66,7 +66,7 @@ export function isUnknownTopic(error: StratalogError | null): boolean {
   return error?.code === 'UNKNOWN_TOPIC_ID' || error?.code === 'UNKNOWN_TOPIC_OR_PARTITION'
 }
 
-/** Whether a rejected offset request can be retried: `heartbeat` = after a heartbeat; `final` = no. */
+/** Classifies the error of an offset request: `retry` after a backoff, retry after a `heartbeat`, or `final`. */
 export function retryKind(error: StratalogError): 'retry' | 'heartbeat' | 'final' {
   if (STALE_EPOCH_ERRORS.has(error.code)) return 'heartbeat'
   return error.retriable || error.code === 'UNKNOWN_SERVER_ERROR' ? 'retry' : 'final'
@@ -76,7 +76,7 @@ export class GroupCommits {
   readonly #member: MemberDriver
   readonly #partitions: ReadonlyMap<string, GroupPartition>
   readonly #emit: EmitEvent<GroupSubscriptionEvents>
-  /** Calls are serialized, so that no commit overtakes an older one. */
+  /** The last commit in the chain. Commits are serialized, so that none overtakes an older one. */
   #last: Promise<unknown> = Promise.resolve()
   #timer: NodeJS.Timeout | null = null
   #isCommitting = false
@@ -125,8 +125,9 @@ export class GroupCommits {
   }
 
   /**
-   * Commits that the member is about to process the records from `offset` on, together with the processed offsets of
-   * `former`.
+   * Commits `offset` and marks the records from there on as being processed, so that the next owner can identify a
+   * poison record after a crash (poison-record-search.ts).
+   * @param former the partition of the previous window, whose processed offsets are committed in the same call.
    */
   async commitWindowStart(
     partition: GroupPartition,
@@ -136,8 +137,8 @@ export class GroupCommits {
   ): Promise<void> {
     const { tracker, state } = partition
     if (tracker === null || state === null) return
-    // Control batches of later leaders may lie between the last commit and this record. With an earlier epoch, the log
-    // would seem truncated.
+    // Control batches of later leaders may lie between the last commit and this record. Use the later epoch, because an
+    // earlier one would be mistaken for log truncation.
     const leaderEpoch = Math.max(tracker.commitPosition(state).leaderEpoch, tracker.find(offset)?.leaderEpoch ?? -1)
     const start = commitOf(partition, { offset, leaderEpoch })
     await this.commit(() => [...(former === null ? [] : processedOf(former)), start], timeoutMs)

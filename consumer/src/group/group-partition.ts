@@ -26,13 +26,14 @@ export class GroupPartition {
   tracker: OffsetTracker | null = null
   /** The last commit that the coordinator has acknowledged; null = none. */
   committed: CommitPosition | null = null
-  /** The records that former owners were processing when they died without leaving the group; null = none. */
+  /** The range of records that previous owners were processing when they crashed; null = none. */
   interrupted: Interruption | null = null
   /**
-   * The records that this member is processing. Sent with every commit, so that the next owner knows them after a
-   * crash.
+   * The range of records that this member is processing while it searches for a poison record. The range is sent with
+   * every commit, so that the next owner knows it after a crash.
    */
   interruption: Interruption | null = null
+  /** Whether `onAssigned` has been called for the partition. */
   isAnnounced = false
   /** Whether `onAssigned` has returned, so that records may be delivered. */
   isReady = false
@@ -89,16 +90,16 @@ export class GroupPartition {
   }
 
   /**
-   * Returns the position that can be committed and is not yet; null = none. @param ranges see
-   * OffsetTracker.positionWith.
+   * Returns the position to commit; null if it is already committed.
+   * @param ranges further offset ranges to count as processed; see OffsetTracker.positionWith.
    */
   uncommitted(ranges: readonly OffsetRange[] = []): CommitPosition | null {
     const { state, tracker, committed } = this
     if (state === null || tracker === null) return null
     const position = ranges.length === 0 ? tracker.commitPosition(state) : tracker.positionWith(ranges)
     if (committed === null || position.offset > committed.offset) return position
-    // A lower offset with a later leader epoch: the log was truncated, and the out-of-range policy resumed in the newer
-    // records.
+    // A lower offset is committed only if it has a later leader epoch. That means that the log was truncated, and the
+    // out-of-range policy has resumed in the newer records.
     return position.offset < committed.offset && position.leaderEpoch > committed.leaderEpoch ? position : null
   }
 }

@@ -1,6 +1,6 @@
 /**
- * A group membership, from joining to leaving. Executes the effects of the membership core, and tracks which records
- * the application is processing.
+ * A group membership, from joining to leaving. Executes the effects that the Membership state machine returns, and
+ * tracks which records the application is processing.
  */
 
 import { StratalogError } from '@stratalog/client'
@@ -28,7 +28,8 @@ export class GroupSession<K, V> {
   readonly #context: GroupContext
   readonly #abortController = new AbortController()
   /**
-   * The trackers of lost partitions with a record that is still being processed. The member rejoins when none is left.
+   * The trackers of lost partitions whose stalled handlers are still running. The member rejoins the group when this
+   * set is empty.
    */
   readonly #stalled = new Set<OffsetTracker>()
   readonly #unattended: UnattendedPartitions<PartitionState>
@@ -154,8 +155,8 @@ export class GroupSession<K, V> {
   #checkReading(): void {
     const { core, hasReadyRecords, hasReader } = this.#context
     if (this.#awaitsReader) {
-      // Wait until all partitions are released. Otherwise they would be kept, and `partitions()` would yield no new
-      // stream for them.
+      // Rejoin only after all partitions are released. Otherwise the member would keep them, and `partitions()` would
+      // yield no new stream for them.
       if (core.partitions.length > 0 || !hasReader()) return
       this.#awaitsReader = false
       this.member.dispatch((membership, nowMs) => membership.rejoin(nowMs))

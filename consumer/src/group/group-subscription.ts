@@ -2,10 +2,12 @@
  * A subscription as a member of a consumer group. Rebalances add and remove partitions, and the coordinator stores the
  * offsets.
  *
- * A record counts as processed when the iteration requests the next one, when the handler of `run` returns, or when it
- * is passed to `commit`. Only a contiguous prefix of processed records is committed, so after a crash records may be
- * redelivered but none is skipped (at-least-once). When a loop exits early (`break`, an error), its last record does
- * not count as processed: the next loop starts with it, unless it was passed to `done` or `commit`.
+ * A record counts as processed when the iteration requests the next record, when the handler of `run` returns, or when
+ * the record is passed to `commit`. Only a contiguous prefix of processed records is committed, so after a crash
+ * records may be redelivered but none is skipped (at-least-once).
+ *
+ * When a loop exits early (`break`, an error), its last record does not count as processed by default. The next loop
+ * starts with that record, unless it was passed to `done` or `commit`.
  */
 import { type CloseOptions, closeTimeoutOf, onAbort, startDeadline, throwIfAborted } from '@stratalog/client'
 import type { TransactionOffsets } from '@stratalog/producer'
@@ -227,8 +229,8 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
    * Used by `commitOffsets` of a producer's transaction. Returns the offsets that `commit` would commit now, to be
    * committed in that transaction.
    *
-   * Errors: INVALID_CONFIG unless `autoCommit` is false, because offsets could otherwise be committed before their
-   * records' outputs; those of `commit`.
+   * Errors: those of `commit`; INVALID_CONFIG unless `autoCommit` is false. With `autoCommit`, offsets could be
+   * committed before the outputs of their records.
    */
   transactionOffsets(items?: Committable<K, V> | readonly Committable<K, V>[]): TransactionOffsets | null {
     if (this.#setup.subscribe.autoCommit) {
@@ -282,7 +284,7 @@ export class GroupSubscription<K = Buffer, V = Buffer> extends BaseSubscription<
     return this.#observer
   }
 
-  /** The coordinator detects a deleted topic and revokes its partitions. */
+  /** Returns true if the topic was deleted, because the coordinator then revokes its partitions. */
   protected override willBeRevoked(partition: PartitionState, error: StratalogError): boolean {
     const willBeRevoked = isUnknownTopic(error) && this.#session.handover.partitionOf(partition) !== null
     if (willBeRevoked) this.#session.member.heartbeatNow()

@@ -1,8 +1,9 @@
 /**
- * Drives the membership core with a clock and a network. Heartbeats run on their own timer, independently of the
- * application, and effects are forwarded in order.
+ * Drives the Membership state machine with a clock and a network. Heartbeats run on their own timer, independently of
+ * the application. Effects are forwarded in order.
  *
- * A superseded heartbeat is also cancelled at the coordinator, which may be holding it as a long poll.
+ * When a new heartbeat supersedes one in flight, the old call is cancelled, because the coordinator may be holding it
+ * as a long poll.
  */
 import { randomUUID } from 'node:crypto'
 import { afterReading, type Client, ClosingTime, isStratalogError, StratalogError } from '@stratalog/client'
@@ -76,7 +77,7 @@ export class MemberDriver {
     this.dispatch((membership, nowMs) => membership.heartbeatNow(nowMs))
   }
 
-  /** Passes an event and the current time to the core, and executes the resulting effects. */
+  /** Passes an event and the current time to the state machine, and executes the resulting effects. */
   dispatch(event: (membership: Membership, nowMs: number) => MemberEffect[]): void {
     if (this.#isStopped) return
     this.#queue.push(...event(this.#membership, performance.now()))
@@ -93,7 +94,10 @@ export class MemberDriver {
     if (!this.#isStopped) this.#schedule()
   }
 
-  /** Releases all partitions and leaves the group. @param timeoutMs undefined = the default. A later call may shorten it. */
+  /**
+   * Releases all partitions and leaves the group.
+   * @param timeoutMs undefined = the default. A later call may shorten it.
+   */
   close(timeoutMs: number | undefined): void {
     if (this.#closing !== null) {
       this.#closing.shorten(timeoutMs)

@@ -1,4 +1,4 @@
-/** The values exchanged between the membership core and its driver: partitions, heartbeats and effects. */
+/** The values exchanged between the Membership state machine and its driver: partitions, heartbeats and effects. */
 import type { StratalogError, TopicPartition } from '@stratalog/proto'
 
 export interface MemberPartition extends TopicPartition {
@@ -10,7 +10,7 @@ export function partitionKey({ topicId, partition }: Pick<MemberPartition, 'topi
   return `${Buffer.from(topicId).toString('hex')}/${partition}`
 }
 
-/** Supersedes an earlier heartbeat that is still in flight. */
+/** A heartbeat to send. It supersedes any earlier heartbeat that is still in flight. */
 export interface Heartbeat {
   readonly id: number
   /** 0 = join, -1 = leave, -2 = leave temporarily, otherwise the member's epoch. */

@@ -5,14 +5,16 @@
  * ```
  *   out --(start)--> joining --(response)--> in --(no partition left)--> leaving --(response, failure)--> out, done
  *                       ^--------(fenced)----'
- *   a partition: owned --(revoke)--> finishing --(finished)--> committing --(committed)--> releasing --(released)--> gone
- *                   '--------------------'--------(lose)--------'--------------------------'
+ *
+ *   each partition:
+ *   owned --(revoke)--> finishing --(finished)--> committing --(committed)--> releasing --(released)--> gone
+ *      '--------------------'--------(lose)--------'--------------------------'
  * ```
  * Invariant: a partition is assigned again only after it was released or lost.
  * Invariant: a partition is reported as released only after its records are processed, their offsets are committed and
- * `onRevoked` has returned, or after the timeout, when it counts as lost.
- * Invariant: only the last heartbeat sent counts. Responses to earlier ones are ignored; the coordinator repeats them,
- * because their epoch is never used.
+ * `onRevoked` has returned. If that takes too long, the partition counts as lost and is reported anyway.
+ * Invariant: only the response to the last heartbeat counts. Ignoring earlier responses is safe: the member never uses
+ * their epoch, so the coordinator sends their content again.
  */
 import { backoffDelayMs, RETRY_BACKOFF } from '@stratalog/client'
 import { type ErrorName, invariant, StratalogError } from '@stratalog/proto'
@@ -20,8 +22,8 @@ import { type HeartbeatResponse, type MemberEffect, type MemberPartition, partit
 
 export interface MembershipSettings {
   /**
-   * Whether the member has an instance id. A static member leaves only temporarily, and on joining waits until the
-   * previous member with its instance id is released.
+   * Whether the member has an instance id. A static member leaves only temporarily. When it joins, it waits until the
+   * coordinator has released the previous member with the same instance id.
    */
   readonly isStatic: boolean
   readonly sessionTimeoutMs: number
@@ -35,7 +37,7 @@ type PartitionPhase = 'owned' | 'finishing' | 'committing' | 'releasing'
 interface OwnedPartition {
   readonly partition: MemberPartition
   phase: PartitionPhase
-  /** When the partition must be released at the latest; Infinity while it is owned. */
+  /** The deadline for releasing the partition; Infinity unless it is being revoked. */
   deadlineMs: number
 }
 
@@ -55,7 +57,7 @@ export class Membership {
   readonly #owned = new Map<string, OwnedPartition>()
   #target = new Map<string, MemberPartition>()
   #stage: 'out' | 'joining' | 'in' | 'leaving' | 'done' = 'out'
-  /** `stalled` = out of the group until `rejoin`. */
+  /** The state to reach: in the group (`member`), out of it until `rejoin` (`stalled`), or closed (`end`). */
   #goal: 'member' | 'stalled' | 'end' = 'member'
   #memberEpoch = 0
   #nextId = 1
@@ -63,7 +65,7 @@ export class Membership {
   #isFullDue = true
   /** Whether a response has confirmed that the coordinator knows the currently owned partitions. */
   #isOwnedReported = true
-  /** The heartbeat that reports the currently owned partitions. */
+  /** The id of the heartbeat that reports the currently owned partitions. */
   #ownedReportId: number | null = null
   #heartbeatDueMs = Number.POSITIVE_INFINITY
   #sentMs = 0
@@ -158,8 +160,8 @@ export class Membership {
     if (response.heartbeatIntervalMs > 0) {
       this.#intervalMs = Math.max(HEARTBEAT_INTERVAL_MIN_MS, response.heartbeatIntervalMs)
     }
-    // Measured from send to send, because a response may take the whole interval. An assignment is acknowledged
-    // immediately.
+    // The interval is measured between sends, because a response may take the whole interval. A new assignment is
+    // acknowledged immediately.
     this.#heartbeatDueMs = response.assignment === null ? Math.max(nowMs, this.#sentMs + this.#intervalMs) : nowMs
     if (this.#stage === 'joining') {
       this.#stage = 'in'
@@ -225,8 +227,8 @@ export class Membership {
   }
 
   /**
-   * Leaves the group until `rejoin`, so that other members take over its partitions.
-   * @param stuck partitions that cannot be finished, which are lost immediately. The others are released as usual.
+   * Leaves the group until `rejoin`, so that other members take over the partitions.
+   * @param stuck partitions whose processing is stalled. They are lost immediately; the others are released as usual.
    */
   leaveWhileStalled(stuck: readonly MemberPartition[], reason: StratalogError, nowMs: number): MemberEffect[] {
     if (this.#goal !== 'member') return []
@@ -346,7 +348,7 @@ export class Membership {
   #isTransient(error: StratalogError, nowMs: number): boolean {
     if (error.code === 'CLIENT_CLOSED') return false
     if (error.code === 'UNRELEASED_INSTANCE_ID') {
-      // The predecessor is in the group until it leaves or its session ends.
+      // The previous member with this instance id stays in the group until it leaves or its session times out.
       this.#releaseDeadlineMs ??= nowMs + this.#settings.sessionTimeoutMs + RELEASE_SLACK_MS
       return nowMs < this.#releaseDeadlineMs
     }
@@ -364,7 +366,7 @@ export class Membership {
     return this.#settle(nowMs)
   }
 
-  /** Sends a heartbeat if one is due. @returns all effects. */
+  /** Starts leaving or sends a heartbeat if either is due. @returns all pending effects. */
   #settle(nowMs: number): MemberEffect[] {
     if (this.#goal !== 'member' && this.#owned.size === 0 && this.#isSending) this.#leave()
     if (this.#goal === 'end' && this.#stage === 'out') {
@@ -378,7 +380,10 @@ export class Membership {
     return effects
   }
 
-  /** Supersedes a heartbeat in flight, unless it is a join, which might then arrive after the leave. */
+  /**
+   * Sends the leave heartbeat, which supersedes any heartbeat in flight. If a join is in flight, leaving waits for its
+   * response, because the join could otherwise arrive after the leave.
+   */
   #leave(): void {
     if (this.#stage === 'joining' && this.#inFlightId !== null) return
     this.#memberEpoch = 0

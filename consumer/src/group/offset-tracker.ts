@@ -6,7 +6,7 @@
  *   ... finished | finished | processing | finished | abandoned | processing | not delivered ...
  *                           ^ commit position
  * ```
- * The listener arranges the redelivery of abandoned records.
+ * A record is abandoned when a loop exits without processing it. The listener arranges its redelivery.
  *
  * Invariant: entries are in offset order, and the first one is not finished.
  * Invariant: the commit position never moves backward, except by `rewind`.
@@ -32,7 +32,7 @@ export interface ReadPosition {
   readonly lastEpoch: number
 }
 
-/** Called synchronously. */
+/** The tracker's event callbacks, which are called synchronously. */
 export interface TrackerListener {
   /** Called when an entry is no longer being processed. */
   readonly onSettled?: (() => void) | undefined
@@ -42,6 +42,7 @@ export interface TrackerListener {
   readonly onLateFinish?: ((entry: DeliveredEntry) => void) | undefined
 }
 
+/** A record or batch that has been delivered to the application. */
 export class DeliveredEntry {
   /** First offset that is not processed. */
   offset: number
@@ -56,7 +57,7 @@ export class DeliveredEntry {
   generation = 0
   /** Whether the records before `offset` are processed and later ones are not. */
   isPartlyFinished = false
-  /** The function whose loop is processing it, see call-scope.ts; null = no loop. */
+  /** The function that contains the loop processing this entry (see call-scope.ts); null = no loop. */
   loopFunction: string | null = null
   state: 'processing' | 'finished' | 'abandoned' = 'processing'
   readonly #tracker: OffsetTracker
@@ -197,7 +198,10 @@ export class OffsetTracker {
     for (const entry of entries) entry.finishBelow(to)
   }
 
-  /** Records an explicit commit of this offset. Entries below it count as finished once they are abandoned. */
+  /**
+   * Records that the application has explicitly committed this offset. Entries below the offset then count as finished
+   * instead of being redelivered when they are abandoned.
+   */
   confirmBelow(offset: number): void {
     this.#confirmedOffset = offset
     for (const entry of this.#entries.slice(this.#head)) {

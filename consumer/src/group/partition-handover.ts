@@ -21,7 +21,7 @@ import { type MemberPartition, partitionKey } from './member-effects.ts'
 import { type LocatedPartition, StartOffsets } from './start-offsets.ts'
 import type { PositionControl, ResolvedSubscribeOptions } from './subscribe-options.ts'
 
-/** Timeout of a partition's final commit. The membership core ends the wait earlier if its own deadline passes. */
+/** Timeout of a partition's final commit. Membership stops waiting earlier if the revocation deadline passes. */
 const LAST_COMMIT_TIMEOUT_MS = 30_000
 
 export interface GroupContext {
@@ -55,7 +55,7 @@ export class PartitionHandover {
   readonly #leavingListeners = new Set<(partition: GroupPartition) => void>()
   #finished: MemberPartition[] = []
   #suspension: Latch | null = null
-  /** Hooks run one after another, however long one takes. */
+  /** The last hook in the chain. Hooks run sequentially and have no timeout. */
   #lastHook: Promise<void> = Promise.resolve()
 
   /**
@@ -239,7 +239,8 @@ export class PartitionHandover {
         }
         emit('assigned', names)
       })
-      // Commit the start position immediately, because the next owner may see a different log end.
+      // Commit the start position immediately. Otherwise the next owner would resolve `from` again, and may get a later
+      // offset.
       if (options.autoCommit && started.some(({ committed }) => committed === null)) this.commits.commitSoon()
     } catch (cause) {
       onFailed(new StratalogError('HANDLER_FAILED', `onAssigned failed: ${messageOf(cause)}`, { cause }))

@@ -2,15 +2,18 @@
  * Detects records whose processing takes too long, and pauses of the whole process.
  *
  * Time is counted in ticks, each capped at twice the normal interval, so that a process pause does not count as a
- * stalled handler. An entry's `sinceMs` is `nowMs` at the last tick, so that delivering a record need not read the
- * clock.
+ * stalled handler. Entries take their start time from `nowMs`, which changes only at a tick, so that delivering a
+ * record need not read the system clock.
  */
 import type { stratalog } from '@stratalog/proto'
 import type { GroupPartition } from './group-partition.ts'
 import type { DeliveredEntry } from './offset-tracker.ts'
 import type { ResolvedSubscribeOptions } from './subscribe-options.ts'
 
-/** Records in processing for this long are reported to the coordinator, even if `maxProcessingTimeMs` is higher. */
+/**
+ * Records that have been processed for this long are reported to the coordinator, even if `maxProcessingTimeMs` is
+ * higher.
+ */
 const REPORT_AFTER_MS = 5_000
 /** After a pause of this fraction of the session timeout, the process must verify that it is still a member. */
 const CLOCK_GAP_FRACTION = 0.5

@@ -1,7 +1,6 @@
 /**
  * Determines the start offsets of newly assigned partitions: the group's committed offset, or else the subscription's
- * `from`. `latest` is the end that the partition had when the application subscribed, even if it is assigned much
- * later.
+ * `from`. `latest` means the partition's end at the time of `subscribe`, even if the partition is assigned much later.
  */
 import {
   backoffDelayMs,
@@ -52,7 +51,10 @@ export interface LocatedPartition {
 class LatestEnds {
   readonly #topics = new Map<string, KnownTopic>()
 
-  /** 0 = the partition did not exist, so all of it is read; null = its leader did not respond. */
+  /**
+   * Returns the partition's end at that moment. Returns 0 if the partition did not exist yet, and null if its leader
+   * did not respond.
+   */
   endOf({ topicId, partition }: Pick<MemberPartition, 'topicId' | 'partition'>): number | null {
     const topic = this.#topics.get(Buffer.from(topicId).toString('hex'))
     if (topic === undefined || partition >= topic.partitionCount) return 0
@@ -178,9 +180,9 @@ export class StartOffsets {
   }
 
   /**
-   * Returns the `latest` start of a partition that is revoked before it was located. That must be committed, because
-   * the next owner may have subscribed later. Null if an offset is committed, or the subscription does not start at
-   * `latest`.
+   * Returns the `latest` start offset of a partition that is revoked before reading began. The caller must commit it,
+   * because the next owner may have subscribed later and would skip records. Returns null if an offset is already
+   * committed, or if the subscription does not start at `latest`.
    */
   async latestOf(partition: GroupPartition, signal: AbortSignal): Promise<CommitPosition | null> {
     const offset = this.#ends?.endOf(partition.topicPartition) ?? null

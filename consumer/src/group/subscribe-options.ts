@@ -37,17 +37,17 @@ export interface SubscribeOptions {
   /** Name of a static member, 1..32,767 bytes: it keeps its partitions across a restart within its session timeout. */
   readonly instanceId?: string | undefined
   /**
-   * Overrides the consumer's `rack`, which selects the replicas to read from and favours assigning partitions with a
-   * replica in that rack.
+   * Overrides the consumer's `rack`. The rack selects the replicas to read from. The assignor also prefers partitions
+   * that have a replica in that rack.
    */
   readonly rack?: string | undefined
-  /** Default: the broker's. If members disagree, the one that most of them request is used. */
+  /** The assignor; default: the broker's. If members disagree, the assignor that most of them request is used. */
   readonly assignor?: 'uniform' | 'range' | undefined
   /** Time without a heartbeat after which the group removes this member; 1,000..3,600,000 ms, default 45,000. */
   readonly sessionTimeoutMs?: number | undefined
   /**
-   * Time allowed for releasing a partition: processing the delivered records, committing and running the hook. After
-   * four fifths of it, the partition is lost. 1,000..3,600,000 ms, default 60,000.
+   * Time allowed for releasing a partition: processing the delivered records, committing, and running `onRevoked`. The
+   * partition is lost after 80% of this time. 1,000..3,600,000 ms, default 60,000.
    */
   readonly rebalanceTimeoutMs?: number | undefined
   /**
@@ -57,9 +57,9 @@ export interface SubscribeOptions {
   /** 10..3,600,000 ms, default 5,000. */
   readonly autoCommitIntervalMs?: number | undefined
   /**
-   * The time after which `handlerStalled` is emitted if one record (or batch) is still being processed, or if records
-   * are ready while the application reads and processes nothing; 100..86,400,000 ms, default 300,000. Kafka:
-   * `max.poll.interval.ms`.
+   * The time after which `handlerStalled` is emitted; 100..86,400,000 ms, default 300,000. Kafka:
+   * `max.poll.interval.ms`. It applies in two cases: one record or batch is still being processed, or records are ready
+   * but the application reads and processes nothing.
    */
   readonly maxProcessingTimeMs?: number | undefined
   /**
@@ -74,8 +74,8 @@ export interface SubscribeOptions {
     | ((partitions: readonly TopicPartition[], control: PositionControl) => void | Promise<void>)
     | undefined
   /**
-   * Called when all delivered records are processed and committed. Other members get the partitions only after it
-   * returns.
+   * Called when all delivered records are processed and committed. Other members get the partitions only after this
+   * hook returns.
    */
   readonly onRevoked?: ((partitions: readonly TopicPartition[]) => void | Promise<void>) | undefined
   /** Called for partitions that other members may already own. Their offsets can no longer be committed. */

@@ -1,6 +1,6 @@
 /**
- * Reports subscribed topics that do not exist, and a pattern that matches no topic. Both are allowed, because a topic
- * may be created later, but more often the name is misspelled.
+ * Warns about subscribed topics that do not exist, and about a pattern that matches no topic. Both are allowed, because
+ * a topic may be created later. More often, however, the name is misspelled.
  *
  * The check runs when the member has joined, when it has lost a partition, and periodically while a topic is missing.
  */

@@ -1,6 +1,6 @@
 /**
  * Best-effort client-side check of whether a topic pattern matches any topic. Brokers match with RE2 in linear time,
- * but JavaScript may need years for a pattern such as `([a-z]+-?)+`, so the match has a time limit.
+ * but JavaScript can take exponential time for a pattern such as `([a-z]+-?)+`. The match therefore has a time limit.
  */
 import { runInNewContext } from 'node:vm'
 

@@ -1,6 +1,6 @@
 /**
- * Group offsets that a producer's transaction commits. The items that the application names count as processed only
- * once the transaction commits, so after a failure the next loop receives the record again.
+ * Group offsets that a producer's transaction commits. The records and batches that the application passes count as
+ * processed only once the transaction commits. If it fails, the next loop receives them again.
  */
 import type { TransactionId } from '@stratalog/client'
 import type { TransactionOffsets } from '@stratalog/producer'
@@ -57,8 +57,8 @@ export interface HandledRecord {
 }
 
 /**
- * Returns the offsets that follow these records, which must be all the uncommitted records up to those offsets. They
- * count as processed when the transaction commits.
+ * Returns the offsets that follow these records. No uncommitted record below those offsets may be missing from the
+ * list. The records count as processed when the transaction commits.
  * @param handled at least one; in order within each partition.
  */
 export function offsetsAfter<K, V>(session: GroupSession<K, V>, handled: readonly HandledRecord[]): TransactionOffsets {
@@ -90,7 +90,8 @@ function namedItems<K, V>(
 }
 
 /**
- * Only the application knows whether the transaction contains the outputs of a record that is still being processed.
+ * The error for a commit without items while a record is being processed. Only the application knows whether the
+ * transaction contains that record's outputs.
  */
 function ambiguousCommitError(): StratalogError {
   const text =
@@ -111,8 +112,8 @@ function stagedOffsets<K, V>(
     groupId: member.group,
     stage: async (transaction: TransactionId, timeoutMs: number) => {
       const outcomes = await commits.stage([...offsets.values()], transaction, timeoutMs)
-      // A partition that was lost and reassigned is already being read again, so the group has accepted an offset from
-      // a stale reader.
+      // The group accepts the offset if a partition was lost and then reassigned to this member. Fail anyway, because
+      // those records are already being read again.
       const lost = [...offsets.keys()].find((partition) => partition.lost.aborted)
       if (lost !== undefined) throw new StratalogError('PARTITION_NOT_OWNED', undefined, lost.name)
       for (const { commit, error } of outcomes) {

@@ -1,6 +1,7 @@
 /**
- * Finds partitions of a member whose records are ready but that the application does not read: `run` has failed, a loop was left, or
- * reading never began. This is the case that Kafka's `max.poll.interval.ms` covers in addition to a slow handler.
+ * Finds a member's partitions that have records ready which the application is not reading. This happens when `run` has
+ * failed, a loop has exited, or reading never began. In Kafka, `max.poll.interval.ms` covers this case as well as slow
+ * handlers.
  *
  * Paused partitions and those that wait for a broker have no ready records, so they never count.
  */
@@ -29,8 +30,8 @@ export class UnattendedPartitions<Partition extends ReadProgress> {
   }
 
   /**
-   * @param ready partitions with records that a reader could take now; none while the application is processing any record.
-   * @returns those that have been ready at the same position for the limit, each once.
+   * @param ready partitions with records that a reader could take now; empty while any record is being processed.
+   * @returns the partitions that have been ready at the same position for `limitMs`. Each is returned only once.
    */
   check(ready: readonly Partition[], nowMs: number): Unattended<Partition>[] {
     const before = this.#waiting

@@ -1,7 +1,9 @@
 /**
- * Redrives dead letters from the client, for brokers of release 0.2.0, which lack RedriveJobs.
+ * Redrives dead letters (moves them back to their queue) from the client. Used with brokers of release 0.2.0, which do
+ * not support RedriveJobs.
  *
- * A letter is acknowledged after its job is durable, so a failure in between can duplicate the job but not lose it.
+ * A dead letter is acknowledged only after the new job is durable. A failure in between can duplicate the job but
+ * cannot lose it.
  */
 import { withAbort } from '@stratalog/client'
 import { createProducer, type Producer } from '@stratalog/producer'
@@ -18,7 +20,7 @@ export interface ClientRedrive {
   readonly queue: string
   /** How many of the oldest letters to consider. */
   readonly count: number
-  /** Null = all of them. */
+  /** The ids of the dead letters to redrive; null = all. */
   readonly ids: ReadonlySet<string> | null
 }
 
@@ -29,7 +31,7 @@ const LOCK_MS = 30_000
  * client may have taken them.
  */
 const TAKE_WAIT_MS = 2000
-/** A renewal covers all locks of a stream, so one entry stands for all letters. */
+/** A placeholder for all held dead letters. One entry is enough, because a renewal covers all locks of a stream. */
 const ALL_LETTERS: HeldJob = { delivery: {}, lose: () => undefined }
 const NO_LAYOUT = { partitionCount: undefined, order: undefined, priorities: undefined }
 const REPLACED_HEADERS: ReadonlySet<string> = new Set([JOB_HEADERS.ttlMs, JOB_HEADERS.onlyGroup, JOB_HEADERS.redriven])
@@ -95,7 +97,7 @@ function recordOf(letter: JobMessage, topic: string, hasPriorities: boolean): Jo
   const origin = Number(headerText(all, DEAD_LETTER_HEADERS.partition))
   // A delayed job that the topic rejected has partition -1, and has failed for all groups.
   const group = origin < 0 ? null : headerText(all, DEAD_LETTER_HEADERS.group)
-  // These take effect once the brokers are upgraded.
+  // Brokers of release 0.2.0 ignore these headers. They take effect once the brokers are upgraded.
   headers.push({ key: JOB_HEADERS.redriven, value: Buffer.from(topic) })
   if (group !== null) headers.push({ key: JOB_HEADERS.onlyGroup, value: Buffer.from(group) })
   const partition = hasPriorities ? (origin in PRIORITIES ? origin : 0) : undefined

@@ -1,8 +1,8 @@
 /**
  * Limits the time to close a queue or a worker, by the rules of {@link ClosingTime}.
  *
- * A queue waits for handlers, streams, calls and a producer. A single probe checks for all of them whether the cluster
- * responds.
+ * A closing queue waits for handlers, streams, calls and a producer. Instead of monitoring each of them, a single
+ * periodic probe checks whether the cluster still responds.
  */
 import { ClosingTime } from '@stratalog/client'
 import { Latch } from '../change-signal.ts'

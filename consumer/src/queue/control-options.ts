@@ -11,9 +11,12 @@ export interface RateLimit {
   readonly periodMs: number
 }
 
-/** A job matches if its key and all listed headers do. */
+/** A filter for a group's jobs. A job matches if its key and all listed headers match. */
 export interface Binding {
-  /** Words separated by dots, where `*` matches one word and `#` any number of words: `orders.eu.*`. Default: any key, or none. */
+  /**
+   * A key pattern of words separated by dots, such as `orders.eu.*`. `*` matches one word, and `#` any number of words.
+   * By default all jobs match, including those without a key.
+   */
   readonly key?: string
   /** Null matches any value of that header. */
   readonly headers?: Readonly<Record<string, string | Uint8Array | null>>
@@ -22,7 +25,7 @@ export interface Binding {
 export interface QueueControls {
   readonly paused: boolean
   readonly rateLimit: RateLimit | null
-  /** The group receives only jobs that match at least one. Empty = all jobs. */
+  /** The group receives only jobs that match at least one binding. Empty = all jobs. */
   readonly bindings: readonly Binding[]
 }
 

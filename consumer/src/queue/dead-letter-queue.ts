@@ -1,4 +1,7 @@
-/** The dead letters of a queue: jobs that failed permanently or expired. They are the jobs of a second queue, `NAME.dead`. */
+/**
+ * The dead letters of a queue: jobs that failed permanently or expired. They are stored as the jobs of a second queue,
+ * `NAME.dead`.
+ */
 import { BYTES_SERDE } from '@stratalog/client'
 import {
   checkOptions,
@@ -18,7 +21,8 @@ import { isUnimplemented, type QueueCalls } from './queue-calls.ts'
 /** A failed or expired job. Its headers also record where and when it failed; see DEAD_LETTER_HEADERS. */
 export interface DeadLetter extends PeekedJob<Buffer> {
   /**
-   * The last error that the handler threw. If it threw nothing, `message` is the reason and the other fields are empty.
+   * The last error that the handler threw. If no error was thrown, `message` gives the reason for the failure and the
+   * other fields are empty.
    */
   readonly error: JobError
   /** The group in which it failed. */
@@ -28,7 +32,7 @@ export interface DeadLetter extends PeekedJob<Buffer> {
 }
 
 export interface RedriveOptions extends QueueCallOptions {
-  /** Ids of dead letters, as `peek` returns them. Unknown ones are skipped. Default: all that exist now. */
+  /** Ids of dead letters, as `peek` returns them. Unknown ids are skipped. Default: all current dead letters. */
   readonly ids?: readonly string[] | undefined
 }
 
@@ -70,13 +74,17 @@ export class DeadLetterQueue<_Value = unknown> {
     return this.#calls.track(() => this.#count(signalOf('count', options)))
   }
 
-  /** Redrives dead letters: each returns to the queue with its priority, for the group in which it failed. @returns how many. */
+  /**
+   * Redrives dead letters. Each returns to the queue with its original priority, and is delivered only to the group in
+   * which it failed.
+   * @returns the number of redriven jobs.
+   */
   retry(options: RedriveOptions = {}): Promise<number> {
     return this.#calls.track(async () => {
       checkOptions('retry', options, REDRIVE)
       const signal = checkedSignal(options.signal)
       const ids = options.ids === undefined ? null : checkedIds(options.ids)
-      // Letters that fail again during the call are left for the next one.
+      // Count first, so that jobs that fail again during this call are not redriven a second time.
       const count = ids?.length === 0 ? 0 : await this.#count(signal)
       if (count === 0) return 0
       try {

@@ -1,4 +1,7 @@
-/** Sends delayed jobs, schedules and jobs with an id to the queue's coordinator, so that a retry does not duplicate them. */
+/**
+ * Sends delayed jobs, schedules and jobs with an id to the queue's coordinator. Requests are retried only if that
+ * cannot duplicate a job.
+ */
 import { randomUUID } from 'node:crypto'
 import { type ErrorName, isStratalogError, QueuesService, StratalogError, type stratalog } from '@stratalog/proto'
 import { retrying } from '../retrying.ts'
@@ -24,9 +27,12 @@ export interface DelayRequest {
 /** Limits of one request; the broker accepts 4 MiB. */
 const REQUEST_MAX = { count: 1000, bytes: 3 * 1024 * 1024 }
 const JOB_OVERHEAD_BYTES = 200
-/** How long a put waits for a job that is due to be enqueued, for example in a full queue. The job is durable either way. */
+/**
+ * Maximum time that a put waits for a due job to be enqueued, for example while the queue is full. The job is durable
+ * even if the wait times out.
+ */
 const PENDING_MS_MAX = 120_000
-/** The broker remembers a request for five minutes. */
+/** Maximum time for retries. It must stay below the five minutes for which the broker deduplicates a request. */
 const RETRY_MS_MAX = 120_000
 const NO_COORDINATOR: ReadonlySet<ErrorName> = new Set([
   'COORDINATOR_LOAD_IN_PROGRESS',
@@ -34,7 +40,10 @@ const NO_COORDINATOR: ReadonlySet<ErrorName> = new Set([
   'NOT_COORDINATOR',
 ] as const)
 
-/** @returns the ids of the jobs. Errors: if the first jobs of a long list were stored, `metadata.storedCount` has their number. */
+/**
+ * Stores the jobs and returns their ids. A long list is sent in several requests. If a later request fails, the error's
+ * `metadata.storedCount` is the number of jobs already stored.
+ */
 export async function delayJobs(calls: QueueCalls, request: DelayRequest): Promise<string[]> {
   const { records, timing, priority } = request
   const jobs = records.map(({ key, value, headers }) => {
@@ -70,7 +79,7 @@ async function send(
   for (;;) {
     const call = () => client.call(QueuesService.delayJobs, request, { signal })
     const { ids, pending } = await retrying(retryTimeoutMs, signal, call, mayRetry)
-    // Until a due job is in the log, a later put of its key would overtake it.
+    // Repeat the request until a due job is in the log. Otherwise a later put with the same key would overtake it.
     if (!pending || !isIdempotent || performance.now() >= untilMs) return ids
   }
 }

@@ -1,4 +1,7 @@
-/** Changes the controls of a group, and applies those that were options of `createQueue`. */
+/**
+ * Changes a group's controls (pause, rate limit and bindings). Also applies the declared controls, which are those
+ * passed as options to `createQueue`.
+ */
 import { QueueAdminService } from '@stratalog/proto'
 import { type ControlChange, controlsOf, type QueueControls } from './control-options.ts'
 import { isQueueMissing, type QueueCalls } from './queue-calls.ts'
@@ -41,8 +44,8 @@ export class GroupControls {
   }
 
   /**
-   * Applies the controls from `createQueue`, once per topic, so that a reconnecting worker does not undo an operator's
-   * change.
+   * Applies the controls from `createQueue`. This happens only once per topic id, so that a reconnecting worker does
+   * not undo an operator's change.
    */
   async applyDeclared(topicId: string, signal: AbortSignal): Promise<void> {
     const [option] = Object.keys(this.#declared)

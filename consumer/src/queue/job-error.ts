@@ -6,7 +6,10 @@ import type { JobError } from './job-messages.ts'
 const LENGTH_MAX = { name: 255, message: 4096, stack: 8192 }
 const NESTED_COUNT_MAX = 10
 
-/** Accepts any thrown value, including errors of other realms and objects whose getters throw. The message is never empty. */
+/**
+ * Converts any thrown value, including errors from other realms and objects whose getters throw. The resulting message
+ * is never empty.
+ */
 export function jobErrorOf(thrown: unknown): JobError {
   const name = textOf(() => (isStratalogError(thrown) ? thrown.code : Object(thrown).name)) || typeof thrown
   const message = textOf(() => messageOf(thrown)) || textOf(() => nestedMessages(thrown)) || name
@@ -23,7 +26,10 @@ function messageOf(thrown: unknown): string {
   return typeof message === 'string' ? message : inspect(thrown)
 }
 
-/** Node reports a failed connection to a name with several addresses as an AggregateError without a message. */
+/**
+ * Joins the messages of nested errors. For example, if a host name has several addresses, Node reports a failed
+ * connection as an AggregateError without a message of its own.
+ */
 function nestedMessages(thrown: unknown): string {
   const { errors, cause, code } = Object(thrown)
   const nested: unknown[] = Array.isArray(errors) ? errors.slice(0, NESTED_COUNT_MAX) : [cause ?? code ?? '']

@@ -45,7 +45,7 @@ export class JobExecutor<T> {
   /** Acknowledges the job. Never rejects. */
   async succeeded(job: Job<T>, result: unknown, outputs: JobOutputs | null): Promise<void> {
     const { client, queue, group } = this.#context
-    // A request is marked by headers. Only the queue's own group responds.
+    // A job from `request` has reply headers. Only the default group, which has the queue's name, responds to it.
     const mayBeRequest = job.headers.length > 0 && group === queue
     if (outputs === null) {
       if (mayBeRequest) await respondTo(client, queue, job, result)

@@ -5,11 +5,19 @@ import type { Job } from './job.ts'
 import { attemptOf, deserializeValue, headersOf, idOf, type JobMessage, putIdOf } from './job-messages.ts'
 import { PRIORITIES, type Priority } from './put-options.ts'
 
-/** `value` throws SERIALIZATION_FAILED if it cannot be read. `attempt` is the number of attempts so far. */
+/**
+ * A job that is viewed without being taken. Reading `value` throws SERIALIZATION_FAILED if it cannot be deserialized.
+ * `attempt` is the number of attempts so far.
+ */
 export interface PeekedJob<T>
   extends Pick<Job<T>, 'id' | 'putId' | 'value' | 'key' | 'headers' | 'attempt' | 'putAt'> {}
 
-/** `ready`: waits for a worker, or for an earlier job of its key. `taken`: a worker holds it. `delayed`: waits for its retry backoff. */
+/**
+ * The state of an unfinished job.
+ * - `ready`: it waits for a worker, or for an earlier job with the same key.
+ * - `taken`: a worker holds it.
+ * - `delayed`: it waits for its retry backoff to end.
+ */
 export type JobState = 'ready' | 'taken' | 'delayed'
 
 /** A job that is in the queue and not finished. */
@@ -34,7 +42,7 @@ export interface ScheduledJob<T> extends Pick<Job<T>, 'value' | 'key' | 'headers
   readonly everyMs: number | null
   readonly cron: string | null
   readonly timeZone: string | null
-  /** The user whose permissions the runs of a schedule use. */
+  /** The user with whose permissions a schedule enqueues its jobs. */
   readonly owner: string | null
 }
 
@@ -94,7 +102,10 @@ export class JobDecoder<T> {
     return this.#withValue(fields, job?.value)
   }
 
-  /** A value that cannot be read throws only when it is used, so that the job can still be listed and removed. */
+  /**
+   * Adds the deserialized value. If deserialization fails, the error is thrown only when `value` is read, so that the
+   * job can still be listed and removed.
+   */
   #withValue<Fields extends { readonly id: string }>(
     fields: Fields,
     bytes: Uint8Array | null | undefined,
@@ -110,7 +121,7 @@ export class JobDecoder<T> {
   }
 }
 
-/** Workers in other languages may report text that is not JSON. */
+/** Parses a progress report. Returns the text itself if it is not JSON, as from a worker in another language. */
 function parseProgress(text: string): unknown {
   try {
     return JSON.parse(text)

@@ -7,7 +7,7 @@ export interface HeldJob {
   lose(error: StratalogError): void
 }
 
-/** A lock survives three late or lost renewals. */
+/** Renewals per lock period. A lock survives two consecutive lost renewals. */
 const RENEWALS_PER_LOCK = 4
 
 export class JobLocks {
@@ -31,7 +31,7 @@ export class JobLocks {
     this.#held.delete(job)
   }
 
-  /** Marks the locks of jobs that the broker has reclaimed as lost. */
+  /** Marks jobs as lost after the broker has reclaimed them. */
   expire(deliveries: readonly JobDelivery[]): void {
     const names = new Set(deliveries.map(nameOf))
     const lost = [...this.#held].filter(({ delivery }) => names.has(nameOf(delivery)))

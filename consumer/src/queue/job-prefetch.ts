@@ -1,8 +1,8 @@
 /**
- * Prefetches jobs beyond a worker's concurrency, so that it need not wait for the broker between two jobs.
+ * Prefetches jobs beyond a worker's concurrency, so that the worker need not wait for the broker between jobs.
  *
- * It prefetches only as many jobs as the worker completes in {@link PREFETCH_MS}, because other workers could process
- * them. With slow handlers it prefetches none.
+ * Prefetched jobs are unavailable to other workers. A worker therefore prefetches only as many jobs as it completes in
+ * {@link PREFETCH_MS}, and none if its handlers are slow.
  */
 import type { HeldJob } from './job-locks.ts'
 import type { JobDelivery, JobMessage } from './job-messages.ts'
@@ -11,7 +11,7 @@ import type { WorkStream } from './work-stream.ts'
 const PREFETCH_MS = 50
 const COUNT_MAX = 1000
 const BYTES_MAX = 4 * 1024 * 1024
-/** For slower handlers the round trip to the broker is negligible. */
+/** Handlers slower than this get no prefetching, because the round trip to the broker is negligible for them. */
 const HANDLER_MS_MAX = 10
 /** The window for measuring throughput. */
 const WINDOW_MS = 10
@@ -105,7 +105,7 @@ export class JobPrefetch {
     this.#checkedCount = this.#takenCount
   }
 
-  /** Returns the jobs to the broker for other workers. Resolves when that is stored. */
+  /** Returns the jobs to the broker for other workers. Resolves when the broker has stored their release. */
   async giveBack(): Promise<void> {
     this.#target = 0
     const given: Promise<void>[] = []

@@ -24,12 +24,18 @@ export interface RunnerContext<T> extends ExecutorContext {
   readonly closeTimeoutMs: number | undefined
 }
 
-/** No job starts while this many results are being stored: the larger of `count`, and `factor` times the concurrency. */
+/**
+ * Limits the results that await the broker's confirmation. No job starts at the limit, which is the larger of `count`
+ * and `factor` times the concurrency.
+ */
 const STORING_MAX = { count: 1000, factor: 16 }
 /** The most jobs that a worker may request. */
 const WANT_MAX = 10_000
 const STUCK_MS = 100
-/** Handlers that never wait would otherwise keep the event loop from renewing locks and sending results. */
+/**
+ * Maximum time for starting handlers within one event loop turn. Without it, synchronous handlers would block lock
+ * renewals and the sending of results.
+ */
 const TURN_MS_MAX = 50
 
 export class JobRunner<T> {
@@ -122,7 +128,10 @@ export class JobRunner<T> {
     this.#stream.close()
   }
 
-  /** Handlers may take as long as they need, but an outage must not keep the run from ending. */
+  /**
+   * Stops the run when its signal aborts. Running handlers have no time limit. Storing their results does, so that an
+   * outage cannot keep the run from ending.
+   */
   async #stopOnSignal(): Promise<void> {
     const { probe, closeTimeoutMs } = this.#context
     const stopped = this.stop()
@@ -164,7 +173,7 @@ export class JobRunner<T> {
       const message = this.#prefetch.take()
       if (message === null) break
       void this.#work(message)
-      // A handler may have stopped the run, or used up this turn.
+      // A handler may have stopped the run, or exceeded TURN_MS_MAX.
       if (!this.#isActive()) return
     }
     const count = concurrency - this.#runningCount - this.#stream.wantCount
@@ -176,7 +185,10 @@ export class JobRunner<T> {
     return !this.#isSuspended && this.#stopping === null && !this.#abortController.signal.aborted
   }
 
-  /** Called before each handler. Suspends the runner for the rest of a turn of the event loop that has lasted too long. */
+  /**
+   * Called before each handler. If the current event loop turn has exceeded TURN_MS_MAX, suspends the runner until the
+   * next turn.
+   */
   #countTurn(nowMs: number): void {
     if (this.#turnStartMs === null) {
       this.#turnStartMs = nowMs

@@ -1,7 +1,8 @@
 /**
  * Commits the outputs of job handlers together with the jobs' acknowledgements, many jobs per transaction.
  *
- * Each job has its own lane, so no job waits for another, and a lost lock discards only that job's outputs.
+ * A transaction series commits the inputs of one lane (an ordered sequence) in order. Each job has its own lane, so no
+ * job waits for another, and a lost lock discards only that job's outputs.
  */
 import type { Outputs, SeriesInput, TransactionOffsets, TransactionSeries } from '@stratalog/producer'
 import { type StratalogError, withResolvers } from '@stratalog/proto'
@@ -59,7 +60,7 @@ export class JobSeries {
 export class JobOutputs {
   readonly #job: Job<unknown>
   readonly #input: SeriesInput<unknown, unknown>
-  /** The job's acknowledgement. */
+  /** The job's acknowledgement, to be staged in the transaction. */
   readonly part: TransactionOffsets
   /** The `tx` that the handler receives. */
   readonly tx: Outputs<unknown, unknown>
@@ -113,7 +114,10 @@ export class JobOutputs {
   }
 }
 
-/** Combines the parts. They are staged concurrently, and each rejected part receives its own error. */
+/**
+ * Combines the acknowledgements of several jobs. They are staged concurrently. Staging fails with the first error, but
+ * only after all have completed, so that each job learns whether its lock is lost.
+ */
 function combineOffsets(parts: readonly TransactionOffsets[]): TransactionOffsets {
   return {
     groupId: parts[0]!.groupId,

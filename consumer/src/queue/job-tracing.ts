@@ -1,6 +1,7 @@
 /**
- * Reports jobs on the tracing channels of records: `stratalog:producer:send` around each put, and `stratalog:consumer:process` around each
- * call of a handler. A header such as `traceparent` that a subscriber adds to the first is visible in the second.
+ * Publishes jobs on the same tracing channels as records: `stratalog:producer:send` around each put, and
+ * `stratalog:consumer:process` around each handler call. A header such as `traceparent` that a subscriber adds during
+ * the put is visible when the job is processed.
  */
 
 import { tracingChannel } from 'node:diagnostics_channel'

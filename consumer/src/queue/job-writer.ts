@@ -1,4 +1,7 @@
-/** Puts jobs, each by the route that its options require: the producer, the queue's coordinator, or a single produce request. */
+/**
+ * Puts jobs. Depending on its options, a job is sent through the producer, through the queue's coordinator, or in a
+ * single produce request.
+ */
 import { invalidOption, type Serialize } from '@stratalog/client'
 import { createProducer, type Producer, SendBatchError } from '@stratalog/producer'
 import { JOB_HEADERS, jobPlacement } from '@stratalog/proto'
@@ -58,8 +61,8 @@ export class JobWriter<T> {
   }
 
   /**
-   * Sends a request after the earlier puts of its key. Later puts do not wait for its response, because its handler may
-   * be the one that makes them.
+   * Sends a request job after the earlier puts of its key. Later puts do not wait for the response. The request's
+   * handler may itself make such puts, which would deadlock.
    */
   async request(value: T, given: RequestOptions): Promise<unknown> {
     const { put, timeoutMs } = resolveRequestOptions(given)
@@ -93,8 +96,8 @@ export class JobWriter<T> {
   }
 
   /**
-   * Assigns the partition for a job's priority. Jobs of normal priority are assigned later, by {@link
-   * #normalPartition}.
+   * Assigns the partition for a high or low priority. Jobs of normal priority are assigned their partition later, by
+   * `#normalPartition`.
    */
   #partitioned(
     records: readonly JobRecord[],

@@ -1,4 +1,4 @@
-/** A job that is locked for this worker: others receive it only if the worker returns it, or is gone. */
+/** A job that is locked for this worker. Other workers receive it only if this worker returns it or loses the lock. */
 
 import { type BackoffOptions, backoffDelayMs, type Deserialize, delay, type TransactionId } from '@stratalog/client'
 import type { TransactionOffsets } from '@stratalog/producer'
@@ -19,9 +19,14 @@ import { checkedRetryDelay, invalidValue } from './option-checks.ts'
 import { queueDeleted, type WorkStream } from './work-stream.ts'
 
 export interface RetryOptions {
-  /** Delay before the redelivery; default: the job's `backoff`, or 1 s after the first attempt, doubling up to a minute. */
+  /**
+   * Delay before the redelivery. Default: the job's `backoff`, or else 1 s after the first attempt, doubling up to a
+   * minute.
+   */
   readonly delayMs?: number
-  /** Why this attempt failed. If it was the last one, the dead letter records the error's name, message and stack. */
+  /**
+   * Why this attempt failed. If it was the last attempt, the dead letter records the error's name, message and stack.
+   */
   readonly error?: unknown
 }
 
@@ -32,7 +37,10 @@ export interface JobOrigin<T> {
   readonly serde: Deserialize<T>
   /** Whether the run commits a job's acknowledgement together with its handler's outputs. */
   readonly isTransactional: boolean
-  /** Null if the cluster is known to support the feature; otherwise rejects with INVALID_REQUEST unless it does by now. */
+  /**
+   * Returns null if the cluster is known to support the feature. Otherwise queries the cluster again, and rejects with
+   * INVALID_REQUEST if the feature is still unsupported.
+   */
   readonly checkFeature: (feature: string) => Promise<void> | null
 }
 
@@ -88,7 +96,10 @@ export class Job<T> {
     return deserializeValue(this.#origin.serde, this.#bytes, this.#origin.queue, this.id)
   }
 
-  /** Aborts when work on the job should stop: with LOCK_LOST, also when the queue is closed, or with HANDLER_TIMED_OUT. */
+  /**
+   * Aborts when work on the job should stop. The reason is HANDLER_TIMED_OUT, or LOCK_LOST if the lock is lost or the
+   * queue is closed.
+   */
   get signal(): AbortSignal {
     this.#aborting ??= new AbortController()
     if (this.#abortReason !== null) this.#aborting.abort(this.#abortReason)
@@ -100,7 +111,10 @@ export class Job<T> {
     return this.#isEnded
   }
 
-  /** Acknowledges the job. Resolves when that is durable. Errors: LOCK_LOST, JOB_ENDED; INVALID_REQUEST in a run with transactions. */
+  /**
+   * Acknowledges the job, and resolves when the acknowledgement is durable.
+   * Errors: LOCK_LOST, JOB_ENDED; INVALID_REQUEST in a run with transactions.
+   */
   async done(): Promise<void> {
     if (this.#origin.isTransactional) {
       const text = `job ${this.id} of ${this.#origin.queue} is done together with what its handler sends, once the handler has returned`
@@ -117,14 +131,19 @@ export class Job<T> {
     await this.#end(error === undefined ? { retry } : { retry, error: jobErrorOf(error) })
   }
 
-  /** Moves the job to the dead letters. @param reason a text or an error; 4,096 characters are kept. Errors: as {@link done}. */
+  /**
+   * Moves the job to the dead letters.
+   * @param reason a text or an error; the first 4,096 characters are kept.
+   * Errors: as {@link done}.
+   */
   fail(reason: unknown): Promise<void> {
     const error = jobErrorOf(reason)
     return this.#end(typeof reason === 'string' ? { fail: error.message } : { fail: error.message, error })
   }
 
   /**
-   * Reports progress, which `getJob` and `jobs` show during this attempt. The result need not be awaited. Requires feature level 3.
+   * Reports progress, which `getJob` and `jobs` show during this attempt. The result need not be awaited. Requires
+   * feature level 3.
    * @param value at most 4,096 bytes as JSON. Errors: INVALID_CONFIG, INVALID_REQUEST, LOCK_LOST, JOB_ENDED.
    */
   progress(value: unknown): Promise<void> {
@@ -138,7 +157,7 @@ export class Job<T> {
       await this.#settle({ progress })
     }
     const reported = this.#origin.checkFeature('job progress')?.then(report) ?? report()
-    // A lost lock also aborts the signal, and must not crash a process that does not await its reports.
+    // Avoid an unhandled rejection, because reports need not be awaited. The job's signal also reports a lost lock.
     reported.catch(() => undefined)
     return reported
   }
@@ -175,12 +194,15 @@ export class Job<T> {
 
   #settle(outcome: JobOutcome): Promise<void> {
     const { stream, queue } = this.#origin
-    // In a re-created queue, the same partition and offset are another job.
+    // In a re-created queue, the same partition and offset identify a different job.
     if (stream.topicId !== this.#topicId) return Promise.reject(queueDeleted(queue))
     return stream.settle(this.#held.delivery, outcome)
   }
 
-  /** Waits while an earlier transaction that had the job may still commit. Errors: LOCK_LOST, CLIENT_CLOSED. */
+  /**
+   * Stages the job's acknowledgement in a transaction. Retries while an earlier transaction that included the job may
+   * still commit. Errors: LOCK_LOST, CLIENT_CLOSED.
+   */
   async #stage(transaction: TransactionId, deadlineMs: number): Promise<void> {
     for (let failureCount = 1; this.#loss === null; failureCount++) {
       try {

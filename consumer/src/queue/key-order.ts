@@ -1,8 +1,9 @@
 /**
- * Sequences the puts of each key, so that their jobs are enqueued in the order of the calls although they take different routes.
+ * Orders the puts of each key, so that their jobs are enqueued in call order even if they take different routes. A
+ * route is the path by which a job is sent, such as one partition of the producer.
  *
- * The producer keeps the order of what it sends to one partition, so consecutive puts on such a route are in flight together. Any other
- * put starts when all earlier ones of its key have ended.
+ * The producer preserves order within a partition, so consecutive puts on such a route may be in flight together. Any
+ * other put starts only when all earlier puts of its key have ended.
  */
 import { onAbort } from '@stratalog/client'
 import { Latch } from '../change-signal.ts'
@@ -27,7 +28,7 @@ export class KeyOrder {
   /** The last stage of each key that has puts in flight. */
   readonly #stages = new Map<string, Stage>()
 
-  /** @param route equal for puts whose order the transport keeps; null if it keeps none. */
+  /** Registers a put. @param route equal for puts whose order the transport preserves; null if it preserves none. */
   enter(key: string, route: string | null): Turn {
     const last = this.#stages.get(key)
     const isShared = route !== null && last?.route === route && last.putCount > 0
@@ -48,7 +49,8 @@ export class KeyOrder {
       if (this.#stages.get(key) === stage) this.#stages.delete(key)
       stage.ended.finish()
     }
-    // Puts that were abandoned while they waited must not let later ones overtake the stage before them.
+    // Finish only after the previous stage has ended. Otherwise, if all puts of this stage were abandoned while
+    // waiting, later puts would overtake the previous stage.
     if (stage.start === null) finish()
     else void stage.start.then(finish)
   }

@@ -1,4 +1,7 @@
-/** Warnings about an existing queue that differs from the options of `createQueue`, or that cannot keep its jobs. */
+/**
+ * Warnings about an existing queue whose settings differ from the options of `createQueue`, or whose retention may
+ * delete unfinished jobs.
+ */
 import type { Notice, TopicMetadata } from '@stratalog/client'
 import type { stratalog } from '@stratalog/proto'
 import type { QueueLayout } from './queue-options.ts'
@@ -13,7 +16,8 @@ export function layoutWarnings(
     if (wanted[option] === undefined || wanted[option] === actual) return
     messages.push(`option ${option} is ${wanted[option]}, but the existing queue ${name} has ${actual}, which applies`)
   }
-  // Newer brokers apply or report what is requested, but the request cannot express `put` or `false`.
+  // Newer brokers apply the requested settings or warn about them. The request cannot express `order: 'put'` or
+  // `priorities: false`, so those are always checked here.
   const isOldBroker = featureLevel === 0
   if (isOldBroker || wanted.order === 'put') differs('order', configs['queue.order'] ?? 'put')
   if (isOldBroker || wanted.priorities === false) differs('priorities', configs['queue.priorities'] === 'yes')

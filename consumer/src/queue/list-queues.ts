@@ -18,7 +18,7 @@ export interface QueueSummary {
   readonly groups: readonly QueueGroupSummary[]
 }
 
-/** As in QueueStats. Counts are null while the group's coordinator is unavailable. */
+/** One group's counts, as in QueueStats. They are null while the group's coordinator is unavailable. */
 export interface QueueGroupSummary {
   readonly group: string
   readonly ready: number | null

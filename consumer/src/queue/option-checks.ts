@@ -31,7 +31,7 @@ export function checkedSignal(signal: AbortSignal | undefined): AbortSignal | un
 
 /** Validates the options of a method whose only option is `signal`, and returns the signal. */
 export function signalOf(method: string, options: QueueCallOptions): AbortSignal | undefined {
-  // `ids.map(queue.cancel, queue)` passes the index.
+  // `ids.map(queue.cancel, queue)` passes the array index as `options`.
   if (typeof options === 'number') return undefined
   checkOptions(method, options, CALL)
   return checkedSignal(options.signal)
@@ -52,7 +52,7 @@ export function checkedId(name: string, id: string): string {
   throw invalidValue(name, id, `a string of 1..${ID_LENGTH_MAX} characters`)
 }
 
-/** Fractions are rounded up, because retry delays are often computed with jitter. */
+/** Validates a retry delay. Fractions are rounded up instead of rejected, because delays often include jitter. */
 export function checkedRetryDelay(name: string, delayMs: number): number {
   if (typeof delayMs === 'number' && delayMs >= 0 && delayMs <= UINT32_MAX) return Math.ceil(delayMs)
   throw invalidValue(name, delayMs, `a number of 0..${UINT32_MAX}`)

@@ -1,4 +1,7 @@
-/** The results of jobs that a worker has reported and the broker has not confirmed. The broker confirms them in the order sent. */
+/**
+ * The job results that a worker has reported and the broker has not confirmed yet. The broker confirms them in the
+ * order in which they were sent.
+ */
 import { fromErrorDetail, type StratalogError, type stratalog } from '@stratalog/proto'
 
 export type ResultMessage = stratalog.v1.JobResult.$Properties
@@ -17,7 +20,7 @@ const UTF8_BYTES_MAX = 3
 export class PendingResults {
   #unsent: Result[] = []
   readonly #sent: Result[] = []
-  /** The sizes of the requests that carried `#sent`. */
+  /** The number of results in each request that is in flight. */
   #requestSizes: number[] = []
 
   get size(): number {

@@ -1,4 +1,7 @@
-/** The calls of `take` that wait for jobs. A long wait is a series of requests, and survives a change of stream. */
+/**
+ * The calls of `take` that wait for jobs. A long wait is sent as a series of requests, and continues on a new stream
+ * after a reconnect.
+ */
 import { onAbort } from '@stratalog/client'
 import type { StratalogError, stratalog } from '@stratalog/proto'
 import type { JobMessage } from './job-messages.ts'
@@ -81,7 +84,7 @@ export class PendingTakes {
     return !take.isCancelled
   }
 
-  /** Queues the takes that are still awaited for the next stream. Called when a stream has ended. */
+  /** Called when a stream has ended. Queues the takes that are still awaited, to be sent on the next stream. */
   requeue(): void {
     this.#unsentCancellations = []
     for (const take of this.#takes.values()) {
@@ -90,7 +93,10 @@ export class PendingTakes {
     }
   }
 
-  /** Resolves takes with no jobs if their wait had expired by `checkedMs`, a time at which the queue did not exist. */
+  /**
+   * Resolves expired takes with no jobs because the queue does not exist.
+   * @param checkedMs when the queue was found missing. Only takes whose wait had expired by then are resolved.
+   */
   expire(checkedMs: number): void {
     for (const take of this.#unsent) {
       if (Math.max(take.startMs, take.untilMs) > checkedMs) continue

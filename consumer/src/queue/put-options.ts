@@ -14,7 +14,7 @@ import {
 
 export type Priority = 'high' | 'normal' | 'low'
 
-/** Indexed by priority level, which is also the partition of the jobs unless `jobPlacement` decides otherwise. */
+/** The priorities by level. The level is also the job's partition, unless `jobPlacement` decides otherwise. */
 export const PRIORITIES: readonly Priority[] = ['normal', 'high', 'low']
 
 export interface JobBackoff {
@@ -27,7 +27,10 @@ export interface JobBackoff {
 export interface PutOptions {
   /** Jobs of a key are enqueued in the order of the calls, whatever their other options. */
   readonly key?: string
-  /** Workers receive jobs of the highest priority first, and occasionally one of the lowest. Default `normal`. */
+  /**
+   * The job's priority; default `normal`. Workers receive higher priorities first, but occasionally a job of the lowest
+   * priority so that those do not starve.
+   */
   readonly priority?: Priority
   readonly headers?: JobHeaders
   /** After this time the job goes to the dead letters instead of a worker, ms. */
@@ -47,14 +50,15 @@ export interface PutOptions {
   /** For `cron`, as in `Europe/Berlin`; default UTC. */
   readonly timeZone?: string
   /**
-   * A job is dropped if one with its id was enqueued in the last five minutes. A delayed job or a schedule replaces a
-   * pending one with the same id, and `cancel` removes it. Handlers see the id as `job.putId`. 1..255 characters.
+   * An id of 1..255 characters, which handlers see as `job.putId`. A job is dropped if another job with the same id was
+   * enqueued in the last five minutes. A delayed job or schedule instead replaces a pending one with the same id, and
+   * can be removed with `cancel`.
    */
   readonly id?: string
   /**
-   * How long to wait while the queue is full, in ms. After that the call fails with QUEUE_FULL and the job is not
-   * enqueued. Only for a single job without an id or a time. Such a job is sent once: if its broker fails before it
-   * responds, the call fails and the job may have been enqueued. Default: two minutes.
+   * How long to wait while the queue is full, in ms; default two minutes. After that the call fails with QUEUE_FULL,
+   * and the job is not enqueued. This option is allowed only for a single job without an id, delay or schedule. If it
+   * is set, the job is not resent after a broker failure: the call fails, and the job may have been enqueued.
    */
   readonly timeoutMs?: number
   readonly signal?: AbortSignal

@@ -6,8 +6,8 @@ import { headerMessages } from './job-messages.ts'
 import type { JobRecord } from './job-tracing.ts'
 
 /**
- * Errors: QUEUE_FULL after `timeoutMs`, in which case the job is not enqueued. The request is not idempotent, so it is
- * retried only if nothing was written.
+ * Puts one job. The request is not idempotent, so it is retried only if nothing was written.
+ * Errors: QUEUE_FULL after `timeoutMs`, in which case the job is not enqueued.
  */
 export async function putWithBackpressure(
   client: Client,

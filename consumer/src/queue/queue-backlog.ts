@@ -93,7 +93,7 @@ export class QueueBacklog<T> {
     await this.#calls.abortable(given, async (signal) => {
       let partitions = (await this.describe(signal))?.partitions ?? []
       const ends = partitions.map(({ endOffset }) => endOffset ?? 0)
-      // A partition that ends earlier than before belongs to a re-created queue.
+      // Also compare with the current end offset, which is lower than the initial one if the queue was re-created.
       const isOpen = (
         { firstOpenOffset, endOffset }: stratalog.v1.QueuePartition.$Properties,
         index: number,

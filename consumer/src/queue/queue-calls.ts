@@ -1,4 +1,7 @@
-/** The calls of one queue object: retries them through outages, counts those in flight, and ends them when the queue is closed. */
+/**
+ * The RPCs of one Queue object. They are retried during outages, counted while in flight, and cancelled when the queue
+ * is closed.
+ */
 import { setMaxListeners } from 'node:events'
 import { type Client, onAbort } from '@stratalog/client'
 import { isStratalogError, type RpcMethod, StratalogError } from '@stratalog/proto'
@@ -40,7 +43,7 @@ export class QueueCalls {
     }
   }
 
-  /** Runs `work` with a signal that aborts with the caller's, or with {@link ended}. */
+  /** Runs `work` with a signal that aborts when either the caller's signal or {@link ended} aborts. */
   async abortable<Result>(
     signal: AbortSignal | undefined,
     work: (signal: AbortSignal) => Promise<Result>,

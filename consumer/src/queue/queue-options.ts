@@ -12,13 +12,13 @@ export interface QueueOptions<T> {
   /** Default: JSON. */
   readonly serde?: Serde<T>
   /**
-   * Default 1, which keeps all jobs in order. Like `order` and `priorities`, it is applied to an existing queue, or the
-   * difference is reported as a warning.
+   * The number of partitions; default 1, which keeps all jobs in order. If the queue already exists, this option,
+   * `order` and `priorities` are applied where possible. Otherwise a warning reports the difference.
    */
   readonly partitionCount?: number
   /** With `key`, a job waits until the earlier jobs of its key are finished. Default `put`. */
   readonly order?: 'put' | 'key'
-  /** Whether jobs may have priorities. Default: whether the first job has one. */
+  /** Whether jobs may have priorities. By default, they may if the job that creates the queue has a priority. */
   readonly priorities?: boolean
   /** The group's rate limit, set when this object first takes jobs; null removes it. Default: unchanged. */
   readonly rateLimit?: RateLimit | null

@@ -1,8 +1,9 @@
 /**
  * Creates a queue on first use, and again after its topic was deleted or replaced.
  *
- * The topic's state is read from the client's metadata, which the producer updates too, so there is no second cache to go stale.
- * Invariant: callers of {@link QueueSetup.ensure} resume in the order of their calls, which keeps the order of their jobs.
+ * The topic's state is read from the client's metadata cache, which the producer updates too. There is no second cache
+ * that could become stale.
+ * Invariant: callers of {@link QueueSetup.ensure} resume in call order, which preserves the order of their jobs.
  */
 import { abortError, backoffDelayMs, delay, onAbort, RETRY_BACKOFF, type TopicMetadata } from '@stratalog/client'
 import { asStratalogError, isStratalogError, QueuesService, StratalogError } from '@stratalog/proto'
@@ -49,7 +50,7 @@ export class QueueSetup {
     this.#layout = layout
   }
 
-  /** Whether the setup was done for the topic that the client knows by this name. */
+  /** Whether the setup was done for the topic that currently has this name in the client's metadata. */
   get isCurrent(): boolean {
     const topic = this.#known()
     if (topic === this.#topic) return true
@@ -172,7 +173,7 @@ export class QueueSetup {
     this.#isRunning = false
   }
 
-  /** @returns the waiters whose requests it has sent. */
+  /** Makes one attempt to create the queue. @returns the waiters whose requests the attempt included. */
   async #attempt(signal: AbortSignal): Promise<ReadonlySet<Waiter>> {
     const { client } = this.#calls
     const queue = this.#name

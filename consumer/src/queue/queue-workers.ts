@@ -1,4 +1,4 @@
-/** The workers of one queue object: a stream for each `run`, and one that all calls of `take` share. */
+/** The workers of one Queue object. Each call of `run` has its own stream, and all calls of `take` share one stream. */
 import { isStratalogError, MetadataService } from '@stratalog/proto'
 import { GroupControls } from './group-controls.ts'
 import { Job, type JobOrigin } from './job.ts'
@@ -83,12 +83,18 @@ export class QueueWorkers<T> {
     await Promise.all(Array.from(this.#runners, (runner) => runner.stop()))
   }
 
-  /** After {@link stop}: resolves when the results of taken jobs are stored. Jobs that have none are not waited for. */
+  /**
+   * Resolves when the reported results of taken jobs are stored. Jobs without a result are not awaited. Call it after
+   * {@link stop}.
+   */
   async drained(): Promise<void> {
     await this.#taker?.stream.drained()
   }
 
-  /** Resolves if the cluster responds. Only workers query the group, on which a user that only puts jobs has no permission. */
+  /**
+   * Resolves if the cluster responds. The group's coordinator is queried only if this object has workers, because a
+   * user that only puts jobs may lack permission on the group.
+   */
   probe(signal: AbortSignal): Promise<unknown> {
     const { client } = this.#calls
     if (this.isRunning || this.#taker !== null) return client.groups.findCoordinator(this.#options.group, { signal })
@@ -133,7 +139,10 @@ export class QueueWorkers<T> {
     }
   }
 
-  /** A waiting worker does not re-create a deleted queue, because an operator could then never delete one. */
+  /**
+   * Prepares a new stream, and returns the topic id; null if the queue was deleted. A worker does not re-create a
+   * deleted queue, because operators could otherwise never delete a queue that has workers.
+   */
   async #prepare(signal: AbortSignal): Promise<string | null> {
     const { notices } = this.#calls.client
     const queue = this.#queue

@@ -1,8 +1,9 @@
 /**
  * A work queue: jobs are put, and each is processed by one of the workers that share the queue.
  *
- * A queue is a topic, so its jobs are as durable as records, and a group, whose coordinator delivers them. Putting or taking a job creates
- * it, with a second topic for its dead letters. Calls retry through an outage for the client's `requestTimeoutMs`.
+ * A queue consists of a topic and a group. The topic stores the jobs, which are as durable as any records. The group's
+ * coordinator delivers them. The first put or take creates the queue, along with a second topic for dead letters.
+ * During an outage, calls are retried for the client's `requestTimeoutMs`.
  */
 import {
   Client,
@@ -90,8 +91,9 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
   }
 
   /**
-   * Resolves with the job's id when a majority of the replicas has it on disk. Errors: those of Producer.send, such as DELIVERY_TIMED_OUT,
-   * after which it may have been put; QUEUE_FULL, after which it was not.
+   * Puts a job. Resolves with its id when a majority of the replicas has it on disk.
+   * Errors: QUEUE_FULL, after which the job is not enqueued; those of Producer.send, such as DELIVERY_TIMED_OUT, after
+   * which the job may have been enqueued.
    */
   async put(value: T, options?: PutOptions): Promise<string> {
     try {
@@ -108,14 +110,19 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
   }
 
   /**
-   * Puts a job and resolves with what its handler returns, as JSON. Errors: JOB_FAILED with the reason when it fails permanently;
-   * REQUEST_TIMED_OUT, after which it may still be processed.
+   * Puts a job and resolves with its handler's return value, which is transferred as JSON.
+   * Errors: JOB_FAILED with the reason if the job fails permanently; REQUEST_TIMED_OUT, after which the job may still
+   * be processed.
    */
   request<Answer = unknown>(value: T, options: RequestOptions = {}): Promise<Answer> {
     return this.#writer.request(value, options) as Promise<Answer>
   }
 
-  /** Removes a delayed job or a schedule. @param id as `put` returned it. @returns false if it is enqueued already, or unknown. */
+  /**
+   * Removes a delayed job or a schedule.
+   * @param id the id that `put` returned.
+   * @returns false if the job is already enqueued, or is unknown.
+   */
   cancel(id: string, options: QueueCallOptions = {}): Promise<boolean> {
     return this.#calls.track(() => this.#backlog.cancel(id, options))
   }
@@ -147,7 +154,10 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
 
   run<OutKey, OutValue>(options: TransactionalWorkOptions<T, OutKey, OutValue>): Promise<void>
   run(options: WorkOptions<T>): Promise<void>
-  /** Processes jobs until the signal aborts or the queue is closed. Errors: permanent ones, such as missing permissions. */
+  /**
+   * Processes jobs until the signal aborts or the queue is closed.
+   * Errors: permanent ones, such as missing permissions.
+   */
   run(options: AnyWorkOptions<T>): Promise<void> {
     return this.#workers.run(options)
   }
@@ -165,7 +175,7 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
     return this.#calls.track(() => this.#backlog.peek(count, options))
   }
 
-  /** The unfinished jobs of the group, by partition and offset. Read page by page, so it is not a snapshot. */
+  /** Lists the group's unfinished jobs by partition and offset. The list is read in pages, so it is not a snapshot. */
   jobs(options: ListJobsOptions = {}): AsyncGenerator<JobInfo<T>> {
     return this.#backlog.jobs(options)
   }
@@ -186,8 +196,10 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
   }
 
   /**
-   * Finishes a job for the group without a dead letter; a worker that holds it loses its lock. Cancels a delayed job or a schedule.
-   * @param id as for {@link getJob}. @returns false if the job is finished or unknown.
+   * Removes a job from the group without creating a dead letter. A worker that holds the job loses its lock. Also
+   * cancels a delayed job or a schedule.
+   * @param id as for {@link getJob}.
+   * @returns false if the job is finished or unknown.
    */
   removeJob(id: string, options: QueueCallOptions = {}): Promise<boolean> {
     return this.#calls.track(() => this.#backlog.removeJob(id, options))
@@ -220,7 +232,9 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
     return await this.#alter('setRateLimit', rateLimitChange(limit), options)
   }
 
-  /** The group receives only jobs that match at least one binding; with an empty list, all jobs. */
+  /**
+   * Sets the group's bindings. The group receives only jobs that match at least one; an empty list matches all jobs.
+   */
   async setBindings(bindings: readonly Binding[], options: QueueCallOptions = {}): Promise<QueueControls> {
     return await this.#alter('setBindings', bindingsChange(bindings), options)
   }
@@ -233,11 +247,13 @@ export class Queue<T = unknown> implements AsyncIterable<Job<T>>, AsyncDisposabl
   }
 
   /**
-   * Takes no more jobs, returns prefetched ones, and waits for running handlers, their results and calls in flight. Handlers may still put
-   * jobs meanwhile; later calls fail with CLIENT_CLOSED. In a handler or `onError` it resolves immediately, and the queue closes afterwards.
+   * Stops taking jobs and returns the prefetched ones. Then waits for running handlers, their results, and calls in
+   * flight. Handlers may still put jobs meanwhile; later calls fail with CLIENT_CLOSED. When called from a handler or
+   * `onError`, it resolves immediately, and the queue closes afterwards.
    *
-   * @param options how long it may take; a later call may shorten that. Default: 30 s while the cluster responds, 3 s while it does not.
-   *   Then the signals of unfinished jobs abort, the jobs are redelivered, and `run` resolves without waiting for their handlers.
+   * @param options the timeout; a later call may shorten it. Default: 30 s while the cluster responds, 3 s while it
+   * does not. At the timeout, the signals of unfinished jobs abort, those jobs are redelivered, and `run` resolves
+   * without waiting for their handlers.
    * Errors: INVALID_CONFIG.
    */
   async close(options: CloseOptions = {}): Promise<void> {

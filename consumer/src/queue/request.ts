@@ -1,4 +1,7 @@
-/** Request and response over a queue. The broker that the caller is connected to relays the response; see Queues.RequestJob. */
+/**
+ * Request and response over a queue. The broker that the caller is connected to relays the response; see
+ * Queues.RequestJob.
+ */
 import { type Client, checkedInteger, jsonSerde, type NumberRange } from '@stratalog/client'
 import { checkOptions, messageOf, type OptionNames, QueuesService } from '@stratalog/proto'
 import { retrying } from '../retrying.ts'
@@ -50,8 +53,10 @@ export function resolveRequestOptions(options: RequestOptions): {
 }
 
 /**
- * Waits for a broker until the deadline, and sends the job once. Errors: JOB_FAILED with the reason when the job went to the dead letters;
- * REQUEST_TIMED_OUT, CANCELLED, NETWORK_EXCEPTION and SESSION_ENDED, after which it may still be processed.
+ * Sends a request job and waits for its response. Retries until the deadline, but only if the job certainly reached no
+ * broker.
+ * Errors: JOB_FAILED with the reason if the job became a dead letter; REQUEST_TIMED_OUT, CANCELLED, NETWORK_EXCEPTION
+ * and SESSION_ENDED, after which the job may still be processed.
  */
 export async function requestJob(client: Client, record: JobRecord, limits: RequestLimits): Promise<unknown> {
   const { deadlineMs, signal } = limits
@@ -71,7 +76,10 @@ export async function requestJob(client: Client, record: JobRecord, limits: Requ
   return value ? RESPONSES.deserialize(Buffer.from(value), queue) : undefined
 }
 
-/** Sends the handler's result to the caller of `request`, if the job has one. Never rejects, because the work is done. */
+/**
+ * Sends the handler's result to the caller of `request`, if the job came from such a call. Never rejects, because the
+ * job itself has succeeded.
+ */
 export async function respondTo(client: Client, queue: string, job: Job<unknown>, result: unknown): Promise<void> {
   const replyTo = headerText(job.headers, 'reply-to')
   const correlationId = headerText(job.headers, 'correlation-id')

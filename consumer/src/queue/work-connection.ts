@@ -1,4 +1,4 @@
-/** Keeps a Work stream open to the coordinator of a group, across restarts, failovers and the re-creation of the queue. */
+/** Keeps a Work stream open to a group's coordinator, across restarts, failovers and re-creation of the queue. */
 import {
   type BrokerAddress,
   type BrokerStream,
@@ -20,7 +20,7 @@ export interface WorkConnectionOptions {
   readonly prepare: (signal: AbortSignal) => Promise<string | null>
   /** Whether a lost stream must be replaced now. */
   readonly isNeeded: () => boolean
-  /** Must write the first request. */
+  /** Called when a stream has opened. Must write the first request. */
   readonly onOpen: (topicId: string) => void
   readonly onResponse: (response: stratalog.v1.WorkResponse) => void
   readonly onLost: () => void
@@ -114,7 +114,7 @@ export class WorkConnection {
     clearInterval(this.#timer)
     if (this.#closing.signal.aborted) return
     this.#options.onLost()
-    // No take expires yet, because the queue may already exist again.
+    // Pass the time 0 so that no waiting `take` expires yet, because the queue may already have been re-created.
     if (isQueueMissing(error)) this.#options.onMissing(0)
     this.#onError(error)
   }
@@ -141,7 +141,7 @@ export class WorkConnection {
     const { client, group } = this.#options
     const stream = this.#stream
     if (client.silentMs(broker) < DOUBT_SILENCE_MS) {
-      // Treat a live connection as recovered, because an idle worker receives no response that would show it.
+      // Treat a live connection as recovered, because an idle worker may receive no response for a long time.
       this.#recovered()
       return
     }

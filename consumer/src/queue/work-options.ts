@@ -16,7 +16,8 @@ export type FailureHook<T> = (error: unknown, job: Job<T>) => HookResult | Promi
 
 export interface WorkOptions<T> {
   /**
-   * The job is done when the handler returns or resolves, unless it has ended the job itself. Its result is the response to `request`.
+   * Processes a job. When the handler returns or resolves, the job is acknowledged, unless the handler has already
+   * ended it. The return value is the response to `request`.
    * @param context `signal` aborts when the job's lock is lost, `timeoutMs` is exceeded, or `close` stops waiting.
    */
   readonly handler: (job: Job<T>, context: { readonly signal: AbortSignal }) => unknown
@@ -27,13 +28,14 @@ export interface WorkOptions<T> {
   /** Only one of the group's exclusive workers receives jobs; the others are on standby. */
   readonly exclusive?: boolean
   /**
-   * A handler that takes longer fails its attempt with HANDLER_TIMED_OUT. Its signal aborts and its result is ignored; it no longer counts
-   * against `concurrency`. 1 ms to 24 days; default: no limit.
+   * The handler's time limit; 1 ms to 24 days, default none. A slower handler fails its attempt with HANDLER_TIMED_OUT.
+   * Its signal aborts, its result is ignored, and it no longer counts against `concurrency`.
    */
   readonly timeoutMs?: number
   /**
-   * Default, also for a function that returns nothing: retry. After its last attempt a job goes to the dead letters in any case. If the
-   * function throws, `run` rejects with that error.
+   * The action when the handler throws, or a function that chooses it. The default is `retry`, which also applies if
+   * the function returns nothing. After its last attempt, a job always becomes a dead letter. If the function throws,
+   * `run` rejects with that error.
    */
   readonly onError?: FailureDecision | FailureHook<T>
   /** Stops the worker: it starts no more jobs, and finishes those in progress. */
@@ -44,8 +46,8 @@ export interface WorkOptions<T> {
 export interface TransactionalWorkOptions<T, OutKey = Bytes, OutValue = Bytes>
   extends Omit<WorkOptions<T>, 'handler' | 'transactions'> {
   /**
-   * The records that it sends with `tx` are committed atomically with the job's acknowledgement. Calls must start
-   * before it returns.
+   * Processes a job. Records sent with `tx` are committed atomically with the job's acknowledgement. Calls on `tx` must
+   * start before the handler returns.
    */
   readonly handler: (
     job: Job<T>,

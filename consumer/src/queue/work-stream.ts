@@ -6,7 +6,7 @@
  *                              ▲                                        │
  *                              └───── all that is unconfirmed ◄── lost ─┘
  * ```
- * The broker redelivers the jobs of a stream that has ended, so their locks are lost here as well.
+ * When a stream ends, the broker redelivers its jobs, so the worker treats their locks as lost.
  */
 import { StratalogError, type stratalog } from '@stratalog/proto'
 import { ChangeSignal } from '../change-signal.ts'
@@ -28,7 +28,7 @@ export interface WorkStreamOptions extends Pick<WorkConnectionOptions, 'client' 
 }
 
 const ITEM_BYTES = 100
-/** Requests with results: one that is being stored, and the next one. */
+/** Maximum requests with results in flight: one that the broker is storing, and the next. */
 const REQUESTS_IN_FLIGHT_MAX = 2
 const NONE = { now: 0, ahead: 0 }
 
@@ -41,7 +41,7 @@ export class WorkStream {
   readonly #changed = new ChangeSignal()
   /** Jobs that were requested and have not arrived: to start now, and to prefetch. */
   readonly #wanted = { now: 0, ahead: 0 }
-  /** The part of them that has not been sent to the broker. */
+  /** The part of `#wanted` that has not been sent to the broker yet. */
   readonly #unsentWanted = { now: 0, ahead: 0 }
   #topicId: string | null = null
   #isFlushDue = false
@@ -100,7 +100,11 @@ export class WorkStream {
     this.#locks.release(job)
   }
 
-  /** @param count more jobs. @param aheadCount more jobs to prefetch; they are delivered only while no worker waits. */
+  /**
+   * Requests more jobs.
+   * @param count jobs to start immediately.
+   * @param aheadCount jobs to prefetch. The broker delivers them only while no other worker is waiting.
+   */
   want(count: number, aheadCount = 0): void {
     this.#wanted.now += count
     this.#wanted.ahead += aheadCount
@@ -109,7 +113,10 @@ export class WorkStream {
     this.#flushSoon()
   }
 
-  /** Resolves with no jobs if there are none in time. Errors: CANCELLED, CLIENT_CLOSED; permanent errors; that of a long outage. */
+  /**
+   * Takes jobs; resolves with none if none arrives in time.
+   * Errors: CANCELLED, CLIENT_CLOSED; permanent errors; the connection error after a long outage.
+   */
   take(request: TakeRequest): Promise<readonly JobMessage[]> {
     return this.#failure === null ? this.#takes.add(request) : Promise.reject(this.#failure)
   }
@@ -158,7 +165,8 @@ export class WorkStream {
     const isUrgent = this.#unsentWanted.now > 0 || this.#takes.hasUnsent
     if (!isUrgent && this.#unsentWanted.ahead + this.#results.unsentCount === 0) return
     if (!this.#connection.isOpen) this.#connection.open()
-    // Otherwise the results would only wait in the broker. They are sent after the next confirmation.
+    // Hold back results while the limit of requests in flight is reached, because they would only queue in the broker.
+    // They are sent after the next confirmation.
     else if (isUrgent || this.#results.requestsInFlight < REQUESTS_IN_FLIGHT_MAX) this.#send(null)
   }
 

@@ -1,4 +1,4 @@
-/** Offsets of a split that have no record for the reader, and why. */
+/** Gaps: ranges of offsets in a split for which the reader receives no record, each with its cause. */
 import type { ReplaySplit } from './manifest.ts'
 
 /** `[startOffset, endOffset)`. */
@@ -23,7 +23,10 @@ export interface ReplayGap {
   readonly startOffset: number
   /** Exclusive. */
   readonly endOffset: number
-  /** Offsets in `[startOffset, endOffset)` without a record: all, or fewer where compaction left some. */
+  /**
+   * The number of offsets in `[startOffset, endOffset)` without a record. After compaction, the range may still contain
+   * some records.
+   */
   readonly missingCount: number
   readonly cause: GapCause
   /** Details, such as the corrupt file and position; may be empty. */

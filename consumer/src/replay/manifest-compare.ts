@@ -11,7 +11,7 @@ export type ManifestDifference =
       readonly kind: 'range'
       readonly topic: string
       readonly partition: number
-      /** `[start, end)` of each. */
+      /** Each plan's range, as `[start, end)`. */
       readonly first: readonly [number, number]
       readonly second: readonly [number, number]
     }

@@ -18,8 +18,8 @@ const INT32_MAX = 0x7fff_ffff
 type Fields = Readonly<Record<string, unknown>>
 
 /**
- * Errors: INVALID_REQUEST naming the field that is wrong: missing, of a later version, or changed by hand so that the splits do not
- * cover the ranges or the id does not match.
+ * Validates a manifest. Errors: INVALID_REQUEST naming the field, if a field is missing, the version is too new, the
+ * splits do not cover the ranges, or the id does not match the content.
  */
 export function parseManifest(json: unknown): ReplayManifest {
   const manifest = fieldsOf(json, 'manifest')

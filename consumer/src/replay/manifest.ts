@@ -1,10 +1,11 @@
 /**
- * The plan of a replay: which records, in which splits. Plain JSON, so that it can be saved, compared, run again and sent to other
- * hosts.
+ * The manifest is the plan of a replay: which records to read, and in which splits. It is plain JSON, so that it can be
+ * saved, compared, run again and sent to other hosts. End offsets are exclusive, offsets are 0..2^53-1, and topic ids
+ * are 32 hexadecimal digits.
  *
- * Invariant: the splits of a partition cover its `[startOffset, endOffset)` without gap or overlap, in order; an empty range has none.
- * Invariant: a split begins and ends at a batch, except at the edges of the partition's range.
- * Ends are exclusive, offsets are 0..2^53-1, topic ids 32 hexadecimal digits.
+ * Invariant: a partition's splits cover its `[startOffset, endOffset)` in order, without gaps or overlaps. An empty
+ * range has no splits.
+ * Invariant: a split begins and ends at batch boundaries, except at the edges of the partition's range.
  */
 
 export const REPLAY_MANIFEST_FORMAT = 'stratalog-replay'
@@ -56,9 +57,14 @@ export interface ReplayEpoch {
   readonly startOffset: number
 }
 
-/** A part of one partition that one job reads. It is self-contained, so a job does not need the manifest. */
+/**
+ * A range of one partition that one reader processes. It is self-contained, so the reader does not need the manifest.
+ */
 export interface ReplaySplit {
-  /** `<topic>/<partition>/<start>-<end>`, offsets of 20 digits: unique in a manifest and the same in every plan. */
+  /**
+   * `<topic>/<partition>/<start>-<end>`, with offsets padded to 20 digits. It is unique within a manifest, and the same
+   * range has the same id in every plan.
+   */
   readonly id: string
   readonly topic: string
   readonly topicId: string

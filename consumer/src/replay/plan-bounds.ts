@@ -1,4 +1,4 @@
-/** Turns the bounds of a replay into an offset of each partition. */
+/** Resolves the `from` and `to` bounds of a replay to an offset in each partition. */
 import { parseDuration, type TopicPartition } from '@stratalog/proto'
 import { onlyNameOf } from '../positions.ts'
 import { invalidField, partitionError } from './errors.ts'
@@ -102,7 +102,10 @@ export async function resolveBound(
   }
 }
 
-/** Errors: OFFSET_OUT_OF_RANGE for an offset outside of the log, unless the policy is to take the nearest one. */
+/**
+ * Checks that an offset is within the log. With the policy `clamp`, returns the nearest valid offset instead of
+ * failing. Errors: OFFSET_OUT_OF_RANGE.
+ */
 export function withinLog(
   field: string,
   topicPartition: TopicPartition,

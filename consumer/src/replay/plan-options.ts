@@ -2,7 +2,7 @@
 import type { OptionNames } from '@stratalog/proto'
 import type { OffsetsByPartition } from '../positions.ts'
 
-/** A bound of a replay, in each of its partitions. */
+/** The start or end of a replay. It is resolved separately in each partition. */
 export type ReplayBound =
   /** The log start. */
   | 'earliest'
@@ -12,10 +12,10 @@ export type ReplayBound =
   | { readonly offsets: OffsetsByPartition }
   /** The first record at or after this time (ms since 1970); the end of the log if there is none. */
   | { readonly timestamp: number | Date }
-  /** The same for a time before now, such as '7d', '12h', '30m', '90s' or '500ms'. */
+  /** Like `timestamp`, but relative to now, such as '7d', '12h', '30m', '90s' or '500ms'. */
   | { readonly ago: string }
   /**
-   * A group's committed offsets. In a partition without one, `from` is the log start, and `to` fails with
+   * A group's committed offsets. If a partition has none, `from` uses the log start, and `to` fails with
    * INVALID_REQUEST.
    */
   | { readonly group: string }
@@ -39,8 +39,8 @@ export interface PlanReplayOptions {
    */
   readonly onOutOfRange?: 'fail' | 'clamp' | undefined
   /**
-   * Plans even if segment files are missing from a directory; reading them also needs `skipCorrupt`. By default this
-   * fails with CORRUPT_MESSAGE.
+   * Allows planning when segment files are missing from a directory. By default that fails with CORRUPT_MESSAGE.
+   * Reading such a plan also requires `skipCorrupt`.
    */
   readonly skipCorrupt?: boolean | undefined
   readonly signal?: AbortSignal | undefined

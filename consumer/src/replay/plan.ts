@@ -1,6 +1,6 @@
 /**
- * Plans a replay: turns the bounds into offsets, as of now, and divides the ranges into splits. The plan names the exact records, so it
- * reads the same whenever and wherever it runs.
+ * Plans a replay: resolves the bounds to current offsets, and divides the ranges into splits. The plan specifies exact
+ * offsets, so it reads the same records whenever and wherever it runs.
  */
 
 import { throwIfAborted } from '@stratalog/client'
@@ -30,8 +30,9 @@ const POINTS_PER_SPLIT = 8
 const CONCURRENCY = 32
 
 /**
- * Errors: INVALID_REQUEST naming the option; UNKNOWN_TOPIC_OR_PARTITION; OFFSET_OUT_OF_RANGE for a bound outside of the log,
- * unless `onOutOfRange` is `clamp`; those of the source.
+ * Creates the manifest of a replay.
+ * Errors: INVALID_REQUEST naming the option; UNKNOWN_TOPIC_OR_PARTITION; OFFSET_OUT_OF_RANGE if `from` or `to` is
+ * outside the log, unless `onOutOfRange` is `clamp`; those of the source.
  */
 export async function planReplay(source: ReplaySource, options: PlanReplayOptions): Promise<ReplayManifest> {
   const { from = 'earliest', to = 'latest', signal } = options
@@ -60,7 +61,7 @@ export async function planReplay(source: ReplaySource, options: PlanReplayOption
   if (requested.length > 0 && requested.every(({ startOffset, endOffset }) => startOffset > endOffset)) {
     throw invalidField('from', `from (${boundText(from)}) is after to (${boundText(to)}) in every partition`)
   }
-  // If `from` is after `to` in some partitions only, nothing is read from these.
+  // Where `from` is after `to` in only some partitions, those partitions get an empty range.
   const ranges = requested.map((range) => ({ ...range, endOffset: Math.max(range.startOffset, range.endOffset) }))
   const found = await planRanges(source, ranges, options)
   const incomplete = found.flatMap(({ range, missing }) => (missing.length === 0 ? [] : [{ ...range, missing }]))
@@ -150,7 +151,7 @@ async function planRanges(
 ): Promise<PlannedRange[]> {
   let targetBytes = splitBytes
   if (splits !== undefined) {
-    // The size of everything must be known before it can be divided.
+    // Measure the total size first, to derive the split size from the requested number of splits.
     const whole = await mapConcurrently(ranges, (range) => source.range(range, Number.MAX_SAFE_INTEGER, { signal }))
     const totalBytes = whole.reduce((sum, { points }) => sum + bytesOf(points), 0)
     targetBytes = Math.max(1, Math.ceil(totalBytes / splits))

@@ -11,7 +11,10 @@ export interface ReadSplitOptions {
   readonly signal?: AbortSignal | undefined
   /** Begin here instead of at the split's start, for example where an earlier reader stopped. */
   readonly fromOffset?: number | undefined
-  /** Other records are skipped and counted as filtered. Batches outside of its time range are not decompressed. */
+  /**
+   * Selects records; the rest are skipped and counted as filtered. Batches that lie outside the filter's time range are
+   * not decompressed.
+   */
   readonly filter?: ReplayFilter | undefined
   /** Called for every range without records, in order. */
   readonly onGap?: ((gap: ReplayGap) => void) | undefined

@@ -1,5 +1,5 @@
 /**
- * Reads one split: its batches in order, exactly the planned offsets, each once.
+ * Reads one split. Yields its batches in order, covering each planned offset exactly once.
  *
  * ```
  *  split    start |·······························| end
@@ -36,7 +36,7 @@ export function readSplit(source: ReplaySource, split: ReplaySplit, options: Rea
   return new SplitReader(source, split, options)
 }
 
-/** Can be iterated once. */
+/** The reader of one split. It can be iterated only once. */
 export class SplitReader implements AsyncIterable<ReplayBatch> {
   readonly split: ReplaySplit
   readonly #source: ReplaySource
@@ -219,8 +219,8 @@ export class SplitReader implements AsyncIterable<ReplayBatch> {
 function isOutsideTime(header: BatchHeader, filter: ReplayFilter | null): boolean {
   const { fromTimestampMs, toTimestampMs } = filter ?? {}
   if (fromTimestampMs !== undefined && header.maxTimestamp < fromTimestampMs) return true
-  // Producer timestamps need not ascend within a batch, so the first is not a lower bound. Log append timestamps are
-  // all equal.
+  // Only log append timestamps give a lower bound, because they are equal within a batch. Producer timestamps may be in
+  // any order.
   const minTimestamp = header.timestampType === 'append' ? header.maxTimestamp : null
   return toTimestampMs !== undefined && minTimestamp !== null && minTimestamp >= toTimestampMs
 }

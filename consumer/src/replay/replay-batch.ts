@@ -1,8 +1,8 @@
 /**
- * A batch of a split. Its records are decompressed and decoded when they are iterated, in the thread that does it.
+ * A batch of a split. Its records are decompressed and decoded during iteration, in the iterating thread.
  *
- * Invariant: records inside the split only, in order of offset.
- * A record is a view on the batch's bytes: keeping one keeps the whole batch in memory.
+ * Invariant: iteration yields only records within the split, in offset order.
+ * A record is a view of the batch's bytes, so retaining a record retains the whole batch in memory.
  */
 import type { StratalogError } from '@stratalog/proto'
 import {
@@ -28,9 +28,11 @@ export interface ReplayBatchParts {
   /** Called once, when all records have been read for the first time. */
   readonly onCounted: (recordCount: number, filteredCount: number) => void
   /**
-   * Called for corruption that the CRC does not detect, at `nextOffset` and after `readCount` records. Returns the
-   * error to throw, or null to skip the rest of the batch. `isFirst`: the records have not been read to their end
-   * before.
+   * Called for corruption that the CRC does not detect. Returns the error to throw, or null to skip the rest of the
+   * batch.
+   * @param nextOffset the offset at which decoding failed.
+   * @param readCount the number of records read before that.
+   * @param isFirst whether this is the first pass over the batch.
    */
   readonly onDamage: (
     cause: StratalogError,
@@ -126,7 +128,9 @@ export class ReplayBatch implements Iterable<LogRecord> {
     this.#parts.onCounted(recordCount, filteredCount)
   }
 
-  /** Returns if the rest of the batch is to be skipped, and throws otherwise. */
+  /**
+   * Handles an error during iteration. Returns normally if the rest of the batch is to be skipped; otherwise throws.
+   */
   #onError(error: unknown, nextOffset: number, readCount: number): void {
     const isCorruption = error instanceof CorruptMessageError || error instanceof UnsupportedCompressionError
     const reported = isCorruption ? this.#parts.onDamage(error, nextOffset, readCount, !this.#isCounted) : error

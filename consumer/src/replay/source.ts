@@ -6,7 +6,7 @@ import type { SourceAccess } from './cluster/source-access.ts'
 import type { OffsetRange } from './gap.ts'
 import type { ReplayHost, ReplaySplit } from './manifest.ts'
 
-/** Opens the same source elsewhere, such as in a worker thread or on another host. Plain JSON. */
+/** A plain JSON description from which the same source can be opened in a worker thread or on another host. */
 export type ReplaySourceSpec =
   | {
       readonly kind: 'cluster'
@@ -72,7 +72,7 @@ export interface SourceChunk {
   readonly bytes: Buffer
   /** Complete batches with a valid CRC, in order. The first may start before the requested offset. May be empty. */
   readonly batches: readonly BatchView[]
-  /** End offset of the chunk, including batches that were left out. Never goes back. */
+  /** End offset of the chunk, including omitted batches. It never decreases from one chunk to the next. */
   readonly nextOffset: number
   /** Path, and position of the first byte in that file; `null` for a cluster. */
   readonly file: { readonly path: string; readonly position: number } | null
@@ -85,7 +85,7 @@ export interface SourceReadOptions extends SourceCallOptions {
   readonly fromOffset: number
   /** Skips corruption and reports it as a chunk without batches, instead of throwing. */
   readonly skipCorrupt: boolean
-  /** Bytes that are read ahead; at least one batch is, whatever its size. */
+  /** Bytes to read ahead. At least one batch is read, whatever its size. */
   readonly prefetchBytes: number
 }
 
@@ -120,10 +120,11 @@ export interface ReplaySource extends AsyncDisposable {
    */
   range(range: RangeOfPartition, targetBytes: number, options?: SourceCallOptions): Promise<SourceRange>
   /**
-   * The batches of `[fromOffset, split.endOffset)` in order. Batches are whole and have a valid CRC. Continues after a change of leader.
-   * Errors: UNKNOWN_TOPIC_ID when the topic was created again, UNKNOWN_TOPIC_OR_PARTITION, OFFSET_OUT_OF_RANGE with
-   * `logStartOffset` in its metadata when the range was deleted, CORRUPT_MESSAGE with topic, partition and, in its
-   * metadata, offset, file and position.
+   * Yields the batches of `[fromOffset, split.endOffset)` in order. They are complete and have valid CRCs. Reading
+   * continues across leader changes.
+   * Errors: UNKNOWN_TOPIC_ID if the topic was re-created; UNKNOWN_TOPIC_OR_PARTITION; OFFSET_OUT_OF_RANGE if the range
+   * was deleted, with `logStartOffset` in its metadata; CORRUPT_MESSAGE with the topic and partition, and with the
+   * offset, file and position in its metadata.
    */
   read(split: ReplaySplit, options: SourceReadOptions): AsyncIterable<SourceChunk>
 }

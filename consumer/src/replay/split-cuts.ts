@@ -12,8 +12,8 @@ export interface CutRange {
 }
 
 /**
- * About `bytes / targetBytes` splits, at least one, as equal as the points allow. They cover `[startOffset, endOffset)` exactly; an empty
- * range has none.
+ * Divides `[startOffset, endOffset)` into splits of about `targetBytes`, as equal in size as the points allow. The
+ * splits cover the range exactly. A non-empty range has at least one split, and an empty range has none.
  *
  * @param points ascending, each at or after `startOffset` and before `endOffset`.
  */

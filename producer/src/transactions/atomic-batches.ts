@@ -2,8 +2,8 @@
  * Single-batch transactions. A batch is written atomically, so it needs only an idempotent producer id and no
  * coordinator.
  *
- * Each batch in flight has its own producer id. After a timeout that id is not reused, so resending the same batch
- * later reveals whether it was written.
+ * Each batch in flight has its own producer id. After a timeout, that id is not used for any other batch. The same
+ * batch can then be resent later, and the broker deduplicates it if it was already written.
  */
 import { type Logger, onAbort, throwIfAborted } from '@stratalog/client'
 import { asStratalogError, type StratalogError, topicPartitionKey } from '@stratalog/proto'
@@ -30,7 +30,7 @@ interface Attempt {
   readonly ends: readonly WrittenEnd[]
 }
 
-/** Maximum number of producer ids to try for a batch when the partition rejects them. */
+/** Maximum number of producer ids to try for one batch, if the partition keeps rejecting the id. */
 const ATTEMPTS_MAX = 5
 /** Maximum partitions whose sequence numbers are tracked per producer id. An id that exceeds it is not reused. */
 const PARTITIONS_MAX = 10_000
@@ -43,7 +43,7 @@ export interface AtomicBatchesOptions {
 
 export class AtomicBatches {
   readonly #options: AtomicBatchesOptions
-  /** A stack, so that as few producer ids as possible are in use. */
+  /** The idle producer ids. Used as a stack, so that as few ids as possible stay in use. */
   readonly #idle: ProducerIdSlot[] = []
   #closed: StratalogError | null = null
 
@@ -102,7 +102,7 @@ export class AtomicBatches {
     }
     writer.end()
     sequences.set(key, addSequence(firstSequence, batch.recordCount))
-    // Do not reuse the id of a batch in doubt, because the application may query its outcome later.
+    // If the batch's outcome was unknown, do not reuse its id, because the application may query the outcome again.
     if (!mayBeWritten && sequences.size <= PARTITIONS_MAX) this.#idle.push(slot)
     return { failure: null, isUncertain: false, ends: writer.ends }
   }

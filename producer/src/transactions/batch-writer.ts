@@ -3,7 +3,8 @@
  *
  * Invariant: a batch that fails permanently fails the writer, because the transaction is incomplete without it. The
  * owner then stops the writer.
- * Invariant: the identity is never renewed. A partition that rejects it fails the writer with one of STALE_IDENTITY_ERRORS.
+ * Invariant: the identity is never renewed. If a partition rejects it, the writer fails with one of
+ * STALE_IDENTITY_ERRORS.
  */
 import { type ErrorName, StratalogError, type TopicPartition, topicPartitionKey } from '@stratalog/proto'
 import type { BuilderPool } from '../builder-pool.ts'
@@ -40,8 +41,8 @@ export interface WriterOptions {
 }
 
 /**
- * The partition has seen a later epoch or lacks earlier sequence numbers. The batches can be written under a new
- * identity.
+ * Errors which mean that the partition has seen a later epoch or lacks earlier sequence numbers. The batches can be
+ * written under a new identity.
  */
 export const STALE_IDENTITY_ERRORS: ReadonlySet<ErrorName> = new Set([
   'INVALID_PRODUCER_EPOCH',
@@ -123,7 +124,7 @@ export class BatchWriter {
   }
 
   /**
-   * Sends complete batches, those of a partition in their order.
+   * Sends complete batches, preserving their order within each partition.
    * @param startedMs the start of their delivery timeout, in ms since 1970.
    * @param isUncertain whether an earlier writer with the same identity may have written them.
    */
@@ -135,7 +136,7 @@ export class BatchWriter {
     this.#context.sender.wake()
   }
 
-  /** Adds a record to its partition's open batch, which it shares with records appended at about the same time. */
+  /** Adds a record to its partition's open batch. */
   append({ topic, partition }: TopicPartition, record: PreparedRecord, batchBytesMax: number): void {
     const queue = this.#accumulator.queue(topic, partition)
     this.#accumulator.append(queue, record, record.recordBytes, batchBytesMax, record.acceptedMs)

@@ -4,6 +4,7 @@
  */
 import { asStratalogError } from '@stratalog/proto'
 
+/** The shared result for records that are accepted immediately. Callers compare it by reference. */
 export const ACCEPTED: Promise<void> = Promise.resolve()
 
 export class CallOrder {

@@ -65,8 +65,8 @@ const ABORT_TIMEOUT_MS = 10_000
 /** Maximum aborts in flight. Further ones are left to the cluster. */
 const ABORTS_MAX = 1_000
 /**
- * How long a coordinator is trusted to remember an outcome: half of the hour for which it keeps it after the producer
- * id's last transaction.
+ * How long the client relies on a coordinator to remember an outcome. Coordinators keep it for an hour after the
+ * producer id's last transaction; this is half of that.
  */
 const OUTCOME_KEPT_MS = 1_800_000
 

@@ -10,7 +10,7 @@ import {
 } from '@stratalog/proto'
 import type { ProducerIdentity } from '../idempotence.ts'
 
-/** Identifies one transaction. Ending it returns the identity for the next one. */
+/** The producer id and epoch of one transaction. Ending a transaction returns the identity for the next one. */
 export interface TransactionIdentity extends ProducerIdentity {
   readonly transactional: true
   /** How long the transaction may stay open after its first batch. */

@@ -2,11 +2,9 @@
  * Commits or aborts transactions, retrying until a broker responds. Retries are safe because a transaction has a single
  * outcome, which every response reports.
  *
- * ```
- *  requests of one turn ─> lane of their coordinator ─> End, up to CALLS_MAX in flight ─> one result each
- *                                 ^──── after a backoff, if there is no result ─────┘
- * ```
- * Requests that arrive while CALLS_MAX calls are in flight are batched into the next call.
+ * There is one queue of requests per coordinator. The requests of one event loop turn are sent in a single End call,
+ * and each gets its own result. While CALLS_MAX calls are in flight, new requests wait for the next call. A request
+ * without a definite result is queued again after a backoff.
  */
 import { type BackoffOptions, backoffDelayMs } from '@stratalog/client'
 import { asStratalogError, type ErrorName, type StratalogError } from '@stratalog/proto'
@@ -44,7 +42,9 @@ const PARTITIONS_MAX = 10_000
 /** A coordinator that does not respond within this time may have been replaced, so the retry goes to any broker. */
 const COORDINATOR_TIMEOUT_MS = 2_000
 const ANY_BROKER_TIMEOUT_MS = 10_000
-/** The first delay is short because it usually waits only for the previous transaction's markers. */
+/**
+ * The first delay is short, because a retry usually waits only for the previous transaction's markers to be written.
+ */
 const BACKOFF: BackoffOptions = { initialMs: 5, maxMs: 1_000 }
 
 /** Errors from the correct coordinator that mean it has not acted yet. */
@@ -79,7 +79,8 @@ export class EndRequests {
   }
 
   /**
-   * Ends a transaction. Never rejects. After `close`, only commits are sent, because a caller waits for their outcome.
+   * Ends a transaction. Never rejects. After `close`, aborts are skipped. Commits are still sent, because a caller
+   * waits for their outcome.
    */
   end(request: EndRequest, timeoutMs: number): Promise<EndOutcome> {
     if (this.#closed !== null && !request.commit) {
@@ -200,7 +201,7 @@ function isTransient(error: StratalogError): boolean {
   return error.retriable || error.code === 'UNKNOWN_SERVER_ERROR'
 }
 
-/** Removes the requests for the next call from the lane; at least one if any is waiting. */
+/** Removes and returns the requests for the next call; at least one if any is waiting. */
 function takeCall(lane: Lane): PendingEnd[] {
   let count = 0
   let partitionCount = 0

@@ -1,8 +1,9 @@
 /**
- * Pool of transaction identities. Each transaction in progress has its own, which is reused afterwards.
+ * Pool of transaction identities (producer id and epoch). Each transaction in progress has its own identity. When the
+ * transaction ends, the identity's successor returns to the pool.
  *
- * The identity that has been idle longest is taken first, so that the cluster has finished its previous transaction in
- * all partitions. Transactions with different timeouts use different identities.
+ * The identity that has been idle longest is taken first. That gives the cluster the most time to finish the identity's
+ * previous transaction in all partitions. Transactions with different timeouts use different identities.
  *
  * Invariant: an identity is in the pool only if no partition has received data under it.
  */
@@ -18,8 +19,8 @@ const IDLE_MS_MAX = 1_800_000
 /** Maximum idle identities per timeout value; further ones are dropped. */
 const IDLE_COUNT_MAX = 1_000
 /**
- * Maximum distinct timeout values with idle identities. Beyond it, the identities of the value that was used first are
- * dropped.
+ * Maximum number of buckets, one per distinct timeout value. Beyond it, the oldest bucket is dropped if it is not in
+ * use.
  */
 const BUCKETS_MAX = 16
 
@@ -94,8 +95,8 @@ export class IdentityPool {
   }
 
   /**
-   * Drops all idle identities. Called when a coordinator has forgotten one, because it may have forgotten the others
-   * too.
+   * Drops all idle identities. Called when a coordinator no longer knows an identity, because the other identities may
+   * have expired too.
    */
   forgetIdle(): void {
     for (const { idle } of this.#buckets.values()) idle.length = 0
@@ -132,7 +133,8 @@ export class IdentityPool {
     const { calls, logger } = this.#options
     if (bucket.waiters.length === 0) return
     try {
-      // Two per waiter, so that a transaction need not wait until the previous one has finished in all partitions.
+      // Request two identities per waiter, so that a transaction need not wait until the previous one has finished in
+      // all partitions.
       const identities = await calls.init(Math.min(INIT_COUNT_MAX, 2 * bucket.waiters.length), bucket.timeoutMs)
       bucket.failureCount = 0
       for (const identity of identities) this.put(identity)

@@ -1,6 +1,6 @@
 /**
- * The records that a handler has sent in one attempt at one input. They are buffered until a transaction commits them
- * with the input.
+ * The output records that a handler has sent during one attempt to process one input (a record or job). They are
+ * buffered until a transaction commits them together with the input's offset.
  *
  * Invariant: records are in call order, and are copies, so the application may reuse its memory.
  */
@@ -105,7 +105,7 @@ export class InputOutputs<K, V> implements Outputs<K, V> {
     this.#records.length = 0
   }
 
-  /** Makes the rejection of an unawaited call fail the handler instead of crashing the process. */
+  /** Prevents an unhandled rejection if the call is not awaited. `end` still reports the error. */
   #withRejectionHandled(call: Promise<void>): Promise<void> {
     if (call !== ACCEPTED) call.catch(() => {})
     return call

@@ -20,12 +20,13 @@ export interface JobSource {
 export interface TransactionOffsets {
   readonly groupId: string
   /**
-   * Whether they are staged in addition to the group's other staged offsets. Default false: later offsets replace
-   * earlier ones.
+   * Whether these offsets are staged in addition to the group's other staged offsets. Default false: later offsets
+   * replace earlier ones.
    */
   readonly isIndependent?: boolean
   /**
-   * Stages them in the group, which holds them until the transaction ends. May be called again for another transaction.
+   * Stages the offsets at the group coordinator, which holds them until the transaction ends. May be called again for
+   * another transaction.
    */
   readonly stage: (transaction: TransactionId, timeoutMs: number) => Promise<void>
   /** Must be called when the transaction has committed. Idempotent. */

@@ -1,5 +1,9 @@
 /**
- * The ordered inputs of one lane of a series. Determines which of them can be committed next.
+ * One lane of a transaction series. A lane is a sequence of inputs that must be committed in order, such as the records
+ * of a partition. This class determines which inputs can be committed next.
+ *
+ * An input is *open* while its handler runs, and then *finished*. It is *ready* once all earlier inputs are finished
+ * too, and *taken* while it is in the transaction in progress.
  *
  * ```
  *   taken | taken | ready | ready | open | finished | open ...  end
@@ -59,8 +63,8 @@ export class SeriesLane<Input extends LaneInput> {
   }
 
   /**
-   * Excludes the inputs from this number on from being committed, except taken ones. @returns the excluded inputs that
-   * are finished.
+   * Excludes the inputs from this number on, so that they are never committed. Taken inputs are not excluded.
+   * @returns the excluded inputs that are finished.
    */
   endAt(number: number): Input[] {
     if (number >= this.#endNumber) return []

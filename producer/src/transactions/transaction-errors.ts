@@ -4,8 +4,8 @@ import { type ErrorName, StratalogError } from '@stratalog/proto'
 export type TransactionOutcome = 'committed' | 'aborted'
 
 /**
- * TRANSACTION_OUTCOME_UNKNOWN: the transaction is either fully committed or not at all, but the client does not know
- * which.
+ * The error TRANSACTION_OUTCOME_UNKNOWN. The transaction is either fully committed or not committed at all, but the
+ * client does not know which.
  */
 export class TransactionOutcomeError extends StratalogError {
   override readonly name = 'TransactionOutcomeError'

@@ -1,4 +1,4 @@
-/** The queues of all transactions that are being written, for the sender that they share. */
+/** Combines the partition queues of all transactions that are being written, so that one sender can serve them. */
 import type { PartitionQueue } from '../partition-queue.ts'
 import type { RecordAccumulator } from '../record-accumulator.ts'
 import type { SenderQueues } from '../sender-environment.ts'

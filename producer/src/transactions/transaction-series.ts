@@ -1,6 +1,7 @@
 /**
- * Commits the outputs of many inputs together with their offsets, in consecutive transactions. Used by a consumer's
- * processing loop.
+ * A series commits the outputs of many inputs together with their offsets, in consecutive transactions. It is used by a
+ * consumer's processing loop. An input is a record or job, and its outputs are the records that its handler sends. A
+ * lane is a sequence of inputs that must be committed in order.
  *
  * ```
  *   a lane, such as a partition:   finished | finished | open | finished | open ...
@@ -21,9 +22,12 @@ export interface TransactionSeries<K, V, Item> {
   /** Whether too many outputs are waiting for a transaction. No further handler should start until that changes. */
   readonly isFull: boolean
   changed(): Promise<void>
-  /** @param lane compared by identity. */
+  /** Adds an input to a lane. @param lane any object that identifies the lane; compared by reference. */
   add(lane: object, item: Item): SeriesInput<K, V>
-  /** Marks the lane as lost. Only the transaction in progress can still commit its inputs. */
+  /**
+   * Marks the lane as lost, for example after a rebalance. Only the transaction in progress can still commit its
+   * inputs.
+   */
   lose(lane: object): void
   /**
    * Commits the finished inputs and resolves when none is left. Inputs still uncommitted after `timeoutMs` are dropped.
@@ -42,8 +46,8 @@ export interface SeriesInput<K, V> {
   /** Gives up the input, leaving it to another consumer. */
   drop(): void
   /**
-   * Resolves when the input is committed or dropped. Calling it starts the next transaction without waiting for more
-   * inputs.
+   * Resolves when the input is committed or dropped. Calling this method also starts the next transaction without
+   * waiting for more inputs.
    */
   settled(): Promise<void>
 }
@@ -82,7 +86,7 @@ export interface SeriesContext<K, V> extends Omit<OutputsContext<K, V>, 'signal'
 const INTERVAL_MS = 50
 /** With this many finished inputs, a transaction starts without waiting for the interval. */
 const READY_COUNT_MAX = 500
-/** Maximum bytes of waiting outputs. One transaction takes up to half of it. */
+/** Maximum bytes of outputs that wait for a transaction. One transaction commits at most half of this amount. */
 const WAITING_BYTES_MAX = 16 * 1024 * 1024
 const BACKOFF: BackoffOptions = { initialMs: 25, maxMs: 1_000 }
 
@@ -180,8 +184,8 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
   }
 
   get isFull(): boolean {
-    // If no transaction can free memory, handlers must keep starting, because the input that blocks all others may be
-    // among them.
+    // Report full only if a transaction can free memory. Otherwise handlers must keep starting, because the input that
+    // blocks all others may not have started yet.
     return this.#waitingBytes >= this.#bytesMax && (this.#isCommitting || this.#readyCount > 0)
   }
 
@@ -322,8 +326,9 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
   }
 
   /**
-   * @returns `null` if the inputs were committed. With an error they were not, except possibly with
-   * TRANSACTION_OUTCOME_UNKNOWN.
+   * Commits the inputs.
+   * @returns `null` on success. After an error nothing is committed, except that TRANSACTION_OUTCOME_UNKNOWN leaves it
+   * open.
    */
   async #write(inputs: readonly Input<K, V, Item>[]): Promise<StratalogError | null> {
     const { commit, environment } = this.#context
@@ -337,7 +342,7 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
       error = asStratalogError(thrown)
     }
     for (let failureCount = 1; error instanceof TransactionOutcomeError; failureCount++) {
-      // The new owner of the lanes learns the outcome before it resumes.
+      // Stop querying if all lanes are lost. Their new owner waits for the outcome before it resumes.
       if (inputs.every(({ lane }) => lane.isLost)) return new StratalogError('TRANSACTION_FENCED')
       try {
         return (await error.outcome()) === 'committed' ? null : new StratalogError('TRANSACTION_ABORTED')
@@ -380,7 +385,10 @@ export class OpenSeries<K, V, Item> implements TransactionSeries<K, V, Item> {
   }
 }
 
-/** `transient`: the same inputs can be retried. `rejected`: the cluster rejects some of their records. */
+/**
+ * Classifies a failed commit. `transient`: the same inputs can be retried. `rejected`: the cluster rejects some of
+ * their records. `fatal`: the series cannot continue.
+ */
 function kindOf(error: StratalogError): 'transient' | 'rejected' | 'fatal' {
   if (error instanceof TransactionOutcomeError || error.code === 'CLIENT_CLOSED') return 'fatal'
   if (error.retriable || TRANSIENT_ERRORS.has(error.code)) return 'transient'

@@ -217,8 +217,8 @@ export class OpenTransaction<K, V> implements Transaction<K, V> {
   }
 
   /**
-   * While the callback runs, makes the rejection of an unawaited call fail the transaction instead of crashing the
-   * process.
+   * Prevents an unhandled rejection if the call is not awaited while the callback runs. The error still fails the
+   * transaction.
    */
   #withRejectionHandled(call: Promise<void>): Promise<void> {
     if (!this.#hasReturned) call.catch(() => {})

@@ -31,9 +31,9 @@ import { type VisibleEnds, visibleEndsOf } from './visibility.ts'
 
 export interface TransactionOptions {
   /**
-   * How long the transaction's records may stay uncommitted in the cluster before it aborts the transaction. 100 ms to
-   * one day, and at most the brokers' `transaction.max.timeout.ms`; default 10,000. Up to 16 MiB of records are written
-   * only after the callback returns, so this does not limit the callback's duration.
+   * How long the transaction's records may stay uncommitted before the cluster aborts it. 100 ms to one day, and at
+   * most the brokers' `transaction.max.timeout.ms`; default 10,000. The first 16 MiB of records are buffered until the
+   * callback returns, so for smaller transactions the callback's duration does not count.
    */
   readonly timeoutMs?: number | undefined
   /** Aborts the transaction with CANCELLED, unless its commit has started. */
@@ -59,7 +59,7 @@ export interface TransactionsOptions<K, V> {
   readonly drainRate: DrainRate
   readonly pool: BuilderPool
   readonly logger: Logger
-  /** By default no broker is queried, and all records count as visible. */
+  /** Queries the visible end offsets. By default no broker is queried, and all records count as visible. */
   readonly visibleEnds?: VisibleEnds
 }
 

@@ -9,10 +9,7 @@ export interface WrittenEnd extends TopicPartition {
   readonly endOffset: number
 }
 
-/**
- * Returns the last stable offset (exclusive) of each partition, in order; Infinity for a partition that no longer
- * exists.
- */
+/** Returns the visible end offset of each partition, in order; Infinity for a partition that no longer exists. */
 export type VisibleEnds = (partitions: readonly TopicPartition[]) => Promise<readonly number[]>
 
 export interface VisibilityOptions {
@@ -22,7 +19,10 @@ export interface VisibilityOptions {
   readonly signal: AbortSignal
 }
 
-/** Starts short, because markers take about a millisecond, and grows, because older open transactions may take long. */
+/**
+ * The first delay is short, because writing the markers takes about a millisecond. Later delays grow, because an older
+ * open transaction may block visibility for a long time.
+ */
 const BACKOFF: BackoffOptions = { initialMs: 2, maxMs: 250 }
 const NOT_KNOWN = -1
 

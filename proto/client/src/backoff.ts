@@ -19,7 +19,7 @@ export const RETRY_BACKOFF: BackoffOptions = { initialMs: 25, maxMs: 1_000 }
  *
  * @param failureCount failures in a row, 0 = none yet (no wait).
  * @param random uniform in [0, 1).
- * @returns 0, or a value in [half, whole] of min(initialMs * 2^(failureCount - 1), maxMs).
+ * @returns 0, or 50% to 100% of min(initialMs * 2^(failureCount - 1), maxMs).
  */
 export function backoffDelayMs(failureCount: number, options: BackoffOptions, random: () => number): number {
   if (failureCount <= 0) return 0

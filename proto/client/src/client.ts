@@ -50,7 +50,10 @@ const CALL_TRACING = tracingChannel<'stratalog:client:call', { path: string; req
 )
 const CALL_OPTIONS: OptionNames<ClientCallOptions> = { signal: true, timeoutMs: true, broker: true }
 
-/** Calls that are safe to retry on another broker: they are idempotent, or only consume one of 2^53 producer ids. */
+/**
+ * Calls that are safe to retry on another broker. They are idempotent, except that a retry may waste one of the 2^53
+ * producer ids.
+ */
 const IDEMPOTENT_CALLS: ReadonlySet<string> = new Set([
   AdminService.describeBalance.path,
   AdminService.describeBrokerConfig.path,
@@ -112,7 +115,8 @@ export class Client implements AsyncDisposable, RpcCaller {
   readonly #closeFirst = new Set<(options: CloseOptions) => Promise<void>>()
   readonly #streams = new Set<Pick<BrokerStream<unknown, unknown>, 'fail'>>()
   /**
-   * Unregisters from the in-process broker, which closes its clients before itself. Called once this client is closed.
+   * Called once this client is closed. An in-process broker keeps a list of clients to close before it stops, and this
+   * function removes the client from that list.
    */
   readonly #unregisterFromTransport: () => void
   /** The broker that responded last, which is tried first. */
@@ -298,7 +302,8 @@ export class Client implements AsyncDisposable, RpcCaller {
           },
         )
       let outcome = await callBrokers()
-      // A retry gets a new token. A call that was in flight may have taken effect, so it is not retried.
+      // If the session has expired, retry once with a new token. Do not retry if the broker was already executing the
+      // call, because it may have taken effect.
       const hasExpired =
         'error' in outcome && outcome.error.code === 'SESSION_ENDED' && !outcome.error.metadata['inFlight']
       if (hasExpired) outcome = await callBrokers()
@@ -321,8 +326,9 @@ export class Client implements AsyncDisposable, RpcCaller {
   }
 
   /**
-   * The brokers in the order to try them: the last responder, the bootstrap addresses, the cluster's brokers. Those
-   * that lack leaders go to the end, followed by the silent ones.
+   * Returns the brokers in the order to try them: the last broker that responded, the bootstrap addresses, then the
+   * rest of the cluster. Brokers whose metadata lacked a leader are moved to the end, followed by brokers with overdue
+   * responses.
    */
   #candidates(): readonly BrokerAddress[] {
     const preferred = this.#preferred === null ? [] : [this.#preferred]
@@ -358,7 +364,10 @@ export class Client implements AsyncDisposable, RpcCaller {
     }
   }
 
-  /** A broker that is partitioned from the cluster responds without leaders, so another one is preferred next time. */
+  /**
+   * Tracks whether the responding broker knew all leaders. If it did not, it may be partitioned from the cluster, so
+   * other brokers are tried first next time.
+   */
   #noteLeaders(topics: readonly TopicMetadata[]): void {
     if (this.#preferred === null) return
     const name = formatAddress(this.#preferred)

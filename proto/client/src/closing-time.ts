@@ -2,8 +2,8 @@
  * The time limit of `close`, shared by producers, consumers and clients.
  *
  * An explicit `timeoutMs`, from the call or the constructor, applies as given. Otherwise the limit is 30 s, but closing
- * ends early once no broker has responded for 3 s, though not within the first second. An election takes less than
- * that, and a process that is being stopped has little time.
+ * ends early once no broker has responded for 3 s. That is longer than an election, yet short enough for a process that
+ * is being stopped. Closing never ends early within its first second.
  */
 import { checkOptions, type OptionNames } from '@stratalog/proto'
 import { afterReading } from './deadline.ts'

@@ -1,12 +1,12 @@
 /**
- * Timeouts for calls, connections and brokers that tolerate process pauses.
+ * Timers that tolerate process pauses, for the timeouts of calls, connections and brokers.
  *
  * Node runs due timers before it reads sockets. After a pause (a long garbage collection, a blocked event loop, a
  * suspended laptop), plain timers would fail calls whose responses have already arrived. These timers let the sockets
  * be read first, and if they fire late, they allow a little more time for data in flight.
  */
 
-/** Event loop turns needed to turn a socket's bytes into a response. */
+/** The number of event loop iterations needed to read and decode a response from a socket. */
 const READING_TURNS = 3
 /** A timer that fires this late indicates a process pause. */
 const PAUSE_MS = 100

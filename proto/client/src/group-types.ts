@@ -25,7 +25,7 @@ export interface GroupListing {
 
 export interface GroupTopicLag {
   readonly topic: string
-  /** `null` when unknown, as is `lagMs`. */
+  /** The lag in records. This field and `lagMs` are `null` when unknown. */
   readonly lagRecords: number | null
   /** Age of the oldest unconsumed record. */
   readonly lagMs: number | null
@@ -108,7 +108,7 @@ export interface GroupPartitionDescription extends TopicPartition {
   readonly metadata: string
   /** ms since 1970; `null` = never. */
   readonly committedAtMs: number | null
-  /** `null` if the partition's leader does not respond, as is `visibleEnd`. */
+  /** The log start offset. This field and `visibleEnd` are `null` if the partition's leader does not respond. */
   readonly logStartOffset: number | null
   /** One past the last committed record (exclusive). */
   readonly visibleEnd: number | null
@@ -131,28 +131,31 @@ export interface GroupDescription {
   readonly coordinator: BrokerAddress | null
   readonly members: readonly GroupMemberDescription[]
   /**
-   * Connected workers; set only for the type `queue`. Such a group has no `members`, the committed offset of a partition is that of its
-   * first unfinished job, and the lag is the number of unfinished jobs.
+   * The number of connected workers; set only for the type `queue`. Such a group has no `members`. Its committed offset
+   * is the offset of the partition's first unfinished job, and its lag is the number of unfinished jobs.
    */
   readonly workerCount?: number
   /** Every partition with an owner or a committed offset; by topic, then number. */
   readonly partitions: readonly GroupPartitionDescription[]
   /** Reasons why the group makes no progress; empty if it does. */
   readonly reasons: readonly string[]
-  /** The settings that were set for the group. Absent if there are none, or without DescribeConfigs on the group. */
+  /**
+   * The group's explicit settings. Absent if there are none, or if the caller lacks the DescribeConfigs permission on
+   * the group.
+   */
   readonly settings?: Readonly<Record<string, string>>
 }
 
 /**
- * A range of records, starting at a committed offset, during which members died without leaving the group. One of the
- * records may have crashed their processes (a poison record), or their hosts failed.
+ * Describes members that died, without leaving the group, while they processed a range of records. The range starts at
+ * the committed offset. Either one of the records crashed their processes (a poison record), or their hosts failed.
  */
 export interface Interruption {
   /** The number of consecutive members that died; at least 1. */
   readonly count: number
   /** End of the records (exclusive); `null` = not known. */
   readonly endOffset: number | null
-  /** Whether a member has reported that it is processing them. */
+  /** Whether a member has reported that it is currently processing these records. */
   readonly underWay: boolean
 }
 
@@ -165,7 +168,10 @@ export interface OffsetToCommit extends TopicPartition {
   readonly metadata?: string | undefined
   /** 16 bytes; default: the topic that currently has that name. */
   readonly topicId?: Uint8Array | undefined
-  /** Set only by members, which resend it until they have processed past the records; see groups.proto. */
+  /**
+   * Marks records that a member was processing when it died. Only members set it, and they include it in every commit
+   * until they have processed those records; see groups.proto.
+   */
   readonly interruption?: Interruption | undefined
 }
 

@@ -1,11 +1,12 @@
 /**
  * Memory settings for bulk readers and writers, which move much data and retain little.
  *
- * Payloads are off-heap. By default, every 64 MiB of them triggers a full collection of an unchanged heap, which takes
- * two fifths of the CPU time of a consumer of compressed batches. Counting them toward the heap limit, and letting that
- * limit grow threefold, raises a consumer from 370 to 620 MB/s. An 8 MB young generation frees dead payloads sooner,
- * which lowers peak memory from 550 to 450 MB. Every fetched batch needs new memory, and page faults take a seventh of
- * a consumer's CPU time unless the allocator retains freed memory.
+ * - Payloads are off-heap. By default, every 64 MiB of them triggers a full garbage collection, which takes 40% of the
+ * CPU time of a consumer of compressed batches. These settings count payloads toward the heap limit and let that limit
+ * grow threefold. Consumer throughput rises from 370 to 620 MB/s.
+ * - An 8 MB young generation frees dead payloads sooner. Peak memory falls from 550 to 450 MB.
+ * - The allocator retains freed memory. Every fetched batch needs new memory, so page faults would otherwise take a
+ * seventh of a consumer's CPU time.
  */
 
 import { keepFreedMemory } from '@stratalog/proto'

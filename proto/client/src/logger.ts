@@ -1,4 +1,6 @@
-/** The logger interface of the client libraries: the part of pino's that they use, so that any logger fits. */
+/**
+ * The logger interface of the client libraries. It is a small subset of pino's interface, so any logger can be adapted.
+ */
 
 /** Writes one log line. As in pino, the fields come first and then the message. */
 export type LogMethod = (fields: object, message: string) => void
@@ -15,7 +17,9 @@ const ignore: LogMethod = () => {}
 /** The default, because a library should not write to the application's output unless asked to. */
 export const SILENT_LOGGER: Logger = { debug: ignore, info: ignore, warn: ignore, error: ignore }
 
-/** Protects the libraries from a logger that throws. Lost lines are counted, and reported when it works again. */
+/**
+ * Wraps a logger so that it never throws. Lost lines are counted, and the count is logged once the logger works again.
+ */
 export function guardLogger(logger: Logger): Logger {
   let lostCount = 0
   const method =

@@ -89,7 +89,10 @@ export class MetadataCache {
     return this.#topics.get(topic)?.partitions[partition]?.leader ?? null
   }
 
-  /** Describes the topic if it is not known. Errors: the broker's, such as UNKNOWN_TOPIC_OR_PARTITION; network errors. */
+  /**
+   * Returns the topic's metadata, and fetches it if it is not cached.
+   * Errors: the broker's, such as UNKNOWN_TOPIC_OR_PARTITION; network errors.
+   */
   async topic(name: string, options: { readonly signal?: AbortSignal | undefined } = {}): Promise<TopicMetadata> {
     throwIfAborted(options.signal)
     const cached = this.#topics.get(name)
@@ -131,8 +134,8 @@ export class MetadataCache {
   }
 
   /**
-   * Like {@link refresh}, but for some partitions only. Describing thousands takes brokers and clients a tenth of a
-   * second.
+   * Like {@link refresh}, but for some partitions only. Describing thousands of partitions would take the broker and
+   * the client about 100 ms.
    */
   refreshPartitions(topic: string, partitions: readonly number[]): Promise<void> {
     if (this.#closing.signal.aborted || !this.#topics.has(topic)) return this.refresh([topic])

@@ -1,6 +1,6 @@
 /**
- * Warnings that no call reports. They go to the client's logger, or are emitted as process warnings, and repeat only if
- * they change.
+ * Warnings about problems that are not returned as the error of any call. They go to the client's logger, or are
+ * emitted as process warnings if there is no logger. `reportOnce` suppresses repeats of the same message.
  */
 import { type Logger, SILENT_LOGGER } from './logger.ts'
 

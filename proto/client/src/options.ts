@@ -78,7 +78,8 @@ const ADVICE: Advice = Object.fromEntries(
 )
 
 /**
- * Rejects unknown options, and a client of another release. @param advice hints for options that belong elsewhere.
+ * Rejects unknown options. Also rejects a Client of another release that was passed in place of the options.
+ * @param advice hints for options that belong elsewhere.
  * Errors: INVALID_CONFIG.
  */
 export function checkClientOptions(functionName: string, options: ClientOptions, advice: Advice = {}): void {

@@ -1,4 +1,4 @@
-/** Recognises timestamps that are not in milliseconds by their dates. Dates from 2001 to 2099 are never suspected. */
+/** Detects timestamps that are probably not in milliseconds. Timestamps from 2001 to 2099 are always accepted. */
 import type { ClientWarning } from './notices.ts'
 
 const START_MS = Date.UTC(2001, 0, 1)
@@ -18,7 +18,7 @@ const OTHERS: readonly Unit[] = [
   { name: 'nanoseconds', msPerUnit: 1e-6, remedy: 'divide it by 1,000,000' },
 ]
 
-/** Called for every record, so it costs two comparisons. */
+/** Whether the timestamp is between 2001 and 2099. Called for every record, so it must be cheap. */
 export function isUsualTimestamp(timestamp: number): boolean {
   return timestamp >= START_MS && timestamp < END_MS
 }

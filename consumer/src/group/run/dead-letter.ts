@@ -1,6 +1,6 @@
 /**
- * Writes records that cannot be processed to dead-letter topics, with their key, value and headers, plus headers that
- * record their origin and the error. Missing topics are created.
+ * Writes records that cannot be processed to dead-letter topics, and creates missing topics. A dead letter keeps the
+ * record's key, value and headers. Additional headers describe its origin and the error.
  */
 import { type Client, isStratalogError, type NewTopic, type PlainRecord, type TopicMetadata } from '@stratalog/client'
 import { DEAD_LETTER_HEADERS, messageOf, StratalogError } from '@stratalog/proto'
@@ -56,9 +56,9 @@ export async function sendDeadLetter(
 /**
  * Looks up each dead-letter topic once per run, and creates it if it is missing.
  *
- * A new topic has as many partitions and replicas as the largest topic that the group reads. It accepts the largest
- * possible records, is never compacted (its records may have no key, or equal keys), and retains them for 30 days, or
- * as long as the source does if that is longer.
+ * A new topic has as many partitions and replicas as the largest topic that the group reads, and accepts the largest
+ * possible records. It is not compacted, because dead letters may have no key or the same key. It retains records for
+ * 30 days, or as long as the source topic does if that is longer.
  */
 export class DeadLetterTopics {
   readonly #client: Client

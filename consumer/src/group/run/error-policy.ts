@@ -18,12 +18,12 @@ export interface RetryPolicy {
 
 /**
  * The action for a record that cannot be processed. `fail` ends the run, and `skip` skips the record. `deadLetter`
- * passes it to a function, or writes it to a topic with its key, value and headers, plus headers that describe the
- * cause.
+ * passes the record to a function or writes it to a topic. In a topic, the record keeps its key, value and headers, and
+ * gains headers that describe the error.
  */
 export type FinalPolicy<K, V> = 'fail' | 'skip' | { readonly deadLetter: string | DeadLetterSend<K, V> }
 
-/** A final policy, or retries followed by one (`otherwise`; default `fail`). */
+/** Either a final policy, or retries followed by the final policy in `otherwise` (default `fail`). */
 export type ErrorPolicy<K, V> =
   | FinalPolicy<K, V>
   | { readonly retry: RetryPolicy; readonly otherwise?: FinalPolicy<K, V> | undefined }
@@ -96,8 +96,8 @@ function formatValue(value: unknown): string {
 }
 
 /**
- * Whether another attempt may succeed. False for an error whose `retriable` property is false (applications can set it;
- * StratalogErrors have it), and for `AbortError`, which is a deliberate cancellation.
+ * Whether another attempt may succeed. Returns false for an `AbortError`, which is a deliberate cancellation, and for
+ * an error whose `retriable` property is false. StratalogErrors have that property, and applications can set it.
  */
 export function isRetriable(error: unknown): boolean {
   if (typeof error !== 'object' || error === null) return true

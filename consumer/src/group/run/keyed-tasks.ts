@@ -1,6 +1,6 @@
 /**
  * Runs tasks with the same key sequentially, in the order added, and tasks with different keys concurrently. The caller
- * limits their number with `waitForCapacity`.
+ * limits the number of queued tasks with `waitForCapacity`.
  */
 import { ChangeSignal } from '../../change-signal.ts'
 
@@ -77,7 +77,7 @@ export class KeyedTasks<T> {
   #done(queue: KeyQueue<T>): void {
     this.#activeCount--
     this.#size--
-    // The key goes to the end of the queue, so that one with many tasks does not delay the others.
+    // Move the key to the end of the queue, so that a key with many tasks does not delay other keys.
     if (queue.waiting.length > 0) this.#ready.push(queue)
     else if (queue.key !== null) this.#byKey.delete(queue.key)
     this.#startReady()

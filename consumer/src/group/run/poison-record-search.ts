@@ -1,11 +1,11 @@
 /**
- * Finds a poison record, one that crashes every process that handles it. The search covers partitions whose last owner
- * stopped sending heartbeats without leaving the group.
+ * Finds a poison record: a record that crashes every process that handles it. The search covers partitions whose last
+ * owner stopped sending heartbeats without leaving the group.
  *
- * Records of such a partition are handled in windows, one window at a time across the member, and each window's range
- * is committed with the offset before it starts. If the process dies, the next owner knows which records were being
- * handled, and takes them one by one. If that process dies too, the record and its delivery count are known. After
- * these records the partition is read as usual.
+ * The records of such a partition are handled in windows, and the member handles only one window at a time. Before a
+ * window starts, its offset range is committed as the partition's `interruption`. If the process dies, the next owner
+ * reads that range and handles its records one by one. If that process dies too, the record and its delivery count are
+ * known. After the suspected records, the partition is read as usual.
  *
  * ```
  *   crash: any record ──> windows of 100 ──(crash)──> these 100 one by one ──(crash)──> this record
@@ -25,12 +25,15 @@ export interface SearchedTask {
 
 export interface PoisonRecordSearchOptions<Task extends SearchedTask> {
   /**
-   * Resolves when the record is processed or abandoned; never rejects. @param crashCount the number of processes that
-   * it has crashed.
+   * Handles a record. Resolves when the record is processed or abandoned; never rejects.
+   * @param crashCount the number of processes that the record has crashed.
    */
   readonly work: (task: Task, crashCount: number) => Promise<void>
   readonly release: (task: Task) => void
-  /** Commits `offset` with the partition's interruption, together with the processed offsets of `former`. */
+  /**
+   * Commits `offset` together with the window's range. Also commits the processed offsets of `former`, the partition of
+   * the previous window.
+   */
   readonly commitWindowStart: (
     partition: GroupPartition,
     offset: number,
@@ -43,9 +46,9 @@ interface Suspect<Task> {
   readonly partition: GroupPartition
   /** End of the suspected records (exclusive). */
   readonly endOffset: number
-  /** Whether a former owner has committed which records it was handling. */
+  /** Whether a previous owner has committed the range of records that it was handling. */
   readonly isLocated: boolean
-  /** null = several records are suspected. */
+  /** The offset of the only suspected record; null if several are suspected. */
   readonly foundOffset: number | null
   readonly windowRecords: number
   readonly count: number
@@ -68,7 +71,7 @@ export class PoisonRecordSearch<Task extends SearchedTask> {
     return this.#waitingCount
   }
 
-  /** @returns false when the record can be handled as usual. */
+  /** Queues the task if its record is suspected. @returns false if the record can be handled as usual. */
   take(task: Task): boolean {
     const { partition, record } = task
     if (partition.interrupted === null) return false

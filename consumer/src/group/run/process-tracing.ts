@@ -1,6 +1,7 @@
 /**
- * The `node:diagnostics_channel` tracing channel `stratalog:consumer:process`, around each call of a `run` handler. The
- * handler runs within the stores of the `start` event (`bindStore`), so that its work belongs to the subscriber's span.
+ * Publishes each call of a `run` handler on the `node:diagnostics_channel` tracing channel
+ * `stratalog:consumer:process`. The handler runs within the stores that subscribers bind to the `start` event
+ * (`bindStore`), so that its work belongs to their span.
  */
 import { tracingChannel } from 'node:diagnostics_channel'
 import { isTraced } from '@stratalog/client'

@@ -2,11 +2,11 @@
  * Runs a subscription's records through a handler, with limited concurrency, optional ordering and an error policy.
  *
  * Invariant: at most `inFlightMax` records are taken and not yet processed.
- * Invariant: no record of a partition that is being revoked is started. Started ones finish, or their retries are
- * stopped.
+ * Invariant: once a partition is being revoked, no handler starts for its records. Running handlers finish, but are not
+ * retried.
  *
  * With transactions, a record counts as being processed until its transaction commits, even after its handler has
- * returned. No other commit can therefore pass it, and its partition is not released earlier.
+ * returned. Until then, no other offset commit can pass the record, and its partition is not released.
  */
 import { backoffDelayMs, delay, isStratalogError, onAbort, withAbort } from '@stratalog/client'
 import { type ErrorName, messageOf, StratalogError } from '@stratalog/proto'
@@ -27,7 +27,10 @@ import { callHandler } from './process-tracing.ts'
 import { openRecordSeries, type RecordOutputs, type RecordSeries } from './record-series.ts'
 import type { ResolvedRunOptions } from './run-options.ts'
 
-/** Timeout of the commit that marks a window of records as being handled. If it fails, they are handled anyway. */
+/**
+ * Timeout of the commit that marks a window of suspected poison records. If the commit fails, the records are handled
+ * anyway.
+ */
 const WINDOW_COMMIT_TIMEOUT_MS = 5_000
 
 interface Task<K, V> {
@@ -113,7 +116,7 @@ export class RecordRunner<K, V> {
     // Handlers that still run can commit nothing.
     if (ended.aborted) void this.#series?.end(0)
     if (this.#failure === null) return
-    // Commit the records that were processed apart from the failed one. If this fails, they are redelivered too.
+    // Commit the records that were processed successfully. If the commit fails, they are redelivered too.
     await commits.commitProcessed([...handover.partitions], member.client.options.requestTimeoutMs)
     throw this.#failure.error
   }
@@ -161,7 +164,10 @@ export class RecordRunner<K, V> {
     while (series.isFull && !signal.aborted) await withAbort(series.changed(), signal).catch(() => {})
   }
 
-  /** Ensures the dead-letter topic up front, so that a topic that cannot be created fails the run at its start. */
+  /**
+   * Creates the dead-letter topic in advance if it is missing, so that a failure to create it ends the run at its
+   * start.
+   */
   async #findDeadLetterTopic(): Promise<void> {
     const { onError } = this.#run
     const final = typeof onError === 'function' ? null : onError.final

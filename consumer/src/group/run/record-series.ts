@@ -5,7 +5,7 @@ import { type HandledRecord, offsetsAfter } from '../transaction-offsets.ts'
 import type { TransactionSource } from './run-options.ts'
 
 export type RecordSeries<Task> = TransactionSeries<unknown, unknown, Task>
-/** A record's input in its transaction series. */
+/** The handle through which one record's outputs join the transaction series. */
 export type RecordOutputs = SeriesInput<unknown, unknown>
 
 /** Errors: CLIENT_CLOSED of the producer. */

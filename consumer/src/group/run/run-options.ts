@@ -7,7 +7,7 @@ import type { Resolved } from '../../options.ts'
 import { type ErrorDecision, type ErrorPolicy, type ResolvedPolicy, resolvePolicy } from './error-policy.ts'
 
 export interface HandlerContext {
-  /** 1 = the first time. Counted by this `run`: a record may have been handled before, by another member. */
+  /** The attempt number, from 1. It counts only this `run`; another member may have handled the record before. */
   readonly attempt: number
   /** Aborted when the partition is lost to another member. The handler's work can then no longer be committed. */
   readonly signal: AbortSignal
@@ -16,8 +16,8 @@ export interface HandlerContext {
 export type RecordHandler<K, V> = (record: ConsumerRecord<K, V>, context: HandlerContext) => void | Promise<void>
 
 /**
- * Records sent with it are committed atomically with the input record's offset. Calls must start before the handler
- * returns.
+ * The `tx` of a handler. Records sent with `tx` are committed atomically with the input record's offset. Calls must
+ * start before the handler returns.
  */
 export type RecordTransaction<OutKey = Bytes, OutValue = Bytes> = Pick<
   Transaction<OutKey, OutValue>,
@@ -59,8 +59,8 @@ export interface RunOptions<K = Buffer, V = Buffer> {
   /** A policy, or a function that returns one for each failure. Default `fail`. */
   readonly onError?: ErrorPolicy<K, V> | ErrorDecision<K, V> | undefined
   /**
-   * The number of process crashes that one record may cause before it goes to `onError` with DELIVERIES_EXCEEDED
-   * instead of the handler; 1..1,000,000, default 5; 0 or null = no limit. Requires `autoCommit`.
+   * The number of process crashes that one record may cause. After that, the record bypasses the handler and goes to
+   * `onError` with DELIVERIES_EXCEEDED. 1..1,000,000, default 5; 0 or null = no limit. Requires `autoCommit`.
    */
   readonly maxDeliveries?: number | null | undefined
   /** Ends the run with CANCELLED when the running handlers have returned; the subscription stays open. */

@@ -18,7 +18,7 @@ import type { ReplaySplit } from '../manifest.ts'
 import type { SourceChunk, SourceReadOptions } from '../source.ts'
 import { type ClusterReadOptions, type PulledData, pull } from './fetch-pull.ts'
 
-/** A broker that has just started may not know a topic yet; a deleted topic stays unknown. */
+/** Attempts before an unknown topic counts as deleted. A broker that has just started may not know the topic yet. */
 const UNKNOWN_TOPIC_ATTEMPTS = 5
 export async function* readCluster(
   client: Client,
@@ -51,8 +51,8 @@ interface ReadCursor {
 }
 
 /**
- * Converts received batches into chunks with valid CRCs, and advances `cursor`. Corruption causes an error or a chunk of
- * its own.
+ * Converts received batches into chunks with valid CRCs, and advances `cursor`. A corrupt batch throws, or with
+ * `skipCorrupt` yields a separate chunk that describes the corruption.
  */
 function* validChunks(
   split: ReplaySplit,
@@ -79,7 +79,7 @@ function* validChunks(
     const startOffset = cursor.position
     const error = batchCorrupt(split, startOffset, 'its CRC does not match', null)
     if (!skipCorrupt) throw error
-    // The last offset in a corrupt header cannot be trusted; the next batch shows where it ends.
+    // The last offset in a corrupt header cannot be trusted, so use the base offset of the next batch.
     const corruptEnd = all[index + 1]?.header.baseOffset ?? nextOffset
     yield moveTo(Math.min(corruptEnd, split.endOffset), [], { startOffset, error })
   }
@@ -113,7 +113,10 @@ class Attempts {
     this.#options = options
   }
 
-  /** The leader or, if allowed and nothing has failed, any live replica. Errors: UNKNOWN_TOPIC_ID, network errors. */
+  /**
+   * Returns the broker to read from: any live replica if that is allowed and no attempt has failed, otherwise the
+   * leader. Errors: UNKNOWN_TOPIC_ID, network errors.
+   */
   async broker(): Promise<BrokerAddress> {
     const { topic, partition, startOffset } = this.#split
     const { metadata } = this.#client

@@ -38,7 +38,7 @@ const OPTIONS: OptionNames<ClusterSourceOptions> = {
 const RETRY_TIMEOUT_MS: NumberRange = { default: 120_000, min: 0, max: 3_600_000 }
 const STALL_TIMEOUT_MS: NumberRange = { default: 15_000, min: 100, max: 3_600_000 }
 
-/** The caller closes `client`. Nothing is read before the source is used. */
+/** Creates a source that reads from a cluster, starting on first use. The caller must close `client`. */
 export function clusterSource(client: Client, options: ClusterSourceOptions = {}): ReplaySource {
   checkOptions('clusterSource', options, OPTIONS)
   const readOptions = {

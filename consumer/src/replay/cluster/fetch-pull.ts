@@ -11,7 +11,7 @@ import type { SourceReadOptions } from '../source.ts'
 
 type FetchData = stratalog.v1.FetchData.$Properties
 
-/** A broker that sends heartbeats but no data for this many stall timeouts has a replica that is stuck. */
+/** If a broker sends heartbeats but no data for this many stall timeouts, its replica counts as stuck. */
 const STUCK_FACTOR = 4
 /** Number of stall checks per stall timeout. */
 const CHECKS_PER_TIMEOUT = 10
@@ -141,7 +141,7 @@ class Inbox {
   /** Fails when the broker has sent no message, or no data, for too long. */
   watch(): void {
     const nowMs = performance.now()
-    // While data waits to be taken, the broker may not send more.
+    // Unread data holds back credit, so the broker's silence is expected.
     if (this.#waiting.length > 0) return
     const { broker, stallTimeoutMs } = this.#options
     const name = formatAddress(broker)

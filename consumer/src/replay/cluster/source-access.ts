@@ -7,7 +7,10 @@ import { BroadcastChannel } from 'node:worker_threads'
 import type { Client, ClientOptions, Credentials, LocalTransport, TlsOptions } from '@stratalog/client'
 import { messageOf } from '@stratalog/proto'
 
-/** Contains secrets. Can be cloned between threads, unless it has a transport. */
+/**
+ * The access settings for worker threads. They contain secrets, and can be cloned between threads unless `transport` is
+ * set.
+ */
 export interface SourceAccess {
   readonly tls: TlsOptions | null
   /** Name of the channel on which to request credentials; null if there are none. */

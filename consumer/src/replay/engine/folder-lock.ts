@@ -2,8 +2,8 @@
  * Prevents two replays on one machine from writing to the same directory. A lock file names the owning process, and is
  * valid while that process lives.
  *
- * Correctness does not depend on the lock. Two hosts cannot see each other's processes, but their temporary file names
- * differ, so at worst they write the same complete files twice.
+ * Correctness does not depend on the lock. Replays on two hosts cannot see each other's processes, but they use
+ * different temporary file names. At worst they write the same complete files twice.
  */
 import { readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
@@ -81,8 +81,8 @@ function inUse(directory: string, { pid, host }: LockOwner): StratalogError {
 }
 
 /**
- * Returns the process's start time in ticks since boot: field 22 of /proc/PID/stat. The process name before it, in
- * parentheses, may contain any character.
+ * Returns the process's start time in ticks since boot, which is field 22 of /proc/PID/stat. Fields are counted from
+ * the last `)`, because the process name in parentheses may contain any character.
  */
 function startTimeOf(pid: number): string | null {
   try {

@@ -1,8 +1,8 @@
 /**
  * The checkpoint of a replay: one line with the plan and the output format, then one line per finished split.
  *
- * Durability: once `create` or `append` returns, the line survives a power loss; a split's file is durable before its
- * line. After a power loss the last line may be incomplete: it is truncated, and its split is read again.
+ * Durability: once `create` or `append` returns, its line survives a power loss. A split's file is made durable before
+ * its line is appended. A last line that a power loss left incomplete is truncated, and its split is read again.
  * Errors: OUTPUT_FAILED; CHECKPOINT_DAMAGED for any other corruption.
  */
 import { StratalogError } from '@stratalog/proto'
@@ -33,7 +33,7 @@ export interface JournalEntry extends SplitResult {
 export interface LoadedJournal {
   readonly journal: Journal
   readonly header: JournalHeader
-  /** In the order in which they were done. */
+  /** The finished splits, in order of completion. */
   readonly entries: readonly JournalEntry[]
 }
 
@@ -41,7 +41,7 @@ export class Journal {
   readonly #files: OutputFiles
   readonly #path: string
   readonly #fd: number
-  /** The error of a failed write. No line may follow an incomplete one, because only the last line can be truncated. */
+  /** The error of a failed write. Nothing is appended after it, because recovery can truncate only the last line. */
   #failure: unknown = null
 
   private constructor(files: OutputFiles, path: string) {

@@ -1,6 +1,6 @@
 /**
- * The output directory of a replay. An empty one starts a replay, one with the checkpoint of the same replay resumes
- * it, and any other is left unchanged.
+ * The output directory of a replay. If the directory is empty, a new replay starts. If it holds the checkpoint of the
+ * same replay, that replay resumes. Any other directory is rejected and left unchanged.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { StratalogError } from '@stratalog/proto'
@@ -54,7 +54,7 @@ export class OutputDirectory {
       }
       return loaded
     }
-    // A replay that was killed before its first file leaves only these.
+    // Ignore the files that a replay leaves if it is killed before its checkpoint is complete.
     const others = names.filter((name) => name !== CHECKPOINT_FILE + TEMPORARY_ENDING && name !== LOCK_FILE)
     if (others.length === 0) return null
     throw new StratalogError('OUTPUT_EXISTS', `${path} is not empty: it holds ${others.slice(0, 3).join(', ')}`, {
@@ -147,7 +147,7 @@ export function checkSameReplay(
   const now = JSON.parse(JSON.stringify(requested)) as Readonly<Record<string, unknown>>
   for (const name of new Set([...Object.keys(previous), ...Object.keys(now)])) {
     if (isDeepStrictEqual(previous[name], now[name])) continue
-    // With the same plan, an empty request selects the same records, however they were originally selected.
+    // Accept an empty `request`. The plan is the same, so the same records are read regardless of the original request.
     if (name === 'request' && isDeepStrictEqual(now[name], {})) continue
     throw mismatch(
       `${name} was ${JSON.stringify(previous[name]) ?? 'not given'}, and is ${JSON.stringify(now[name]) ?? 'not given'}`,

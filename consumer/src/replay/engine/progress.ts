@@ -6,12 +6,12 @@ import type { ReplaySplit } from '../manifest.ts'
 import { countsBy, type SplitCounts } from './thread-messages.ts'
 
 export interface ReplayProgress extends SplitCounts {
-  /** Offsets of the plan, and how many of them are done, by this run or earlier ones. */
+  /** The number of offsets in the plan. `doneOffsetCount` is the number read so far, including by earlier runs. */
   readonly plannedOffsetCount: number
   readonly doneOffsetCount: number
   readonly splitCount: number
   readonly doneSplitCount: number
-  /** `doneOffsetCount` of `plannedOffsetCount`, 0..1. */
+  /** The completed fraction: `doneOffsetCount / plannedOffsetCount`, 0..1. */
   readonly share: number
   /** Averaged over the last few seconds. */
   readonly recordsPerSecond: number
@@ -84,7 +84,7 @@ export class ProgressMeter {
     }
   }
 
-  /** Per second, over the last `WINDOW_MS` or since the first call. */
+  /** Returns the rates per second over the last `WINDOW_MS`, or since the first call if that is shorter. */
   #rates(now: Sample): { offsets: number; records: number; bytes: number } {
     const samples = this.#samples
     samples.push(now)

@@ -1,8 +1,8 @@
 /**
- * A limit in bytes per second, shared by all threads of a replay. They share the earliest time at which more bytes may
- * be read, and each read advances it.
+ * A rate limit in bytes per second, shared by all threads of a replay. The threads share one value: the earliest time
+ * at which more bytes may be read. Each read advances that time.
  *
- * Invariant: that time never moves backward, and the burst after a pause is at most a tenth of a second's bytes.
+ * Invariant: the shared time never moves backward. The burst after a pause is at most 100 ms worth of bytes.
  */
 import { delay } from '@stratalog/client'
 
@@ -13,7 +13,7 @@ export interface RateLimit {
 }
 
 const BURST_NS = 100_000_000n
-/** Shorter waits are added to the next one. */
+/** Shorter waits are skipped, and their time is added to the next wait. */
 const SHORTEST_WAIT_MS = 5
 
 /** @param bytesPerSecond 1..2^53-1. */

@@ -1,6 +1,6 @@
 /**
- * Record filters. All conditions must hold. They are plain JSON, so that they can be sent to worker threads and stored
- * in the checkpoint.
+ * Record filters. A record passes if it meets all conditions. Filters are plain JSON, so that they can be sent to
+ * worker threads and stored in the checkpoint.
  */
 import { isUtf8 } from 'node:buffer'
 import { checkOptions, type OptionNames, StratalogError } from '@stratalog/proto'
@@ -24,7 +24,7 @@ export interface WhereCondition {
   readonly operand: string | number | boolean | null | { readonly integer: string }
 }
 
-/** A header that a record must have; with `value`, one of that name must have that value. */
+/** A header that a record must have. If `value` is set, a header of that name must also have that value. */
 export interface HeaderCondition {
   readonly name: string
   readonly value?: string | undefined
@@ -58,8 +58,9 @@ const WHERE_NAMES: OptionNames<WhereCondition> = { path: 'list', comparison: tru
 const WHERE = /^\s*([^\s=!<>~]+)\s*(<=|>=|!=|=|<|>|~)\s*(.*?)\s*$/s
 
 /**
- * A condition as text: `FIELD=VALUE`, or with != < <= > >= or ~ (a regular expression). FIELD may name an inner field, `a.b`.
- * VALUE is parsed as JSON if it is valid JSON (`5`, `true`, `null`, `"5"`), and is text otherwise.
+ * Parses a condition of the form `FIELD=VALUE`. The operator may also be `!=`, `<`, `<=`, `>`, `>=`, or `~` for a
+ * regular expression. FIELD may be a nested field, such as `a.b`. VALUE is parsed as JSON if possible (`5`, `true`,
+ * `null`, `"5"`), and is text otherwise.
  *
  * Errors: INVALID_REQUEST.
  */
@@ -74,13 +75,17 @@ export function parseWhere(text: string): WhereCondition {
   return { path: path.split('.'), comparison: comparison as Comparison, operand }
 }
 
-/** Observations that the `where` conditions of a filter have made so far. */
+/** What the `where` conditions of a filter have observed so far, used to report misspelled fields. */
 export interface WhereFindings {
   /** Paths that none of the examined records has; undefined before the first record. */
   absentFields: readonly string[] | undefined
 }
 
-/** @param findings is updated as records are tested. Errors: INVALID_CONFIG for unknown names; INVALID_REQUEST for invalid conditions. */
+/**
+ * Compiles a filter into a predicate.
+ * @param findings is updated as records are tested.
+ * Errors: INVALID_CONFIG for unknown names; INVALID_REQUEST for invalid conditions.
+ */
 export function toReplayFilter(
   filter: RecordFilter | undefined,
   findings: WhereFindings = { absentFields: undefined },
@@ -125,7 +130,7 @@ function operandOf(text: string): WhereCondition['operand'] {
     if (value === null || typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean')
       return value
   } catch {
-    // Text without quotes.
+    // Not JSON, so treat it as unquoted text.
   }
   return text
 }

@@ -1,8 +1,9 @@
 /**
- * Runs a replay: worker threads read the splits and pass their records to the sink; each finished split is added to the checkpoint.
+ * Runs a replay. Worker threads read the splits and pass their records to the sink. Each finished split is added to the
+ * checkpoint, and a resumed run does not read it again.
  *
- * Invariant: a split is in the checkpoint only once its records are durable in the sink; `_SUCCESS` exists only once all splits
- * are. A resumed run does not read finished splits again.
+ * Invariant: a split is in the checkpoint only once its records are durable in the sink.
+ * Invariant: `_SUCCESS` exists only once all splits are in the checkpoint.
  */
 
 import { onAbort, throwIfAborted } from '@stratalog/client'
@@ -29,8 +30,9 @@ import { WorkerPool } from './worker-pool.ts'
 /**
  * Resolves when all planned records are in the sink and durable.
  *
- * Errors: INVALID_CONFIG; OUTPUT_EXISTS, CHECKPOINT_MISMATCH and CHECKPOINT_DAMAGED before anything is read; OUTPUT_FAILED,
- * such as a full disk; CANCELLED; those of `readSplit` and of the sink. After any of them the replay can be resumed.
+ * Errors: INVALID_CONFIG; OUTPUT_EXISTS, CHECKPOINT_MISMATCH and CHECKPOINT_DAMAGED before anything is read;
+ * OUTPUT_FAILED, for example on a full disk; CANCELLED; those of `readSplit` and of the sink. After any of them the
+ * replay can be resumed.
  */
 export async function replay(options: ReplayOptions): Promise<ReplaySummary> {
   const resolved = resolveReplayOptions(options)
@@ -117,7 +119,7 @@ class ReplayRun {
     )
   }
 
-  /** Checks or creates the checkpoint, and decides the form of the output. */
+  /** Checks or creates the checkpoint, and determines the output's format, compression and schema. */
   async #prepare(manifest: ReplayManifest, found: LoadedJournal | null): Promise<void> {
     const { sink, source, filter, signal } = this.#options
     const { skipCorrupt, onDeleted } = this.#resolved
@@ -215,7 +217,7 @@ function requestedForm({
     columns: columns ?? 'auto',
     fields: fields ?? null,
     place: place ?? true,
-    // Missing in checkpoints of earlier releases.
+    // Omit the option when it is false, so that checkpoints of earlier releases still match.
     ...(spreadsheet === true ? { spreadsheet } : {}),
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Determines the output's columns before its first file is written: as requested, or from a sample of records across
- * many splits.
+ * Determines the output's columns before its first file is written. They are either given in the options or inferred
+ * from a sample of records across many splits.
  */
 import { isUtf8 } from 'node:buffer'
 import type { ReplayManifest, ReplaySplit } from '../manifest.ts'
@@ -28,7 +28,7 @@ const RECORDS_MAX = 131_072
 /** Maximum bytes of values in the sample. */
 const BYTES_MAX = 32 * 1024 * 1024
 const PREFETCH_BYTES = 256 * 1024
-/** How many values out of ten must be of one kind to determine the column mode. */
+/** The number of sampled values out of ten that must be of one kind to determine the column mode. */
 const MAJORITY_OF_TEN = 9
 /** Tab, line feed, form feed, carriage return, escape. */
 const TEXT_CONTROLS = [0x09, 0x0a, 0x0c, 0x0d, 0x1b]
@@ -96,7 +96,8 @@ export async function resolveForm(
   if (wanted === 'json' || isMajority(objectCount, objectCount + otherCount)) {
     return jsonForm(nameColumns(inference.fields(), [...directories, ...own]), false)
   }
-  // Short binary values are often valid UTF-8 by chance. Control characters therefore count as text only if every value is text.
+  // Short binary values are often valid UTF-8 by chance. Values with control characters therefore count as text only if
+  // every value is text.
   const valueCount = objectCount + otherCount
   return bytesForm(counts.text === valueCount || isMajority(counts.printable, valueCount) ? 'text' : 'raw')
 }
@@ -118,7 +119,7 @@ async function takeSample(
   const splits = spread(manifest.splits)
   const seen = { recordCount: 0, bytes: 0 }
   for (const [index, split] of splits.entries()) {
-    // The unused share of a small split goes to the following ones.
+    // The limits are cumulative, so budget that a small split leaves unused goes to the following splits.
     const recordsEnd = Math.ceil((RECORDS_MAX * (index + 1)) / splits.length)
     const bytesEnd = Math.ceil((BYTES_MAX * (index + 1)) / splits.length)
     const isEnough = (): boolean => seen.recordCount >= recordsEnd || seen.bytes >= bytesEnd

@@ -26,9 +26,9 @@ export interface FinishedOutput {
 
 /** Exactly one of `finish` and `discard` is called. */
 export interface SplitOutput {
-  /** Number of records in the output; null = the reader's count applies. */
+  /** Number of records in the output; null if the output does not count them, so that the reader's count is used. */
   readonly recordCount: number | null
-  /** Number of records that the output does not contain in full. */
+  /** Number of records with data that did not fit the output's columns. */
   readonly rejectedCount: number
   /** Takes the records of a batch. If it returns a promise, the next batch must wait for it. Errors: OUTPUT_FAILED. */
   take(batch: ReplayBatch): Promise<void> | null
@@ -128,7 +128,7 @@ export class ChunkOutput implements SplitOutput {
 export interface SplitHandler {
   /** Handles a batch. The next one is delivered after the returned promise resolves. */
   batch(batch: ReplayBatch): void | Promise<void>
-  /** Called at the end of the split, to make it durable. The split is finished when the promise is resolved. */
+  /** Called at the end of the split to make its output durable. The split is finished when the promise resolves. */
   close(): void | Promise<void>
   /** Called when the split failed or was stopped. A later run reads it again from the start. */
   discard?(): void

@@ -1,7 +1,8 @@
 /**
- * Runs split workers in worker threads. It falls back to the main thread, with the same result on one core, in two
- * cases: a bundler has merged all code into one file, so there is no worker entry file; or the source is an in-process
- * broker, which other threads cannot reach.
+ * Runs split workers in worker threads. In two cases the workers run in the main thread instead, which gives the same
+ * result but uses only one core:
+ * - A bundler has merged all code into one file, so there is no worker entry file.
+ * - The source is an in-process broker, which other threads cannot reach.
  */
 import { existsSync } from 'node:fs'
 import { Worker } from 'node:worker_threads'
@@ -35,7 +36,10 @@ export function startSplitThread(
   return new MainThread(setup, listeners)
 }
 
-/** The worker's file next to this one; null when there is none. Code bundled as CommonJS has no URL. */
+/**
+ * Returns the URL of the worker entry file; null if the file is missing. Code bundled as CommonJS has no
+ * `import.meta.url`.
+ */
 function workerEntry(): URL | null {
   const here: string | undefined = import.meta.url
   if (here === undefined || !here.startsWith('file:')) return null

@@ -1,6 +1,6 @@
 /**
- * Reads splits on request of the main thread, one at a time, and passes their records to the output. It only exchanges
- * messages, so it can run in any thread.
+ * Reads splits at the request of the main thread, one at a time, and passes their records to the output. A worker
+ * communicates only by messages, so it can run in any thread.
  *
  * Invariant: every offset of a finished split is accounted for as an output record, a filtered record, or a gap with
  * its cause. Otherwise the replay fails, and the split's output is discarded.
@@ -50,7 +50,7 @@ function openSource({ source, access }: WorkerSetup): ReplaySource {
 
 type OutputOfSplit = (split: ReplaySplit, withHeader: boolean) => SplitOutput | Promise<SplitOutput>
 
-/** Opens a worker and reports that it is ready; null after reporting why it cannot be opened. */
+/** Opens a worker and sends `ready`. If that fails, sends `failed` and returns null. */
 export async function startSplitWorker(
   setup: WorkerSetup,
   send: (message: FromWorker) => void,
@@ -174,7 +174,8 @@ export class SplitWorker {
       const { recordCount } = reader.stats
       const waiting = output.take(batch)
       if (waiting !== null) await waiting
-      // A batch is counted only when it is read to its end, which an application module might not do.
+      // A batch's records are counted only when it is iterated to its end. Iterate it here if the application module
+      // did not.
       if (output.recordCount === null && reader.stats.recordCount === recordCount) batch.forEach(() => {})
       if (this.#limiter !== null) await this.#limiter.pace(batch.sizeBytes, signal)
       throwIfAborted(signal)

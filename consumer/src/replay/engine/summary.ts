@@ -25,11 +25,11 @@ export interface ReplaySummary extends SplitCounts {
   readonly manifestId: string
   readonly topics: readonly { readonly topic: string; readonly topicId: string }[]
   /**
-   * Whether every planned record that passed the filter is in the output. False if corrupt or deleted records were
-   * skipped, or a record is complete only in a file of `rejects`.
+   * Whether every planned record that passed the filter is fully in the output. False if corrupt or deleted records
+   * were skipped, or if any record did not fit the columns and was written to a reject file.
    */
   readonly isComplete: boolean
-  /** null for sinks that write no text. */
+  /** The output's format, compression and schema; null for sinks that do not encode records. */
   readonly form: FileForm | null
   readonly splitCount: number
   readonly resumedSplitCount: number
@@ -37,15 +37,15 @@ export interface ReplaySummary extends SplitCounts {
   readonly partitions: readonly PartitionSummary[]
   /** Ranges without records, by partition and offset. */
   readonly gaps: readonly ReplayGap[]
-  /** In the order of their splits. */
+  /** The output files, in the order of their splits. */
   readonly files: readonly FileSummary[]
-  /** Files of records that the columns do not hold in full. */
+  /** The reject files, which hold the records that did not fully fit the columns. */
   readonly rejects: readonly FileSummary[]
   /** Values that are not stored in their expected column or form, by field and reason. */
   readonly misfits: readonly Misfit[]
-  /** Chosen fields that no written record has, so that their columns are null throughout. Probably misspelt. */
+  /** Chosen fields that no written record has. Their columns are always null, so the names are probably misspelled. */
   readonly absentFields: readonly string[]
-  /** Fields of `where` conditions that no examined record has, so that none passed the filter. */
+  /** Fields of `where` conditions that no examined record has. They explain why no record passed the filter. */
   readonly absentWhereFields: readonly string[]
   /** When the first run began and the last one ended, ms since 1970. */
   readonly startedAtMs: number
@@ -89,7 +89,7 @@ export function summarize(
   }
 }
 
-/** Whether the output lacks records that were not replaced by later ones. */
+/** Whether the gap is data loss, as opposed to compaction or control batches. */
 function isLoss({ cause }: ReplayGap): boolean {
   return cause === 'corrupt' || cause === 'deleted'
 }

@@ -37,7 +37,7 @@ export type ToWorker =
 export interface SplitCounts {
   readonly recordCount: number
   readonly filteredCount: number
-  /** Records that the columns do not hold in full; they are also in a file of `rejects`. */
+  /** Records that did not fully fit the columns. They are also written to a reject file. */
   readonly rejectedCount: number
   /** Offsets without a record. */
   readonly missingCount: number
@@ -51,7 +51,7 @@ export interface SplitResult extends SplitCounts {
   readonly gaps: readonly ReplayGap[]
   /** null = the split has no records, or the sink writes no files. */
   readonly file: WrittenFile | null
-  /** Records that the columns do not hold in full, with the reasons; null = none. */
+  /** The reject file, with the records that did not fully fit the columns and the reasons; null = none. */
   readonly rejects: WrittenFile | null
   /** Values that are not stored in their expected column or form. Absent in checkpoints of the first release. */
   readonly misfits?: readonly Misfit[] | undefined

@@ -1,4 +1,4 @@
-/** Chooses the precision of timestamp columns in Parquet and Arrow from a sample, so that they hold all its digits. */
+/** Chooses the precision of Parquet and Arrow timestamp columns, so that they hold all digits of the sampled times. */
 import type { Column } from '../sinks/columns.ts'
 import { isJsonObject } from '../sinks/exact-json.ts'
 import { fieldCell } from '../sinks/field-cell.ts'
@@ -13,7 +13,7 @@ interface SampledTimes {
 
 export class TimePrecisionInference {
   readonly #columns: readonly Column[]
-  /** For the timestamp columns without a precision. */
+  /** The sampled times of each timestamp column that has no explicit precision. */
   readonly #sampled = new Map<Column, SampledTimes>()
 
   constructor(columns: readonly Column[]) {
@@ -43,7 +43,7 @@ export class TimePrecisionInference {
     }
   }
 
-  /** Columns for which milliseconds suffice stay as they are. */
+  /** Returns the columns with the inferred precisions. Columns for which milliseconds suffice are unchanged. */
   columns(): Column[] {
     return this.#columns.map((column) => {
       const times = this.#sampled.get(column)

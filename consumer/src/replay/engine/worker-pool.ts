@@ -1,5 +1,6 @@
 /**
- * The worker threads of a replay. Each takes the next split as soon as it finishes one, so none waits for a slow one.
+ * The worker threads of a replay. Each thread takes the next split as soon as it is free, so a slow split does not
+ * delay other threads.
  *
  * The first failure ends the run, because `readSplit` has already retried transient errors. Splits in progress are
  * stopped and discarded.
@@ -46,7 +47,7 @@ export class WorkerPool {
   #withHeader: boolean
   #isClosing = false
 
-  /** @param withHeader whether the first split starts a stream, which needs a header. A resumed run continues one. */
+  /** @param withHeader whether the first split needs a header. False if a resumed run continues an existing stream. */
   constructor(
     setup: WorkerSetup,
     splits: readonly ReplaySplit[],

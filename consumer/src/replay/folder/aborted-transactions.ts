@@ -1,8 +1,10 @@
 /**
- * Finds the aborted transactions in a partition's files. Their records are stored in the segments like all others.
+ * Finds the aborted transactions in a partition's files. Their records are stored in the segments like any other
+ * records.
  *
- * An abort marker may be in a later segment than its records, even beyond the committed end. `.txnindex` lists a
- * segment's markers. For the active segment the index lags the log, so the markers are read from the log itself.
+ * An abort marker may be in a later segment than the transaction's records, even beyond the committed end. Each
+ * segment's `.txnindex` lists its markers. The active segment's index lags behind the log, so its markers are also read
+ * from the log itself.
  */
 import { type FileHandle, readFile } from 'node:fs/promises'
 import { AbortedBatches, type AbortedTransaction, abortedTransactionIn, type BatchView } from '@stratalog/proto/records'
@@ -58,8 +60,8 @@ async function readAbortedIndex({ path }: SegmentFile): Promise<AbortedTransacti
 }
 
 /**
- * Reads the aborts that the index may lack. In the segment that was active at the checkpoint, only the part after it is
- * read.
+ * Reads the abort markers that the index may lack from the segment itself. If the segment was active at the checkpoint,
+ * only the part after the checkpoint is read.
  */
 async function abortedInLog(segment: SegmentFile, checkpoint: LogCheckpoint): Promise<AbortedTransaction[]> {
   const { scan } = checkpoint

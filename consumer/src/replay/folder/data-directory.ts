@@ -24,19 +24,22 @@ export interface FoundPartition extends TopicPartition {
 }
 
 const PARTITION_DIRECTORY = /^(.+)-(\d{1,10})$/
-/** Within this time a running broker has removed an abandoned partition from the file of committed offsets. */
+/**
+ * The time that a running broker needs to update the file of committed offsets after it has removed a partition's
+ * directory.
+ */
 const COMMITTED_FILE_DELAY_MS = 1_500
 
 export class DataDirectory {
   readonly path: string
-  /** The cached file of committed offsets. It covers all partitions, which are queried one at a time. */
+  /** The cached file of committed offsets. Caching avoids reading the whole file again for each partition. */
   #committed: { readonly version: string; readonly byPartition: ReadonlyMap<string, CommittedOffsets> } | null = null
 
   constructor(path: string) {
     this.path = path
   }
 
-  /** From `meta.properties`; null when it is missing. */
+  /** Returns the cluster id from `meta.properties`; null if it is missing. */
   async clusterId(): Promise<string | null> {
     const text = await orMissing(readFile(join(this.path, 'meta.properties'), 'utf8'), '')
     return /^cluster\.id=(.+)$/m.exec(text)?.[1]?.trim() ?? null
@@ -58,8 +61,8 @@ export class DataDirectory {
   }
 
   /**
-   * Partitions in the file of committed offsets that have no directory, because it is missing or they were never
-   * written.
+   * Returns the partitions that are in the file of committed offsets but have no directory. Either the directory is
+   * lost, or the partition was never written to.
    */
   async #withoutDirectory(topic: string, knownId: string | null): Promise<FoundPartition[]> {
     const find = async (): Promise<CommittedOffsets[]> => {
@@ -96,7 +99,7 @@ export class DataDirectory {
     const topicId = await readTopicId(directory)
     if (topicId !== null) return { topic, partition, directory, topicId }
     const names = await this.#partitionDirectories()
-    // While a broker creates the directory, it exists without the id.
+    // A directory that a broker is still creating has no topic id yet, so count it only if it has segments.
     const exists = (await listSegments(directory)).length > 0
     if (!exists) {
       const hasOthers = names.some((name) => PARTITION_DIRECTORY.exec(name)?.[1] === topic)
@@ -167,8 +170,8 @@ export class DataDirectory {
 }
 
 /**
- * Whether a partition without a directory belongs to this source: either it was never written, or other partitions of
- * its topic are present, so its files are missing.
+ * Whether a partition without a directory belongs to this source. It does if it was never written to. It also does if
+ * other partitions of its topic are present, which means that its files are lost.
  */
 function belongsToSource({ committedEnd }: CommittedOffsets, hasOthers: boolean): boolean {
   return committedEnd === 0 || hasOthers

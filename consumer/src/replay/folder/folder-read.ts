@@ -107,7 +107,7 @@ interface SegmentRange {
   readonly minEpoch: number
 }
 
-/** `leaderEpoch` is that of the last batch. */
+/** A chunk with the leader epoch of its last batch. */
 interface DirectoryChunk extends SourceChunk {
   readonly leaderEpoch: number
 }
@@ -128,8 +128,8 @@ async function* readSegment(
       ? { position: first.position, offset: first.header.baseOffset }
       : { position: 0, offset: segment.baseOffset }
   const chunkBytes = Math.min(CHUNK_BYTES_MAX, Math.max(CHUNK_BYTES_MIN, options.prefetchBytes / 2))
-  // The CRC does not cover the epoch. When skipping corruption, it is not checked, so that a wrong epoch costs no
-  // records.
+  // The CRC does not cover the leader epoch. With `skipCorrupt` the epoch is not checked, so that no records are
+  // skipped merely because of a wrong epoch.
   const known = (offset: number): number | null => epochAt(state.checkpoint, offset)
   let leaderEpoch = minEpoch
   while (location.offset < endOffset) {

@@ -17,15 +17,15 @@ import { offsetForTime } from './time-search.ts'
 
 export interface FolderSourceOptions {
   /**
-   * Read up to the end of the last valid batch, even if the broker has not recorded it as committed. After the committed end
-   * there may be records that the cluster has never acknowledged and has replaced since. Default false.
+   * Reads up to the end of the last valid batch, even if the broker has not recorded it as committed. This may include
+   * records that the cluster never acknowledged and has since replaced. Default false.
    */
   readonly unsafeToLogEnd?: boolean | undefined
 }
 
 const OPTIONS: OptionNames<FolderSourceOptions> = { unsafeToLogEnd: true }
 
-/** @param directory the one that contains `topics/`. Nothing is read before the source is used. */
+/** Creates a source that reads a data directory, starting on first use. @param directory the parent of `topics/`. */
 export function folderSource(directory: string, options: FolderSourceOptions = {}): ReplaySource {
   checkOptions('folderSource', options, OPTIONS)
   const { unsafeToLogEnd = false } = options

@@ -1,8 +1,9 @@
 /**
  * Walks through the batch headers of a segment file, and finds the batch that holds an offset.
  *
- * Index entries may be wrong: positions change when a segment is compacted, and a crash may leave entries without a batch. So each is
- * compared with the header at its position, and if it does not match, the file is read from its start.
+ * Index entries may be wrong: positions change when a segment is compacted, and a crash may leave entries without a
+ * batch. Each entry is therefore compared with the header at its position. If they do not match, the file is read from
+ * its start.
  */
 import { type FileHandle, readFile } from 'node:fs/promises'
 import { type BatchHeader, RECORD_BATCH_OVERHEAD_BYTES, verifyBatchCrc } from '@stratalog/proto/records'
@@ -62,7 +63,8 @@ export async function segmentBytes(file: FileHandle): Promise<SegmentBytes> {
 }
 
 /**
- * The headers from `position` on, in order, until the file ends or the next batch does not follow the last. CRCs are not checked.
+ * Yields the headers from `position` on, until the file ends or a batch's base offset does not continue the previous
+ * batch. CRCs are not checked.
  */
 export async function* walkHeaders(file: FileHandle, position: number): AsyncGenerator<LocatedHeader, void, undefined> {
   const buffer = Buffer.allocUnsafe(WALK_BYTES)

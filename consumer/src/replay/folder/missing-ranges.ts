@@ -2,9 +2,9 @@
 import type { OffsetRange } from '../gap.ts'
 
 /**
- * Returns the missing ranges in ascending order, with adjacent ones merged. Only the first file and those that the
- * checkpoint lists can be detected as missing here. Any other file appears to extend to the next one, and only reading
- * shows whether it does.
+ * Returns the missing ranges in ascending order, with adjacent ranges merged. This detects only a missing first file
+ * and missing files that the checkpoint lists. If any other file is missing, the previous file appears to cover its
+ * range, and only reading reveals the gap.
  *
  * @param bases base offsets of the files, ascending.
  * @param expectedBases base offsets of the files that the checkpoint lists.

@@ -2,13 +2,14 @@
  * The readable range of a partition in a data directory: from its log start to the end that the broker knew to be
  * committed.
  *
- * The committed end comes from the broker's file of committed offsets. Everything below it was on this disk and stays
- * committed, so corruption there is an error. However, the replica may have been replaced by a new one that has not
- * caught up: if the log ends with a complete batch and nothing shows that it was longer, that is its end. Data after
- * the committed end may be partly written or never committed, and is not read.
+ * The committed end comes from the broker's file of committed offsets. Everything below it was written to this disk, so
+ * corruption there is an error. Data after the committed end may be incomplete or uncommitted, and is not read.
+ *
+ * There is one exception. The replica may have been replaced by a new one that has not caught up yet. If the log ends
+ * earlier with a complete batch, and nothing shows that it was ever longer, the log's end is used instead.
  *
  * The log start comes from the checkpoint, not from the files. A broker advances the log start before it deletes a
- * segment, so a first file that starts later means that one is lost.
+ * segment. If the first file starts after the log start, a file has been lost.
  */
 import { type FileHandle, open } from 'node:fs/promises'
 import type { StratalogError } from '@stratalog/proto'
@@ -31,8 +32,8 @@ import { scanSegment } from './segment-scan.ts'
 
 const SCAN_BYTES = 1024 * 1024
 /**
- * Maximum attempts to list the files while the checkpoint keeps changing. A broker writes one for each new or deleted
- * file.
+ * Maximum attempts to list the files while the checkpoint keeps changing. A broker writes a checkpoint whenever it
+ * creates or deletes a segment.
  */
 const ATTEMPTS_MAX = 10
 
@@ -50,7 +51,8 @@ export interface PartitionState {
 }
 
 /**
- * @param unsafeToLogEnd read to the end of the log where the broker has recorded no committed end, or an earlier one.
+ * Reads a partition's files and bounds.
+ * @param unsafeToLogEnd read to the end of the log, even if the recorded committed end is earlier or missing.
  * Errors: OFFSET_NOT_AVAILABLE when the committed end is unknown.
  */
 export async function partitionState(
@@ -58,10 +60,10 @@ export async function partitionState(
   found: FoundPartition,
   unsafeToLogEnd: boolean,
 ): Promise<PartitionState> {
-  // Read it before the files, so that they contain at least the offsets that it records.
+  // Read the committed offsets before listing the files, so that the files contain at least those offsets.
   const committed = await dataDir.committed(found)
   const { checkpoint, segments } = await settledFiles(found.directory)
-  // A directory copied from Kafka has neither file, so its log starts with the first segment.
+  // A directory copied from Kafka has neither a checkpoint nor committed offsets. Its log starts at the first segment.
   const isKnown = checkpoint !== null || committed !== null
   const logStartOffset = isKnown
     ? Math.max(checkpoint?.logStartOffset ?? 0, committed?.logStartOffset ?? 0)
@@ -95,7 +97,9 @@ async function settledFiles(
   }
 }
 
-/** The active segment's file exists as long as the log does, even if it is empty. */
+/**
+ * Whether the active segment's file is lost. That file normally exists as long as the log does, even if it is empty.
+ */
 function isLastFileMissing(checkpoint: LogCheckpoint | null, segments: readonly SegmentFile[]): boolean {
   const active = checkpoint?.scan.segmentBaseOffset
   return active !== undefined && !segments.some(({ baseOffset }) => baseOffset >= active)
@@ -182,8 +186,8 @@ async function cleanEnd(segments: readonly SegmentFile[], endOffset: number): Pr
 }
 
 /**
- * Returns the end of the last segment, excluding a torn write. The end lies beyond any corruption, so that reading
- * reports it.
+ * Returns the end offset of the last segment, excluding a torn write at its end. Corruption earlier in the file does
+ * not shorten the result, so that reading reports it.
  */
 async function validEnd(segments: readonly SegmentFile[]): Promise<number> {
   const last = segments.at(-1)

@@ -20,7 +20,7 @@ export interface SegmentFile {
   readonly path: string
 }
 
-/** In ascending order; empty if the directory is missing. */
+/** Lists the segment files in ascending order; empty if the directory is missing. */
 export async function listSegments(directory: string): Promise<SegmentFile[]> {
   const segments: SegmentFile[] = []
   for (const name of await orMissing(readdir(directory), [])) {
@@ -49,8 +49,8 @@ export function segmentBases(checkpoint: LogCheckpoint | null): number[] {
 /**
  * Returns the offset up to which `recovery-point` records the log as flushed; 0 if unknown.
  *
- * @param generation the checkpoint's generation; points of other generations may predate a truncation. With null there
- * is no checkpoint, and the newest point is used.
+ * @param generation the checkpoint's generation. Recovery points of other generations are ignored, because they may
+ * predate a truncation. If it is null, there is no checkpoint and the newest point is used.
  */
 export async function readRecoveryPoint(directory: string, generation: number | null): Promise<number> {
   const { points } = decodeRecoveryPoints(await readSmallFile(directory, RECOVERY_POINT_FILE))

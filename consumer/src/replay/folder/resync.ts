@@ -1,9 +1,9 @@
 /**
  * Finds the next valid batch after corruption in a segment file.
  *
- * If only the content of the corrupt batch is wrong, its size leads to the next one. Otherwise the file is scanned byte
- * by byte for a batch with a plausible offset and a valid CRC. That batch must also be followed by its successor,
- * because the CRC does not cover the base offset.
+ * If the corrupt batch has an intact header, its size gives the position of the next batch. Otherwise the file is
+ * scanned byte by byte for a batch with a plausible offset and a valid CRC. The CRC does not cover the base offset, so
+ * the batch after that one must also continue its offsets.
  */
 import type { FileHandle } from 'node:fs/promises'
 import { findValidBatch } from '@stratalog/proto/segment-files'

@@ -1,7 +1,8 @@
 /**
- * Reads the batches of a segment file in large chunks and checks each: offsets without a gap, the epoch, the CRC.
+ * Reads the batches of a segment file in large chunks. Checks that offsets are contiguous, and verifies each batch's
+ * leader epoch and CRC.
  *
- * The next chunk is read while the last one is processed. Memory: two chunks, or two batches if those are larger.
+ * The next chunk is read while the current one is processed. Memory: two chunks, or two batches if those are larger.
  */
 import type { FileHandle } from 'node:fs/promises'
 import { type BatchView, RECORD_BATCH_OVERHEAD_BYTES, verifyBatchCrc } from '@stratalog/proto/records'
@@ -25,7 +26,7 @@ export interface ScanOptions {
   readonly position: number
   /** Base offset that the batch at `position` must have; null = any. */
   readonly expectedOffset: number | null
-  /** The scan ends before the batch that begins here or later. */
+  /** The scan ends before the first batch whose base offset is this or higher. */
   readonly endOffset: number
   readonly chunkBytes: number
   /** Minimum epoch of the first batch, because epochs never decrease; null = epochs are not checked. */

@@ -5,14 +5,17 @@ import { findBatch, headerAt, type LocatedHeader, readOffsetIndex, walkHeaders }
 import { type PartitionState, withFile } from './partition-bounds.ts'
 import type { SegmentFile } from './partition-files.ts'
 
-/** `at`: position in the segment's file, or in the partition as if its segments were one file. */
+/**
+ * A candidate split point. `at` is a byte position, either in one segment file or in the concatenation of the
+ * partition's segments.
+ */
 interface Cut {
   readonly offset: number
   readonly at: number
   readonly leaderEpoch: number
 }
 
-/** Missing and corrupt files are skipped, which yields fewer points. Reading reports them. */
+/** Returns the split points of a range. Missing and corrupt files are skipped here, and reported when they are read. */
 export async function splitPoints(
   { segments }: PartitionState,
   startOffset: number,

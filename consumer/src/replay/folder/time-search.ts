@@ -1,6 +1,7 @@
 /**
- * Finds the first record at or after a timestamp in a directory. The checkpoint rules out segments that are too old,
- * and the time index gives a starting point in the others. The result is always determined from the batches themselves.
+ * Finds the first record at or after a timestamp in a data directory. The checkpoint rules out segments that are too
+ * old, and the time index gives a starting point in the other segments. The result always comes from reading the
+ * batches themselves.
  */
 import type { FileHandle } from 'node:fs/promises'
 import { isStratalogError } from '@stratalog/proto'
@@ -20,8 +21,9 @@ interface BatchStart {
 }
 
 /**
- * Returns null if no record below the committed end has such a timestamp. A missing file may have contained one, unless
- * its largest timestamp is known to be earlier; in that case the result is the start of the missing range.
+ * Returns the offset of the first committed record at or after the timestamp; null if there is none. If a missing file
+ * could have contained an earlier match, returns the start of the missing range instead. A missing file is ruled out
+ * only if the checkpoint shows that its largest timestamp is too early.
  */
 export async function offsetForTime(state: PartitionState, timestampMs: number): Promise<number | null> {
   const newest = new Map(state.checkpoint?.sealed.map(({ baseOffset, maxTimestamp }) => [baseOffset, maxTimestamp]))
@@ -53,11 +55,11 @@ async function firstPresent(
 }
 
 /**
- * The timestamps of a corrupt batch are unknown. If the records after it are late enough, it may contain the record, so
- * the result lies within it. Reading then reports the corruption, whether the result is the start or the end of a
- * range.
+ * Searches one segment. The timestamps in a corrupt batch are unknown. If the first valid record after it matches, the
+ * corrupt batch may contain an earlier match, so an offset inside that batch is returned. Reading then reports the
+ * corruption, whether the offset is used as the start or the end of a range.
  *
- * @param endOffset of the committed part of the segment (exclusive).
+ * @param endOffset the end of the segment's committed part (exclusive).
  */
 async function searchSegment(
   file: FileHandle,
@@ -66,7 +68,7 @@ async function searchSegment(
   timestampMs: number,
 ): Promise<number | null> {
   let batchStart: BatchStart | null = await searchStart(file, segment, timestampMs)
-  /** An offset within corrupt data that no valid record has followed yet. */
+  /** An offset within corrupt data, if no valid batch has been found since. */
   let inCorruption: number | null = null
   while (batchStart !== null) {
     const scan = scanSegment(file, {

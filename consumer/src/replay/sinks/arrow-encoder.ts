@@ -1,8 +1,8 @@
 /**
  * Writes an Arrow IPC stream (`.arrows`) with the package flechette: the schema, then one record batch at a time.
  *
- * The package encodes only whole tables, so each record batch is encoded as its own table. The schema message is
- * stripped from all but the first, and the end-of-stream marker from all; `finish` writes that marker once.
+ * The package encodes only whole tables, so each record batch is encoded as its own table. The schema message is kept
+ * only for the first table. Every table's end-of-stream marker is removed, and `finish` writes one at the end.
  */
 import { invariant, type TopicPartition } from '@stratalog/proto'
 import { nodeZstd } from '@stratalog/proto/records'
@@ -80,7 +80,7 @@ class ArrowWriter implements RowGroupWriter {
     const table = this.#arrow.tableFromColumns(
       columns.map((column, index) => [column.name, arrowColumn(this.#arrow, column, cells[index]!)]),
     )
-    // The package cannot name an extension type, but writes the metadata of a field.
+    // The package has no API for extension types, so set the field's metadata directly.
     for (const [index, field] of table.schema.fields.entries()) {
       if (columns[index]?.type === 'json') field.metadata = JSON_EXTENSION
     }
@@ -91,7 +91,8 @@ class ArrowWriter implements RowGroupWriter {
 function arrowColumn(arrow: Flechette, column: Column, cells: readonly Cell[]): ArrowColumn<unknown> {
   const { type, precision = 3 } = column
   if (precision === 3) return arrow.columnFromArray(arrowCells(column, cells), arrowType(arrow, type))
-  // The package converts times through a double of ms, which loses digits. Integers have the same layout.
+  // The package converts times to milliseconds in a double, which loses digits. Encode them as int64 instead, which has
+  // the same layout.
   const units = cells.map((cell) => (cell === null ? null : instantUnits(cell as Instant, precision)))
   const unit = precision === 6 ? arrow.TimeUnit.MICROSECOND : arrow.TimeUnit.NANOSECOND
   return new arrow.Column([...arrow.columnFromArray(units, arrow.int64()).data], arrow.timestamp(unit, 'UTC'))

@@ -1,8 +1,8 @@
 /**
  * The columns of CSV and columnar files: names, types, and which fields of a record they hold.
  *
- * Plain JSON: a schema is stored in the checkpoint and sent to worker threads. It is fixed before the first file of a replay is
- * written, so that all its files have the same columns.
+ * A schema is plain JSON, because it is stored in the checkpoint and sent to worker threads. It is fixed before a
+ * replay writes its first file, so that all files have the same columns.
  */
 import { StratalogError } from '@stratalog/proto'
 import type { TimePrecision } from './instant.ts'
@@ -20,8 +20,8 @@ export interface Column {
   /** The field of the JSON value that it holds, or a path such as `user.city`; default: the name of the column. */
   readonly field?: string | undefined
   /**
-   * For `timestamp`: digits after the second. Default: all in CSV and NDJSON; in Parquet and Arrow as many as a sample of the records
-   * needs. Times with more digits are truncated and reported.
+   * The fractional digits of a `timestamp` column. By default, CSV and NDJSON keep all digits, and Parquet and Arrow
+   * keep as many as the sampled records need. Times with more digits are truncated and reported.
    */
   readonly precision?: TimePrecision | undefined
 }
@@ -52,7 +52,7 @@ const PRECISIONS: readonly TimePrecision[] = [3, 6, 9]
 const LONE_SURROGATE = /\p{Surrogate}/gu
 const TYPES: readonly ColumnType[] = ['boolean', 'int32', 'int64', 'double', 'string', 'json', 'binary', 'timestamp']
 
-/** The position columns, which precede a record's JSON fields. The `_` avoids name clashes. */
+/** The position columns, which hold a record's metadata and precede its JSON fields. The `_` avoids name clashes. */
 export const POSITION_COLUMNS: readonly Column[] = [
   { name: '_partition', type: 'int32' },
   { name: '_offset', type: 'int64' },

@@ -1,8 +1,8 @@
 /**
- * CSV (RFC 4180) with a header line: fields in quotes where they hold a comma, a quote or a line break.
+ * Writes CSV (RFC 4180) with a header line. Fields are quoted if they contain a comma, a quote or a line break.
  *
- * A null is an empty field, an empty text is `""`. Times are ISO 8601 in UTC. In `raw` mode key and value are base64. Lines
- * end with a line feed. For spreadsheets see spreadsheet-text.ts.
+ * Null is written as an empty field, and an empty string as `""`. Times are ISO 8601 in UTC. In `raw` mode, keys and
+ * values are base64. Lines end with a line feed. For spreadsheets, see spreadsheet-text.ts.
  */
 import type { TopicPartition } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
@@ -57,7 +57,7 @@ export class CsvEncoder implements RecordEncoder {
       if (index > 0) line += ','
       line += this.#field(row[index] ?? null, columns[index]!.type)
     }
-    // Most readers skip an empty line.
+    // Write an empty row as `""`, because most readers skip empty lines.
     this.#out.appendText(line === '' ? '""\n' : `${line}\n`)
     return rejectReason
   }

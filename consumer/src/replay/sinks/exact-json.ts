@@ -16,7 +16,10 @@ interface ExactJson {
 const EXACT = JSON as unknown as ExactJson
 /** Whether this runtime can keep the text of a number: Node 22 and later. */
 export const KEEPS_TEXT: boolean = typeof EXACT.rawJSON === 'function'
-/** Finds texts in which a number may change: many digits, a fraction that ends with 0, an exponent, a negative zero, a small fraction. */
+/**
+ * A quick test for numbers that JavaScript might write differently: those with many digits, a fraction that ends in 0,
+ * an exponent, a negative zero, or a very small fraction.
+ */
 const MAY_CHANGE = /\d[\d.]{15}|0\.0{6}|[:,[\s](?:-0|-?\d+(?:\.\d*0|(?:\.\d+)?[eE][+-]?\d+))[,\]}\s]|^-?\d/
 /** Matches anything in a position where a number can occur, possibly inside a string. */
 const NUMBERS = /(?<![^:,[\s])-?\d[\d.eE+-]*(?=[,\]}\s]|$)/g
@@ -27,12 +30,15 @@ const DIGITS_MAX = 100
 const INT64_MAX = 2n ** 63n - 1n
 const INT64_MIN = -(2n ** 63n)
 
-/** Errors: SyntaxError. */
+/** Like `JSON.parse`, but keeps the source text of numbers that would otherwise change. Errors: SyntaxError. */
 export function parseVerbatim(text: string): unknown {
   return KEEPS_TEXT && MAY_CHANGE.test(text) && changes(text) ? EXACT.parse(text, keepText) : JSON.parse(text)
 }
 
-/** Most long numbers are doubles in JavaScript's own format, so only the others need the slow parser. */
+/**
+ * Whether any number in the text would change. Most long numbers are doubles that JavaScript writes identically, and
+ * those do not need the slow parser.
+ */
 function changes(text: string): boolean {
   for (const [number] of text.matchAll(NUMBERS)) if (!isAsWritten(Number(number), number)) return true
   return false

@@ -1,4 +1,4 @@
-/** Turns keys, values and fields of JSON values into cells, if the type of the column holds them without a change. */
+/** Converts keys, values and JSON fields to cells, provided that the column's type can hold them without loss. */
 import { bytesAsJson, isText } from '@stratalog/proto'
 import type { RecordHeader } from '@stratalog/proto/records'
 import type { Column, ColumnType } from './columns.ts'
@@ -6,8 +6,13 @@ import { doubleOf, int64Of, keptNumber } from './exact-json.ts'
 import { type FineInstant, parseInstant } from './instant.ts'
 
 /**
- * int64 is a number or bigint; int32 and double are numbers; timestamp is an Instant; json is a text, binary is bytes, string is either. Every cell
- * may be null.
+ * A value in a row. Any cell may be null. Its type depends on the column type:
+ * - `int64`: number or bigint;
+ * - `int32`, `double`: number;
+ * - `timestamp`: Instant;
+ * - `json`: string;
+ * - `binary`: Buffer;
+ * - `string`: string or Buffer.
  */
 export type Cell = number | bigint | boolean | string | Buffer | FineInstant | null
 

@@ -61,7 +61,10 @@ export function extensionOf({ format, compression }: FileForm): string {
   return `.${format}${compressed}`
 }
 
-/** Compression that is applied to the encoder's bytes; null for none, and for binary formats, which compress by themselves. */
+/**
+ * Returns the compression to apply to the encoder's output. Null if there is none, and for Parquet and Arrow, which
+ * compress internally.
+ */
 export function textCompressionOf({ format, compression }: FileForm): TextCompression | null {
   const isText = format === 'ndjson' || format === 'csv'
   return isText && (compression === 'gzip' || compression === 'zstd') ? compression : null

@@ -10,9 +10,9 @@ export const LOCK_FILE = '_lock'
 export const SUMMARY_FILE = '_summary.json'
 /** Empty; written last, when the output is complete. */
 export const SUCCESS_FILE = '_SUCCESS'
-/** Written instead when records are missing; lists them. */
+/** Written instead of `_SUCCESS` if records are missing. It lists what is missing. */
 export const INCOMPLETE_FILE = '_INCOMPLETE'
-/** Records that the columns do not hold in full. */
+/** The directory of the reject files, which hold the records that did not fully fit the columns. */
 export const REJECTS_DIRECTORY = '_rejected'
 /** Suffix of files that are being written. */
 export const TEMPORARY_ENDING = '.tmp'

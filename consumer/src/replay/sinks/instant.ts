@@ -14,7 +14,10 @@ export interface FineInstant {
 /** A number is ms since 1970. */
 export type Instant = number | FineInstant
 
-/** A date, or a time with a zone. A time without a zone would be a different instant on another machine. */
+/**
+ * Matches a date, or a date and time with a zone. The zone is required, because a local time would be a different
+ * instant on another machine.
+ */
 const INSTANT =
   /^(\d{4}-\d{2}-\d{2})(?:[T ](\d{2}:\d{2})(?:(:\d{2})(?:[.,](\d+))?)? ?(?:Z|([+-]\d{2})(?::?(\d{2}))?))?$/i
 /** Latest time that a Date can write in ISO 8601. */
@@ -22,7 +25,7 @@ const DATE_MS_MAX = 8.64e15
 /** 64 bits of nanoseconds reach from the year 1677 to 2262. */
 const NANOSECONDS_MS_MAX = 9_223_372_036_853
 
-/** Undefined for other text, and for days that the month does not have. */
+/** Parses a date or time. Returns undefined for any other text, and for invalid dates such as February 30. */
 export function parseInstant(text: string): Instant | undefined {
   const [, day, time = '00:00', seconds = '', fraction = '', zoneHours = '+00', zoneMinutes = '00'] =
     INSTANT.exec(text) ?? []

@@ -1,4 +1,7 @@
-/** Writes bytes as a JSON string into a chunk: as `JSON.stringify(bytes.toString())`, without making strings. */
+/**
+ * Writes bytes into a buffer as a JSON string. The result equals `JSON.stringify(bytes.toString())`, but no strings are
+ * allocated.
+ */
 import { isUtf8 } from 'node:buffer'
 
 const QUOTE = 0x22

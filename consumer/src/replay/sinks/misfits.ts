@@ -1,6 +1,6 @@
 /**
- * Counts values that are not stored in their expected column or form, by field and reason, with the position of the
- * first.
+ * Counts misfits: values that could not be stored in their expected column or form. They are counted by field and
+ * reason, and the position of the first occurrence is kept.
  */
 import type { TopicPartition } from '@stratalog/proto'
 
@@ -17,7 +17,10 @@ export type MisfitReason = 'no-column' | 'type' | 'precision' | 'no-object' | 'r
 /** Values of one field with the same reason. Plain JSON. */
 export interface Misfit {
   readonly reason: MisfitReason
-  /** `key` or `value` where `reason` is `not-utf8`; null = the whole value, or fields beyond the first 100 names. */
+  /**
+   * The field's name, or `key` or `value` for the reason `not-utf8`. Null stands for the whole value, or for all fields
+   * beyond the first 100.
+   */
   readonly field: string | null
   readonly count: number
   readonly topic: string
@@ -50,7 +53,7 @@ export class MisfitLog {
   }
 }
 
-/** Adds up the lists of several splits, in their order and with the same bound. */
+/** Merges the lists of several splits, in order. The result is also limited to 100 named fields. */
 export function mergeMisfits(lists: Iterable<readonly Misfit[]>): Misfit[] {
   const merged = new Map<string, Misfit>()
   for (const list of lists) {

@@ -1,9 +1,10 @@
 /**
- * One record per line, as `stratalog consume --format json` prints it and `stratalog produce --format jsonl` reads it.
+ * Writes one record per line, in the format that `stratalog consume --format json` prints and `stratalog produce
+ * --format jsonl` reads.
  *
- * Every record fits: binary data becomes `keyBase64` and `valueBase64`. In `json` mode the value is embedded as JSON,
- * with numbers unchanged; a value that is not JSON becomes `valueBase64`. With chosen fields, the value is an object of
- * only those fields, and without the position columns that object is the whole line.
+ * Any record can be written: binary data becomes `keyBase64` and `valueBase64`. In `json` mode, the value is embedded
+ * as JSON with its numbers unchanged, and a value that is not JSON becomes `valueBase64`. If fields are chosen, the
+ * value is an object with only those fields. If the position columns are also disabled, that object is the whole line.
  */
 import { isUtf8 } from 'node:buffer'
 import { hasBinaryPrefix, messageOf, type TopicPartition } from '@stratalog/proto'
@@ -101,7 +102,7 @@ function writeBase64(chunk: Buffer, position: number, name: string, bytes: Buffe
   return position + chunk.write(`,"${name}Base64":"${bytes.toString('base64')}"`, position, 'latin1')
 }
 
-/** The text of the value; line breaks, which JSON has only between tokens, become spaces. */
+/** Writes the value's JSON text. Line breaks become spaces, which is safe because JSON has them only between tokens. */
 function writeJson(chunk: Buffer, position: number, value: Buffer): number {
   let at = position + chunk.write(',"value":', position, 'latin1')
   for (let index = 0; index < value.length; index++) {

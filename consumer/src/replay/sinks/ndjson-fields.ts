@@ -8,12 +8,13 @@ import { RowShaper } from './row-shaper.ts'
 
 export class NdjsonFields {
   readonly shaper: RowShaper
-  /** `"name":` of each column. */
+  /** The `"name":` prefix of each column. */
   readonly #prefixes: readonly string[]
   readonly #hasRest: boolean
 
   constructor(schema: OutputSchema, place: TopicPartition) {
-    // `string` is the default type and holds any value, which in JSON needs no conversion to text.
+    // Treat `string` columns as `json`. `string` is the default type and accepts any value, and JSON output need not
+    // convert values to text.
     const fields = schema.fields.map(
       (column): Column => (column.type === 'string' ? { ...column, type: 'json' } : column),
     )
@@ -22,7 +23,10 @@ export class NdjsonFields {
     this.#hasRest = this.shaper.columns[0] === REST_COLUMN
   }
 
-  /** `rejectReason` describes the part of the record that the object lacks, or is null. `_rest` is omitted when it is null. */
+  /**
+   * Returns the object's JSON text, which omits `_rest` if it is null. `rejectReason` describes data that the object
+   * could not hold; null if there is none.
+   */
   shape(record: LogRecord): { readonly text: string; readonly rejectReason: string | null } {
     const rejectReason = this.shaper.shape(record)
     const { row, columns } = this.shaper

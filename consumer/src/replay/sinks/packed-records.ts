@@ -1,9 +1,12 @@
 /**
  * Carries records from a worker thread to the application in a buffer that is transferred without a copy.
  *
- * Layout of a record, little endian: offset float64, timestamp float64, lengths of key, value and headers int32 (-1 =
- * null; headers 0 = none), then their bytes. Headers: for each, lengths of name and value int32 (-1 = null), then their
- * bytes.
+ * Record layout, little endian:
+ * - offset and timestamp, each a float64;
+ * - the lengths of the key, the value and the headers, each an int32 (-1 = null key or value; 0 = no headers);
+ * - the bytes of the key, the value and the headers.
+ *
+ * Each header consists of the int32 lengths of its name and value (-1 = null), followed by their bytes.
  */
 import { invariant } from '@stratalog/proto'
 import type { LogRecord, RecordHeader } from '@stratalog/proto/records'

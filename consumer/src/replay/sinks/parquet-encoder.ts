@@ -1,8 +1,8 @@
 /**
  * Writes a Parquet file with the package hyparquet-writer, one row group at a time.
  *
- * Texts, times (in UTC) and JSON have both of Parquet's types, logical and converted, as some readers know only one of
- * them. Every column may be null.
+ * String, timestamp (UTC) and JSON columns are annotated with both a logical type and a converted type, because some
+ * readers support only one of the two. Every column is nullable.
  */
 import { gzipSync } from 'node:zlib'
 import type { TopicPartition } from '@stratalog/proto'
@@ -71,7 +71,7 @@ class RowGroups implements RowGroupWriter {
   }
 }
 
-/** A buffer of the package, emptied into the target after each row group. */
+/** Returns a hyparquet-writer buffer that is flushed to the target after each row group. */
 function writerInto(parquet: ParquetModule, target: ByteTarget): ParquetWriter['writer'] {
   const writer = new parquet.ByteWriter(1024 * 1024)
   const flush = (): void => {
@@ -106,7 +106,7 @@ const PARQUET_TYPES: Readonly<Record<ColumnType, Omit<SchemaElement, 'name'>>> =
   },
 }
 
-/** Nanoseconds have no converted type. */
+/** Returns a column's Parquet type. Nanosecond timestamps have no converted type. */
 function parquetType({ type, precision }: Column): Omit<SchemaElement, 'name'> {
   if (precision !== 6 && precision !== 9) return PARQUET_TYPES[type]
   return {

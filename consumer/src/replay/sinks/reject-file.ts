@@ -1,4 +1,7 @@
-/** Writes records that the columns do not hold in full, one JSON line each with the reason. No file is created while all fit. */
+/**
+ * Writes the records that did not fully fit the columns, one JSON line each with the reason. The file is created only
+ * when the first record is rejected.
+ */
 import { bytesAsJson, type TopicPartition } from '@stratalog/proto'
 import type { LogRecord } from '@stratalog/proto/records'
 import { ChunkBuffer } from './record-encoder.ts'

@@ -1,6 +1,6 @@
 /**
- * Finds duplicate member names in JSON objects, whose earlier values would be lost because `JSON.parse` keeps only the
- * last.
+ * Finds duplicate member names in JSON objects. `JSON.parse` keeps only the last value of such a name, so the earlier
+ * values would be lost.
  */
 import { type JsonMember, jsonMembers } from '@stratalog/proto'
 import { isJsonObject, parseVerbatim } from './exact-json.ts'
@@ -10,8 +10,8 @@ const QUOTE = 0x22
 const SPACE = 0x20
 
 /**
- * Returns all members whose name is duplicated, or whose value contains an object with a duplicate name. Returns null,
- * by a fast check, if there are none.
+ * Returns all members whose name is duplicated, or whose value contains an object with a duplicate name. Returns null
+ * if there are none; a fast check usually detects that case.
  *
  * @param bytes the JSON text of an object.
  * @param parsed the same object.

@@ -13,7 +13,7 @@ import { digitCountOf, fitsNanoseconds, type Instant, type TimePrecision, trunca
 import { MisfitLog } from './misfits.ts'
 import { repeatedMembers } from './repeated-names.ts'
 
-/** JSON texts of the fields that no column holds in full, by name: several where the value has the field several times. */
+/** The JSON texts of the fields that did not fully fit a column, by name. A duplicated field has several texts. */
 type Rest = Map<string, readonly string[]>
 
 type JsonObject = Readonly<Record<string, unknown>>
@@ -31,7 +31,7 @@ export class RowShaper {
   /** Index of the first column that is a field of the JSON value. */
   readonly #fieldStart: number
   readonly #fieldNames: ReadonlySet<string>
-  /** One for each field. Only chosen fields can be paths: inferred ones are top-level keys. */
+  /** One reader per field. Only chosen fields can be paths; inferred fields are always top-level keys. */
   readonly #readers: readonly ((object: JsonObject) => unknown)[]
   /** Chosen fields that no record has had so far. */
   readonly #absent: Set<string>
@@ -194,7 +194,10 @@ export class RowShaper {
   }
 }
 
-/** The same cell if the column holds it exactly; a truncated time; or undefined for a time outside the column's range. */
+/**
+ * Applies a timestamp column's precision. Returns the cell unchanged if it fits, a truncated time if it has too many
+ * digits, or undefined if it is outside the column's range.
+ */
 function withPrecision({ precision }: Column, cell: Cell | undefined): Cell | undefined {
   if (precision === undefined || cell === null || cell === undefined) return cell
   const instant = cell as Instant

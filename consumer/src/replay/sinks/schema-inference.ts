@@ -1,8 +1,8 @@
 /**
- * Finds columns for JSON objects: each field of a sample gets the narrowest type that holds all its values without a change.
- *
- * Integers and other numbers together are `double`, unless a double would lose digits. Other mixtures of texts, numbers and booleans
- * are `string`; so are fields that are always null. A field with a list or an object in some record is `json`.
+ * Infers columns from a sample of JSON objects. Each field gets the narrowest type that holds all its values exactly:
+ * - `double` for a mix of integers and other numbers, unless a double would lose digits;
+ * - `string` for any other mix of strings, numbers and booleans, and for fields that are always null;
+ * - `json` if the field is an array or object in any record.
  */
 import type { Column, ColumnType } from './columns.ts'
 import { doubleOf, int64Of, isJsonObject, keptNumber } from './exact-json.ts'

@@ -9,18 +9,18 @@ export interface FormOptions {
   /** Default: zstd for Parquet, none for the others. */
   readonly compression?: FileCompression | undefined
   /**
-   * `auto` (the default) samples records: `json` if nine of ten values are JSON objects, `text` if nine of ten are
-   * text, otherwise `raw`. For NDJSON it means `text`.
+   * The column mode. `auto` (the default) samples the records. It chooses `json` if 90% of the values are JSON objects,
+   * `text` if 90% are text, and otherwise `raw`. For NDJSON, `auto` means `text`.
    */
   readonly columns?: ColumnsMode | 'auto' | undefined
   /**
-   * With `json` columns: only these fields, in order; `a.b` is a nested field. Default: all fields of a sample from
-   * each split.
+   * The fields to write in `json` mode, in order; `a.b` is a nested field. Default: all fields found in a sample of the
+   * records.
    */
   readonly fields?: readonly Column[] | undefined
   /**
-   * With `json` columns: whether the position columns come first. They are `_partition`, `_offset`, `_timestamp`,
-   * `_key`, `_headers` and `_rest`, which holds what fits no other column. Default true.
+   * Whether rows in `json` mode begin with the position columns: `_partition`, `_offset`, `_timestamp`, `_key`,
+   * `_headers` and `_rest`. `_rest` holds whatever fits no other column. Default true.
    */
   readonly place?: boolean | undefined
   /**
@@ -48,8 +48,8 @@ export interface TextSink extends FormOptions {
 }
 
 /**
- * Records in the application's thread, decompressed and filtered in the workers. In order within each partition, one split after
- * another, in the same order in every run.
+ * Delivers records to the application's thread, after the workers have decompressed and filtered them. Splits are
+ * delivered one after another, in offset order within each partition, and in the same order in every run.
  */
 export interface RecordSink {
   readonly kind: 'records'
@@ -58,7 +58,10 @@ export interface RecordSink {
   open?(context: RecordSinkContext): void | Promise<void>
   /** Receives consecutive records of a split, as views on one buffer. The next call waits for the returned promise. */
   records(records: Iterable<LogRecord>, split: ReplaySplit): void | Promise<void>
-  /** Called after the last record of a split. The result (plain JSON) is stored in the checkpoint once the promise is resolved. */
+  /**
+   * Called after the last record of a split. The result, which must be plain JSON, is awaited and stored in the
+   * checkpoint.
+   */
   splitDone?(split: ReplaySplit): unknown
   /** Called at the end of every run, also when `open` failed or was not called. */
   close?(): void | Promise<void>
@@ -73,8 +76,8 @@ export interface RecordSinkContext {
 }
 
 /**
- * A module that takes the records in the worker threads: it exports `openSplit(split, options)`, which returns an object with
- * `batch(batch)`, `close()` and optionally `discard()`.
+ * A module that processes the records in the worker threads. It must export `openSplit(split, options)`, which returns
+ * an object with `batch(batch)`, `close()` and optionally `discard()`.
  */
 export interface ModuleSink {
   readonly kind: 'module'

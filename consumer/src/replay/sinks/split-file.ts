@@ -9,7 +9,7 @@ import { TEMPORARY_ENDING } from './file-names.ts'
 import { type OutputFiles, withOutputErrors } from './output-files.ts'
 import type { ByteTarget } from './record-encoder.ts'
 
-/** Differs between threads and processes, in case two write the same split by mistake. */
+/** The temporary file suffix. It differs between threads and processes, in case two of them write the same split. */
 const UNIQUE_SUFFIX = `.${randomBytes(6).toString('hex')}${TEMPORARY_ENDING}`
 
 export interface WrittenFile {

@@ -1,9 +1,9 @@
 /**
- * Protects cells of a CSV file from changes by a spreadsheet, which computes formulas and rounds or drops digits. An apostrophe in
- * front makes them text, as when a person types it.
+ * Protects CSV cells from being changed by a spreadsheet, which evaluates formulas and rounds or drops digits. A
+ * leading apostrophe makes the spreadsheet treat a cell as text.
  */
 
-/** Without it, Excel decodes the file with the local code page instead of UTF-8. */
+/** Without a byte order mark, Excel decodes the file with the local code page instead of UTF-8. */
 export const BYTE_ORDER_MARK = '\ufeff'
 
 /** Matches text that starts a formula, including the full-width characters of East Asian keyboards. */

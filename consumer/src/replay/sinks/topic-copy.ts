@@ -1,12 +1,13 @@
 /**
- * A sink that copies records to another topic, with keys, values, headers and timestamps: to the same partitions, or by
- * key to a different number of partitions.
+ * A sink that copies records to another topic, with their keys, values, headers and timestamps. Records either keep
+ * their partition number or are repartitioned by key.
  *
  * Invariant: every record is in the destination exactly once. The order of records in each destination partition
- * depends only on the manifest, so an interrupted run has written a prefix of that order. A resumed run compares those
- * records with its own and does not write them again. Within a run, the idempotent producer prevents duplicates from
- * retries.
- * No other client may write to, delete or compact the destination meanwhile; that fails the copy.
+ * depends only on the manifest, so an interrupted run has written a prefix of that order. A resumed run compares the
+ * records already written with the source and skips them. Within a run, the idempotent producer prevents duplicates
+ * from retries.
+ *
+ * The copy fails if another client writes to, deletes from or compacts the destination meanwhile.
  */
 import { delay } from '@stratalog/client'
 import { checkOptions, type OptionNames, partitionForKey, StratalogError } from '@stratalog/proto'
@@ -46,8 +47,9 @@ export interface TopicCopyOptions {
   /** Reads the destination: `clusterSource(client)`. */
   readonly destination: ReplaySource
   /**
-   * `same`: each record keeps its partition number. `key`: by key, as producers choose it (murmur2); records without a key go to
-   * their old partition number modulo the number of partitions.
+   * How records are assigned to partitions. With `same`, each record keeps its partition number. With `key`, records
+   * are partitioned by key like a producer does (murmur2). Records without a key then use their old partition number
+   * modulo the partition count.
    */
   readonly partitioning: 'same' | 'key'
   readonly signal?: AbortSignal | undefined
@@ -61,14 +63,14 @@ const OPTIONS: OptionNames<TopicCopyOptions> = {
   signal: true,
 }
 
-/** Stored in the checkpoint with each split: the end offset of each partition of the destination after it. */
+/** The state stored in the checkpoint with each split: the destination's end offsets once that split was copied. */
 interface CopyState {
   readonly ends: Readonly<Record<string, number>>
 }
 
 /** Maximum chunks of records in flight. */
 const IN_FLIGHT_MAX = 4
-/** Records that an earlier run sent before it was killed may still arrive for a moment. */
+/** The destination's end offsets must be stable for this long, because records from a killed run may still arrive. */
 const SETTLE_INTERVAL_MS = 500
 
 /**
@@ -88,8 +90,8 @@ class TopicCopy implements RecordSink {
   /** End offset of what is acknowledged, by partition of the destination. */
   readonly #ends = new Map<number, number>()
   /**
-   * 4-byte fingerprints of the records that an earlier run wrote after its last finished split, by destination
-   * partition, in reverse order.
+   * The records that an earlier run wrote after its last finished split, as 4-byte fingerprints by destination
+   * partition. Each list is in reverse order, so that the next record can be popped.
    */
   readonly #present = new Map<number, number[]>()
   #partitionCount = 0

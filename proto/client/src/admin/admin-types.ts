@@ -1,4 +1,6 @@
-/** Requests and results of AdminClient, as plain values. Ends are exclusive; topic ids are 32 hexadecimal digits. */
+/**
+ * Requests and results of AdminClient, as plain values. End offsets are exclusive. Topic ids are 32 hexadecimal digits.
+ */
 import type { ClusterProblem, StratalogError, TopicPartition } from '@stratalog/proto'
 import type { BrokerAddress } from '../connection/address.ts'
 
@@ -88,7 +90,7 @@ export interface OffsetAnswer extends LeaderAnswer {
   readonly offset: number | null
   /** Timestamp of that record, ms since 1970, or `null`. */
   readonly timestamp: number | null
-  /** The first offset of the oldest open transaction, or the high watermark. Absent with brokers before release 0.3.0. */
+  /** The first offset of the oldest open transaction, or the high watermark. Brokers before release 0.3.0 omit it. */
   readonly lastStableOffset?: number
 }
 
@@ -144,7 +146,7 @@ export interface BrokerDescription {
   readonly drained: boolean
   /** The broker's replicas are being moved away, after which it leaves the cluster. */
   readonly decommissioning: boolean
-  /** 0 when the broker is unreachable, as are the numbers that follow. */
+  /** The process id. This field and the numbers that follow are 0 when the broker is unreachable. */
   readonly pid: number
   readonly leaderCount: number
   readonly replicaCount: number
@@ -155,7 +157,7 @@ export interface BrokerDescription {
   readonly version: string
   /** Descriptions of the broker's problems. */
   readonly problems: readonly string[]
-  /** Free space on the disk with the data directory; 0 when unknown, as is `diskBytes`. */
+  /** Free space on the disk that holds the data directory. This field and `diskBytes` are 0 when unknown. */
   readonly diskFreeBytes: number
   readonly diskBytes: number
   /** The highest feature level that the broker supports; 0 when unknown. */
@@ -173,9 +175,7 @@ export interface PartitionCounts {
   /** Partitions with fewer live, caught-up replicas than they should have. */
   readonly underReplicated: number
   readonly moving: number
-  /**
-   * Partitions that would lose their majority if one more broker failed, counted for the broker that affects the most.
-   */
+  /** The largest number of partitions that the failure of one more broker would leave without a majority. */
   readonly fragile: number
 }
 
@@ -248,8 +248,8 @@ export interface PartitionState extends LeaderDescription {
   /** Brokers that will hold the partition once the current move is done; empty when there is none. */
   readonly targetReplicas: readonly number[]
   /**
-   * `null` if the broker has no replica or, for `describePartitions`, no leader responds. The same applies to the two
-   * end offsets.
+   * The log start offset. This field and the two end offsets are `null` if the broker has no replica. In the result of
+   * `describePartitions`, they are also `null` if no leader responds.
    */
   readonly logStartOffset: number | null
   /** End of the committed log. */
@@ -326,8 +326,8 @@ export interface PlainProduce {
 }
 
 /**
- * A record's durability when it is acknowledged: in the leader's page cache, in that of a majority, or on the disks of
- * a majority.
+ * Where a record is stored when it is acknowledged: in the leader's page cache (`memory`), in the page caches of a
+ * majority (`replicated`), or on the disks of a majority (`fsynced`).
  */
 export type Durability = 'memory' | 'replicated' | 'fsynced'
 

@@ -1,5 +1,6 @@
 /**
- * Cluster balancing: reports how evenly brokers are loaded and what a round would move, and starts or pauses rounds.
+ * Cluster balancing. A round is a series of partition moves that evens out the load on the brokers. This API reports
+ * the load, previews a round, and starts or pauses rounds.
  */
 import { AdminService, type BalanceStep, checkOptions, type OptionNames, stratalog } from '@stratalog/proto'
 import type { RpcCaller } from '../calls/rpc-caller.ts'

@@ -169,7 +169,7 @@ function toAcl(acl: stratalog.v1.Acl.$Properties): Acl {
   }
 }
 
-/** A code from a later release that has no name here is shown as its number. */
+/** Returns the name of a code, or `unknown-CODE` for a code that a later release has added. */
 function nameOr<Name extends string>(
   codes: { readonly [Each in Name]: number },
   code: number | null | undefined,

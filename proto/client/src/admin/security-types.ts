@@ -40,7 +40,10 @@ export interface AclFilter extends Partial<Omit<Acl, 'pattern'>> {
   readonly pattern?: keyof typeof PATTERN_TYPES | undefined
 }
 
-/** A user, a client id or both. Null selects the default for those without their own quota. */
+/**
+ * A user, a client id, both, or an IP address. Null selects the default entity, whose quotas apply to everyone without
+ * a specific quota.
+ */
 export interface QuotaEntity {
   readonly user?: string | null | undefined
   readonly clientId?: string | null | undefined

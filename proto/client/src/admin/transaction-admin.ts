@@ -16,7 +16,7 @@ const { TransactionState: State } = stratalog.v1
 export interface TransactionDescription extends TransactionId {
   /** `committing`: it is committed, but some partitions or groups have not applied that yet. */
   readonly state: 'open' | 'committing'
-  /** Since it began, or since it was committed. */
+  /** Time since the transaction began or, in the state `committing`, since it was committed. */
   readonly ageMs: number
   /** The partitions in which it blocks read-committed consumers. */
   readonly partitions: readonly TopicPartition[]

@@ -2,8 +2,8 @@
  * Sends a call that any broker can handle. Brokers are tried in turn: the next starts as soon as one fails or is slow
  * to respond, and the first response wins.
  *
- * Invariant: a mutating call runs on at most one broker, although several may be connecting. It moves to another broker
- * after a response only if the first broker certainly did nothing.
+ * Invariant: a mutating call runs on at most one broker, although several connection attempts may be in progress. Once
+ * sent, the call is retried on another broker only if the first broker certainly did not execute it.
  */
 import { StratalogError } from '@stratalog/proto'
 import { onAbort } from '../abort.ts'
@@ -14,8 +14,8 @@ import type { CallFailure } from './unary-call.ts'
 export type CallOutcome<T> = { readonly response: T } | CallFailure
 
 /**
- * Never rejects. @param mayBegin called once when connected; if it returns false, the attempt ends without sending
- * anything.
+ * Sends the call to one broker. Never rejects.
+ * @param mayBegin called once when connected. If it returns false, the attempt ends without sending anything.
  */
 export type Attempt<T> = (
   broker: BrokerAddress,

@@ -99,7 +99,7 @@ export class BrokerStream<RequestIn, ResponseOut> {
     return this.#unwrittenBytes
   }
 
-  /** Bytes received on the connection, including partial messages, which take long on a slow link. */
+  /** Bytes received on the connection. Includes partial messages, so that progress is visible on a slow link. */
   get receivedBytes(): number {
     return this.#connection.receivedBytes
   }

@@ -1,6 +1,6 @@
 /**
- * Calls to a group's coordinator. The coordinator is looked up on first use, and again when it redirects the call, is
- * unreachable, or is silent while another broker has taken over.
+ * Calls to a group's coordinator. The coordinator is looked up on first use. It is looked up again when it redirects a
+ * call, is unreachable, or stays silent after another broker has taken over.
  *
  * Retries use a capped, jittered backoff until the call's deadline. A call whose outcome is unknown, because the
  * connection broke after it was sent, is retried only if it is idempotent.
@@ -141,7 +141,10 @@ export class GroupCaller {
     }
   }
 
-  /** Committed offsets of `partitions`, or of all if it is empty. @param member the caller, if it is in the group. */
+  /**
+   * Returns the committed offsets of `partitions`, or all of the group's offsets if the list is empty.
+   * @param member the caller's identity; `null` if the caller is not in the group.
+   */
   async fetchOffsets(
     groupId: string,
     partitions: readonly TopicPartitionsSelection[],

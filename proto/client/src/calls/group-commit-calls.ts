@@ -1,16 +1,14 @@
 /**
- * Batches offset commits. The commits of all groups in this process that are stored in the same partition share one
- * call, even across clients if brokers cannot distinguish them (access-key.ts).
+ * Batches the offset commits of all groups in this process into CommitGroups calls.
  *
- * ```
- *  commits ─> lane of a coordinator and a partition of __consumer_offsets ─> CommitGroups ─> one result each
- * ```
- * Commits that arrive while their lane has a call in flight go into the next call, so busy groups share calls and a
- * lone group does not wait. All commits of a call depend on one partition, so none waits for another group's
- * coordinator. Brokers that lack CommitGroups receive commits individually.
+ * There is one commit queue per coordinator and partition of `__consumer_offsets`. Clients that brokers cannot tell
+ * apart (access-key.ts) use the same queues. Commits that arrive while their queue has a call in flight are sent
+ * together in the next call. Busy groups therefore share calls, and a single group does not wait. All commits of a call
+ * go to the same partition, so an unavailable partition does not delay other groups. Brokers that do not support
+ * CommitGroups receive commits individually.
  *
- * Invariant: a call is sent through a client that has a commit in it, so no client works only for others. If that
- * client closes meanwhile, another one retries the call, which is idempotent.
+ * Invariant: each call uses the connection of a client that owns one of its commits. If that client closes during the
+ * call, the owner of another commit retries the call, which is idempotent.
  */
 import { type ErrorName, fromErrorDetail, GroupsService, StratalogError, type stratalog } from '@stratalog/proto'
 import { onAbort } from '../abort.ts'
@@ -36,7 +34,7 @@ export type FindCoordinator = (groupId: string, options: CallOptions) => Promise
 /** A client that commits offsets for its groups. */
 export interface Committer {
   readonly client: RpcCaller
-  /** See access-key.ts. */
+  /** Equal for clients that may send each other's requests; see access-key.ts. */
   readonly accessKey: string
   readonly find: FindCoordinator
 }
@@ -46,7 +44,7 @@ interface PendingCommit {
   readonly request: CommitRequest
   readonly sizeBytes: number
   readonly deadlineMs: number
-  /** Idempotent. */
+  /** Resolves or rejects the caller's promise. Idempotent. */
   readonly settle: (outcome: Offsets | StratalogError) => void
   /** Whether the caller has its result or has stopped waiting. */
   isSettled: boolean
@@ -68,7 +66,7 @@ interface Lane {
 const CALL_BYTES_MAX = 256 * 1024
 /** Estimated size of an offset, excluding its strings. */
 const OFFSET_BYTES = 64
-/** If a call takes longer than this, the commits that wait for it are sent concurrently. */
+/** Maximum time that queued commits wait for the call in flight. After that, they are sent in a concurrent call. */
 const WAIT_MS_MAX = 100
 /** How long a broker that rejects CommitGroups receives individual commits. It may be upgraded in the meantime. */
 const ONE_BY_ONE_MS = 60_000

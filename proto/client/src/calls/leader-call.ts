@@ -95,7 +95,7 @@ async function queryLeaders<Q extends PartitionQuery, A extends PartitionResult>
         groups.set(key, group)
       } catch (thrown) {
         const error = failureOf(thrown)
-        // Here BROKER_NOT_AVAILABLE means that no broker at all can be reached, which rarely ends within seconds.
+        // Here BROKER_NOT_AVAILABLE means that no broker can be reached. Such an outage rarely ends within seconds.
         const mayRetry = TRANSIENT_ERRORS.has(error.code) && error.code !== 'BROKER_NOT_AVAILABLE'
         replies[index] = { result: failed(query, error), mayRetry }
       }
@@ -129,7 +129,7 @@ async function queryLeaders<Q extends PartitionQuery, A extends PartitionResult>
   return replies
 }
 
-/** The error of a failed call; throws when the caller or the client has ended it. */
+/** Returns the error of a failed call. Rethrows CANCELLED, CLIENT_CLOSED and anything that is not a StratalogError. */
 function failureOf(error: unknown): StratalogError {
   if (isStratalogError(error) && error.code !== 'CANCELLED' && error.code !== 'CLIENT_CLOSED') return error
   throw error

@@ -80,7 +80,7 @@ function checkRecord(topic: string, record: PlainRecord): void {
   throw new StratalogError('INVALID_RECORD', text, { topic, metadata: { field: 'value' } })
 }
 
-/** Clients that were warned about the unit of timestamps, which happens once. */
+/** Clients that have already been warned about the timestamp unit. Each client is warned only once. */
 const warned = new WeakSet<RpcCaller>()
 
 function warnOfUnit(client: RpcCaller, { topic, records }: PlainProduce): void {

@@ -1,6 +1,6 @@
 /**
- * A call to the broker that holds a role, such as partition leader or group coordinator. A broker can lose its role
- * silently, because one that hangs or is partitioned neither responds nor closes its connections.
+ * A call to the broker that holds a role, such as partition leader or group coordinator. A broker that hangs or is
+ * partitioned neither responds nor closes its connections, so it can lose its role without the client noticing.
  *
  * While the broker is silent, other brokers are queried for the current holder. The call fails once they name a
  * different broker, but never because of silence alone, which is normal on a slow link.
@@ -10,8 +10,8 @@ import { onAbort } from '../abort.ts'
 import { type BrokerAddress, formatAddress } from '../connection/address.ts'
 
 /**
- * Time without any bytes from a broker after which other brokers are queried. Pings are a second plus a round trip
- * apart.
+ * Time without any bytes from a broker after which other brokers are queried. It exceeds the interval between ping
+ * responses, which is one second plus a round trip.
  */
 export const DOUBT_SILENCE_MS = 1_500
 const CHECK_INTERVAL_MS = 250
@@ -50,7 +50,7 @@ export async function callWithRole<T>(call: RoleCall<T>): Promise<T> {
   } finally {
     clearInterval(timer)
     stop()
-    // Only if needed, because creating an error costs more than many calls do.
+    // Abort only if a lookup is in flight, because creating an error costs more than a typical call.
     if (isChecking) abortController.abort(new StratalogError('CANCELLED'))
   }
 }

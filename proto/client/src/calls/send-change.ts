@@ -1,8 +1,8 @@
 /**
  * Sends cluster changes and retries them if the response is lost because the connection breaks or the broker stops.
  *
- * A change is retried on any broker until it gets a response or times out. A non-idempotent change carries an id by
- * which the cluster deduplicates it. Brokers of release 0.1.0 ignore the id, so there a retry may fail, for example
+ * A change is retried on any broker until it gets a response or times out. A non-idempotent change carries an id that
+ * the cluster uses for deduplication. Brokers of release 0.1.0 ignore the id, so a retry may fail on them, for example
  * because the topic already exists.
  */
 import { randomUUID } from 'node:crypto'

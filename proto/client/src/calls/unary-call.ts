@@ -9,14 +9,14 @@ import { startDeadline } from '../deadline.ts'
 import { fromCallError } from './call-error.ts'
 import { isLongPoll } from './long-polls.ts'
 
-/** `sent`: whether the broker may have acted on the call. */
+/** A failed attempt. `sent` is true if the broker may have acted on the call. */
 export interface CallFailure {
   readonly error: StratalogError
   readonly sent: boolean
 }
 
 /**
- * Never rejects.
+ * Makes one attempt. Never rejects: a failure is returned as a CallFailure.
  * @param timeoutMs the time until the response, including connecting.
  * @param mayBegin called once connected; if it returns false, nothing is sent and the outcome is CANCELLED.
  */
@@ -59,7 +59,8 @@ export async function callOnce<RequestIn, RequestOut, ResponseIn, ResponseOut>(
 }
 
 /**
- * grpc-js gets no deadline, because its timer would fail a call whose response has arrived but is unread (deadline.ts).
+ * Sends the request without a gRPC deadline. After a process pause, the timer of grpc-js would fail a call whose
+ * response has arrived but has not been read yet (see deadline.ts).
  */
 function send<RequestIn, RequestOut, ResponseIn, ResponseOut>(
   client: CallChannel,

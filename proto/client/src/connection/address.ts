@@ -11,7 +11,10 @@ export interface BrokerAddress {
   readonly port: number
 }
 
-/** `host:port`, IPv6 in brackets: in messages, as a key, and as a gRPC target. */
+/**
+ * Formats an address as `host:port`, with an IPv6 host in brackets. Used in messages, as a map key and as a gRPC
+ * target.
+ */
 export function formatAddress(address: BrokerAddress): string {
   return address.host.includes(':') ? `[${address.host}]:${address.port}` : `${address.host}:${address.port}`
 }

@@ -8,7 +8,7 @@ export interface BrokerHost {
   /** Clock skew relative to the responding broker; accurate to half the round-trip time. */
   readonly clockAheadMs: number
   readonly roundTripMs: number
-  /** 0 when unknown, as are the numbers that follow. */
+  /** The number of open files. This field and the numbers that follow are 0 when unknown. */
   readonly openFiles: number
   readonly openFilesMax: number
   readonly threadPoolSize: number

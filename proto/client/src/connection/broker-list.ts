@@ -4,7 +4,7 @@
  */
 import type { MetadataCache } from '../metadata-cache.ts'
 
-/** Delay of the first refresh, which a short-lived client does not need, and of a retry. */
+/** Delay before the first refresh and before each retry. A short-lived client exits before the first refresh. */
 const INITIAL_DELAY_MS = 200
 const REFRESH_INTERVAL_MS = 5 * 60_000
 
@@ -18,7 +18,8 @@ export class BrokerList {
   }
 
   /**
-   * @param topic the topic to describe, because topic metadata lists the brokers. Only the first call's topic is used.
+   * Starts the periodic refresh. Later calls have no effect.
+   * @param topic the topic to describe. Any topic works, because every metadata response lists the brokers.
    */
   keep(topic: string): void {
     if (this.#timer === null) this.#renewAfter(INITIAL_DELAY_MS, topic, () => this.#metadata.brokers.length === 0)

@@ -1,13 +1,15 @@
 /**
  * gRPC channel options, tuned for few, large messages on long-lived streams.
  *
- * They override defaults of grpc-js 1.14.7, which is pinned: 64 KiB windows would move only 64 KiB per round trip; the
- * retry layer acknowledges writes early and keeps a copy; channels to one address would share a connection; channelz
- * has a cost even when unused.
+ * They override these defaults of grpc-js 1.14.7, the pinned version:
+ * - 64 KiB flow-control windows, which move only 64 KiB per round trip;
+ * - the retry layer, which acknowledges writes early and keeps a copy of them;
+ * - one shared connection for all channels to an address;
+ * - channelz, which has a cost even when unused.
  *
- * grpc-js sends pings, but its ping timeout is disabled. That timeout ignores other incoming data, and a ping queues
- * behind earlier writes, so it would cut working connections on a slow link. One ping per second ensures that every
- * connection receives data, which connection-watch.ts monitors.
+ * grpc-js sends one ping per second, so that every connection receives data for connection-watch.ts to monitor. The
+ * ping timeout is disabled because it would close working connections on a slow link: a ping queues behind earlier
+ * writes, and the timeout ignores other incoming data.
  */
 import type { ChannelOptions } from '@grpc/grpc-js'
 

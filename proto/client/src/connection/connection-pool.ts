@@ -1,7 +1,7 @@
 /**
  * All channels of one client, by broker address and purpose.
  *
- * Bound: one ConnectionSet for each broker and each of the four purposes. If a broker moves to another address, the
+ * Memory: one ConnectionSet for each broker and each of the four purposes. If a broker moves to another address, the
  * entry for the old address stays idle until the client is closed.
  */
 

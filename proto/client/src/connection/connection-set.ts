@@ -1,13 +1,14 @@
 /**
  * The connections to one broker for one purpose.
  *
- * A broker limits the concurrent calls of a connection, and HTTP/2 queues further ones without any signal. Long-lived calls (streams
- * and long polls) would block that queue indefinitely, so they use only part of a connection and then open another one. Short calls
- * all use the first connection, where the limit is backpressure.
+ * A broker limits the number of concurrent calls on a connection, and HTTP/2 silently queues further calls. Long-lived
+ * calls (streams and long polls) could block that queue indefinitely. They may therefore use only part of a
+ * connection's limit, after which another connection is opened. All short calls use the first connection, where the
+ * limit acts as backpressure.
  */
 import type { BrokerConnection } from './connection.ts'
 
-/** Share of a connection's streams that stays free for short calls and re-authentication. */
+/** Fraction of a connection's streams that stays free for short calls and re-authentication. */
 const RESERVED_FRACTION = 0.25
 /** With the broker's default stream limit, this allows 12,288 long-lived calls. Further ones wait for a stream. */
 export const CONNECTION_COUNT_MAX = 64

@@ -1,8 +1,8 @@
 /**
  * Monitors the sockets of a client's connections and resets those of brokers that have gone silent.
  *
- * A reset drops the socket's unsent data, which would otherwise compete with its own retransmission on the next
- * connection. Does not keep the process alive.
+ * A reset drops the socket's unsent data. Otherwise that data would compete for bandwidth with the retries on the next
+ * connection. The monitor does not keep the process alive.
  */
 import type { Socket } from 'node:net'
 import { afterReading } from '../deadline.ts'

@@ -25,7 +25,7 @@ import type { CallChannel } from './local-transport.ts'
 /** Each purpose has a channel of its own, so that bulk data never delays a small call. */
 export type Purpose = 'call' | 'produce' | 'fetch' | 'watch'
 
-/** Purposes with small messages, apart from rare exceptions. */
+/** Purposes whose messages are almost always small. */
 const SMALL_PURPOSES: ReadonlySet<Purpose> = new Set(['call', 'watch'] as const)
 
 const NO_OP = (): void => undefined
@@ -68,7 +68,10 @@ export class BrokerConnection {
     return this.#attempt
   }
 
-  /** A channel and the metadata of one call on it. Errors: also SASL_AUTHENTICATION_FAILED. */
+  /**
+   * Returns a connected channel and the gRPC metadata for one call. Errors: those of {@link ready};
+   * SASL_AUTHENTICATION_FAILED if the credentials provider fails.
+   */
   async forCall(): Promise<{ readonly client: CallChannel; readonly metadata: Metadata }> {
     const { login } = this.#options
     // Fetch the credentials first, because the channel may close while a token is being fetched.
@@ -76,7 +79,7 @@ export class BrokerConnection {
     return { client: await this.ready(), metadata }
   }
 
-  /** Renews the session of a call until the returned function is called, once. */
+  /** Keeps a call's session authenticated. Returns a function that must be called once, when the call has ended. */
   keepAuthenticated(metadata: Metadata): () => void {
     return this.#reauthentication?.track(metadata) ?? NO_OP
   }

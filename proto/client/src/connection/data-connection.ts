@@ -1,6 +1,6 @@
 /**
- * Data connections. The data connection of a fetch stream takes over its responses and credit; see
- * `wants_data_connection` in fetch.proto.
+ * A data connection is a plain TCP or TLS socket that carries a stream's bulk traffic without gRPC. For a fetch stream,
+ * it takes over the responses and the credit; see `wants_data_connection` in fetch.proto.
  *
  * Invariant: responses that arrive before {@link DataConnection.begin} are buffered, because the stream may still
  * deliver earlier ones.

@@ -1,11 +1,11 @@
 /**
- * The buffers into which grpc-js copies each message: 5 bytes of prefix and the message, outside of V8's heap.
+ * Frees frames early. A frame is the off-heap buffer into which grpc-js copies a message after a 5-byte prefix.
  *
  * Bulk streams allocate so many of them that they cause nearly all garbage collections (two fifths of a producer's CPU
  * time with 1 KiB records). The owner of a stream may therefore free a frame that is certainly no longer needed.
  *
- * This relies on grpc-js using only `copy(frame, 5)` of the object that a serializer returns, as does GatheredMessage
- * in proto. The exact version of grpc-js is pinned, and a test frees frames of a real connection.
+ * This module assumes that grpc-js calls only `copy(frame, 5)` on the object that a serializer returns. GatheredMessage
+ * in proto makes the same assumption. The version of grpc-js is pinned, and a test frees frames of a real connection.
  */
 import { freeMemory } from '@stratalog/proto'
 
@@ -24,8 +24,8 @@ export function observeFrame(serialised: Buffer, onFramed: (frame: Uint8Array) =
 }
 
 /**
- * Frees a frame. The message must be written and have a response; until then the socket may read it, even after the
- * stream ends.
+ * Frees a frame. Call this only after the broker has responded to the message. Until then the socket may still read the
+ * frame, even if the stream has ended.
  */
 export function freeFrame(frame: Uint8Array): void {
   const { buffer } = frame

@@ -1,10 +1,11 @@
 /**
  * Detects silent brokers from the bytes that their connections receive. Pure: time arrives through `tick`.
  *
- * Every connection is pinged, so even an idle one receives data about once per second. But a ping queues behind earlier
- * writes, and megabytes on a slow link outlast any timeout, so silence on a busy connection proves nothing. Bytes on
- * any connection to a broker therefore count for all of them, and a connection for small messages is requested if there
- * is none. Only then does silence mean that the broker or the link is down.
+ * Every connection is pinged, so even an idle connection receives data about once per second. However, a ping queues
+ * behind earlier writes, which can take longer than any timeout on a slow link. Silence on a busy connection therefore
+ * proves nothing, and bytes received on any connection to a broker count for all of its connections. If a silent broker
+ * has no connection for small messages, the detector requests one. Continued silence then means that the broker or the
+ * link is down.
  *
  * Silence is counted in ticks, each capped at twice the normal interval, so that a process pause does not count as
  * broker silence.
@@ -26,15 +27,15 @@ export interface SilenceLimits {
   /** The limit for all connections to a broker together. */
   readonly brokerMs: number
   /**
-   * The limit for one small-message connection while others to its broker receive data, which means that a middlebox
-   * has dropped it.
+   * The limit for a single small-message connection. If it is silent while other connections to its broker receive
+   * data, a middlebox has dropped it.
    */
   readonly smallConnectionMs: number
 }
 
 export interface WatchFindings<Connection> {
   readonly dead: readonly Connection[]
-  /** One connection of each silent broker that has no small connection, which would show whether it is alive. */
+  /** One connection per silent broker that needs a small-message connection to test whether it is alive. */
   readonly suspect: readonly Connection[]
 }
 

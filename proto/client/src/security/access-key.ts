@@ -2,8 +2,9 @@
  * Identifies the clients of this process that are indistinguishable to brokers. Clients with the same key may send each
  * other's requests.
  *
- * Such clients have the same client id, credentials, certificate and CAs. A client with a credentials provider, whose
- * result may vary, or with an in-process broker, which has its own channels, gets a unique key.
+ * Such clients have the same client id, credentials, certificate and CAs. Two kinds of client get a unique key: those
+ * with a credentials provider, because its result may vary, and those of an in-process broker, because they use its
+ * private channels.
  */
 import { createHash, type Hash } from 'node:crypto'
 import type { ResolvedClientOptions } from '../options.ts'

@@ -91,12 +91,12 @@ export class ClientLogin {
     return (header !== null && performance.now() < header.renewAtMs ? header : await this.#refreshHeader()).metadata
   }
 
-  /** When calls with this metadata need newer credentials, by `performance.now()`; 0 if it has been replaced already. */
+  /** Returns the `performance.now()` time at which this metadata must be renewed; 0 if it has already been replaced. */
   renewalTimeOf(metadata: Metadata): number {
     return this.#header?.metadata === metadata ? this.#header.renewAtMs : 0
   }
 
-  /** Metadata of a health check that extends this client's open calls on its connection. */
+  /** Returns the metadata for a health check that re-authenticates this client's open calls on a connection. */
   reauthenticationOf(metadata: Metadata): Metadata {
     const marked = metadata.clone()
     marked.set(REAUTHENTICATE_HEADER, 'true')

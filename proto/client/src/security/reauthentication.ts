@@ -1,7 +1,7 @@
 /**
  * Re-authenticates a connection while it has open calls, so that they outlive the credentials that they started with.
  *
- * The request is a health check, which brokers before 0.3.0 serve without extending any session.
+ * The request is a health check with a special header. Brokers before 0.3.0 respond without extending any session.
  */
 import type { Metadata, ServiceError } from '@grpc/grpc-js'
 import { HealthService } from '@stratalog/proto'
@@ -20,7 +20,7 @@ export class Reauthentication {
   readonly #channel: () => CallChannel | null
   #openCount = 0
   #timer: NodeJS.Timeout | undefined
-  /** By `performance.now()`. */
+  /** The `performance.now()` time at which the timer fires. */
   #timerAtMs = Infinity
 
   /** @param channel returns null while disconnected. */
@@ -50,7 +50,9 @@ export class Reauthentication {
     this.#timer = setTimeout(() => void this.#run(), Math.ceil(delayMs)).unref()
   }
 
-  /** Never rejects: if no attempt succeeds, the broker ends the open calls with SESSION_ENDED. */
+  /**
+   * Re-authenticates once. Never rejects: if no attempt succeeds, the broker ends the open calls with SESSION_ENDED.
+   */
   async #run(): Promise<void> {
     this.#timerAtMs = Infinity
     if (this.#openCount === 0) return

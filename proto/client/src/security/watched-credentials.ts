@@ -2,8 +2,9 @@
  * Channel credentials that expose the socket of each connection. grpc-js 1.14.7 keeps the socket private, but it is
  * needed to count received bytes and to drop unsent data.
  *
- * grpc-js passes every connected socket to the connector of the channel's credentials, which adds TLS or, as here,
- * uses the socket as it is. That is a method of its public class; the version is pinned, and a test relies on it.
+ * grpc-js passes every connected socket to a connector that the channel's credentials create. This module wraps that
+ * connector by overriding `_createSecureConnector`, a method of the public ChannelCredentials class. The version of
+ * grpc-js is pinned, and a test covers the override.
  */
 import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
