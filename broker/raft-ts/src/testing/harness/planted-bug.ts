@@ -8,13 +8,13 @@ export interface Edit {
   readonly replace: string
 }
 
-/** @typeParam Focus options of the simulator that override the randomly drawn ones */
+/** A mutant. @typeParam Focus the type of the simulator options in {@link focus}. */
 export interface PlantedBug<Focus> {
   readonly name: string
   /** Origin of the bug: another system's issue, a section of the Raft paper (§) or dissertation, or this project. */
   readonly source: string
   readonly edits: readonly Edit[]
-  /** Set for a bug that shows only in a corner case. */
+  /** Simulator options that override the randomly drawn ones. Set for a bug that shows only in a corner case. */
   readonly focus?: Focus | undefined
 }
 
@@ -30,7 +30,7 @@ export function plant<Focus>(
   return { name, source, edits: [{ file, find, replace }], focus }
 }
 
-/** Applies an edit. Throws when the text to be replaced is not there exactly once: the source has changed. */
+/** Applies an edit. Throws unless `edit.find` occurs exactly once, which detects changes of the source. */
 export function applyEdit(source: string, edit: Edit, bug: string): string {
   const count = source.split(edit.find).length - 1
   if (count !== 1) throw new Error(`${bug}: found ${count} times in ${edit.file}: ${edit.find}`)
