@@ -1,6 +1,6 @@
 /**
- * Small record batches for log tests. They are stamped with offset and epoch, and their content derives from the
- * offsets.
+ * Small record batches for log tests. Each is stamped: its base offset and leader epoch are set, as they are after an
+ * append. The keys and values of `dataBatch` are derived from the offsets.
  */
 import {
   type CompressionName,
@@ -18,11 +18,11 @@ export interface DataBatchOptions {
   readonly valueBytes?: number
   /** The first record's timestamp; each later record adds 1 ms. */
   readonly timestamp?: number
-  /** Makes batches at the same offset differ. */
+  /** Changes the record values, so that two batches at the same offset can differ. */
   readonly salt?: number
   readonly producerId?: number
   readonly baseSequence?: number
-  /** Whether the batch belongs to a transaction of that producer. */
+  /** Whether the batch belongs to a transaction of `producerId`. */
   readonly transactional?: boolean
 }
 

@@ -1,7 +1,7 @@
 /**
- * A single broker without API and peers, for tests: the production core on a given disk, store and clock.
+ * A single broker for tests, without a server or peers. It runs the production core on a given disk, store and clock.
  *
- * A test can cut the power of disk and store and start another core on what remains.
+ * A test can simulate a power loss on the disk and the store, and then start another core on the surviving data.
  */
 import { StratalogError } from '@stratalog/proto'
 import { BrokerCore as ProductionCore } from '../broker-core.ts'
@@ -28,15 +28,15 @@ export interface BrokerCoreOptions {
   readonly clock: Clock
   /** The directory for the committed offsets. Default: none. */
   readonly dataDirectory?: string
-  /** `topics` directory. Default `/data/topics`. */
+  /** The directory of the partition logs. Default `/data/topics`. */
   readonly topicsDirectory?: string
-  /** `metadata` directory. Default `/data/metadata`. */
+  /** The directory of the metadata log. Default `/data/metadata`. */
   readonly metadataDirectory?: string
   readonly uncommittedBytesMax?: number
   /** Overrides the settings of {@link testClients}. */
   readonly clients?: Partial<ClientSettings>
   readonly seed?: number
-  /** The broker's highest feature level, and the level of the new cluster. Default: the latest. */
+  /** The highest feature level that the broker supports. The new cluster starts at it. Default: the latest. */
   readonly featureLevelMax?: number
 }
 

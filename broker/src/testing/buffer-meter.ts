@@ -29,7 +29,7 @@ export class BufferMeter implements Disposable {
 }
 
 function bufferBytes(): number {
-  // V8 frees the buffers that a collection found unused in the background; the next collection waits for that.
+  // V8 frees unreachable buffers in the background after a collection. The second collection waits until it is done.
   collectGarbage()
   collectGarbage()
   return process.memoryUsage().arrayBuffers

@@ -30,7 +30,7 @@ export function newClientCertificate(authority: KeyedCertificate, name: string):
   })
 }
 
-/** The three files of the settings `tls.*.file`, in a temporary directory that is removed on disposal. */
+/** A temporary directory for the certificate, key and CA files (`tls.*.file`). It is removed on disposal. */
 export class CertificateFolder implements Disposable {
   readonly path: string = mkdtempSync(join(tmpdir(), 'stratalog-tls-'))
 

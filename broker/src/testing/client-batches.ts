@@ -1,4 +1,4 @@
-/** Record batches as producers send them, for tests: unstamped, with or without a producer. */
+/** Record batches for tests, as producers send them: the base offset and leader epoch are not assigned yet. */
 import { type CompressionName, RecordBatchBuilder } from '@stratalog/proto/records'
 
 export interface ClientBatchOptions {
@@ -7,7 +7,7 @@ export interface ClientBatchOptions {
   readonly valueBytes?: number
   /** The first record's timestamp; each later record adds 1 ms. */
   readonly timestamp?: number
-  /** Idempotent producer; its epoch is 0 unless given. */
+  /** The id of an idempotent producer. If it is set, `producerEpoch` and `baseSequence` default to 0. */
   readonly producerId?: number
   readonly producerEpoch?: number
   readonly baseSequence?: number

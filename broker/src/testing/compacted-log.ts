@@ -16,7 +16,7 @@ import { readAll } from './log-model.ts'
 /** The log's directory. */
 export const COMPACTED_DIRECTORY = '/data/topics/keyed-0'
 
-/** Small segments, so that a few batches fill some. */
+/** Small segments, so that a few batches are enough to roll a segment. */
 export const COMPACTED_CONFIG: LogConfig = {
   ...DEFAULT_LOG_CONFIG,
   segmentBytesMax: 1_000,
@@ -39,7 +39,7 @@ export interface RoundOptions {
   readonly mapBytesMax?: number
   readonly replicatedEnd?: number
   readonly committedEnd?: number
-  /** Null: empty batches are not merged. */
+  /** Base offsets of the batches that must not be merged. Default: none. Null disables merging. */
   readonly remembered?: ReadonlySet<number> | null
   readonly throttle?: (bytes: number) => Promise<void>
   readonly isReplicated?: (end: number) => boolean
@@ -138,7 +138,7 @@ export class CompactedLog {
   }
 }
 
-/** Every timer fires after a millisecond. */
+/** Schedules a task to run after 1 ms, whatever delay was requested. */
 function scheduleSoon(_delayMs: number, task: () => void): () => void {
   const timer = setTimeout(task, 1)
   return () => clearTimeout(timer)

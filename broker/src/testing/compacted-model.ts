@@ -1,6 +1,6 @@
 /**
- * A model of a compacted log: every record ever written, and what reading them must result in. Property, crash and
- * replication tests compare real logs with it.
+ * A model of a compacted log. It holds every record ever written, and computes the values that a reader must end up
+ * with. Property, crash and replication tests compare real logs with this model.
  */
 import assert from 'node:assert/strict'
 import {
@@ -21,15 +21,15 @@ interface WrittenRecord {
   readonly key: string | null
   readonly value: string | null
   readonly timestamp: number
-  /** Null outside of transactions. */
+  /** The producer whose transaction wrote the record; null if the record is not transactional. */
   readonly producerId: number | null
   isAborted: boolean
 }
 
-/** The content that was read from a log. */
+/** Statistics about the batches that were read from a log. */
 export interface CompactedContent {
   readonly recordCount: number
-  /** Records that are not the last of their key. */
+  /** Number of records that were aborted, or superseded by a later record with the same key. */
   readonly replacedCount: number
   readonly tombstoneCount: number
   readonly emptyBatchCount: number

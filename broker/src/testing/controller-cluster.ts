@@ -41,10 +41,10 @@ export class ControllerCluster {
   readonly nodes: Map<number, ControllerNode> = new Map()
   /** Brokers that the controllers consider up. */
   readonly up: Set<number> = new Set()
-  /** Called for every request. */
+  /** Called for every peer request; returns the fault to inject. */
   fault: (from: number, to: number) => RequestFault = () => null
   requestCount = 0
-  /** The highest feature level that each broker knows. */
+  /** The highest feature level that each broker supports. */
   featureLevelMaxOf: (brokerId: number) => number = () => FEATURE_LEVEL_MAX
   #random = seededRandom(7)
   readonly #links = new LinkedRequests(async (from, to, _kind, send) => {
@@ -56,7 +56,7 @@ export class ControllerCluster {
     return response
   })
 
-  /** A cluster whose brokers are all controllers and registered; the first one leads. */
+  /** Starts a cluster in which every broker is a registered controller. The first broker is the leader. */
   static async bootstrapped(brokerIds: readonly number[]): Promise<ControllerCluster> {
     const cluster = new ControllerCluster()
     for (const brokerId of brokerIds) await cluster.start(brokerId, new MemoryStore())

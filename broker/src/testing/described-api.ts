@@ -49,7 +49,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map(
 
 /**
  * Sends a request and checks the response's status and body against the description.
- * @param path including its query.
+ * @param path The request path, including its query string.
  */
 export async function callDescribed(bootstrap: string, path: string, request: HttpRequest = {}): Promise<HttpAnswer> {
   const received = await requestHttp(bootstrap, path, request)
@@ -57,7 +57,7 @@ export async function callDescribed(bootstrap: string, path: string, request: Ht
   return received
 }
 
-/** Throws an AssertionError that names the operation and the field. */
+/** Throws an AssertionError if the response differs from the description. The error names the operation and field. */
 export function checkDescribed(method: string, path: string, { status, text, json }: HttpAnswer): void {
   const operation = operationOf(method, path)
   const described = operation.responses[status] ?? (status < 400 ? undefined : operation.responses['default'])
@@ -77,7 +77,7 @@ export function checkDescribed(method: string, path: string, { status, text, jso
   assert.deepEqual(faults, [], `${operation.operationId} does not respond as documented: ${text.slice(0, 1000)}`)
 }
 
-/** Returns the schema with additional properties forbidden. */
+/** Returns the schema with its `allOf` parts merged in, and with additional properties forbidden by default. */
 function closed(schema: Schema): Schema {
   const { allOf = [], ...own } = schema
   const parts = allOf.map(({ $ref = '' }) => closed(components.schemas[$ref.split('/').at(-1)!]!))

@@ -1,7 +1,8 @@
 /**
- * The metadata schema of release 0.1.0, which fails on any record or row that does not match it exactly.
+ * The metadata schema of release 0.1.0. It rejects any log record or key-value row that does not match exactly.
  *
- * Frozen. A test that fails here has found something that is written before the cluster's feature level allows it.
+ * Do not change this schema. If a test fails here, the broker has written a newer format before the cluster's feature
+ * level allows that format.
  */
 import * as v from '@badrap/valita'
 import { encodeMetadataRecord } from '../metadata/metadata-codec.ts'

@@ -1,6 +1,6 @@
 /**
- * A broker that must survive invalid input: it holds acknowledged records, which must still be there after each
- * attempt, and must accept more.
+ * A fixture for checking that a broker survives invalid input. After each invalid request, the broker must still serve
+ * all acknowledged records and accept new ones.
  */
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'

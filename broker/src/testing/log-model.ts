@@ -16,7 +16,7 @@ import type { PartitionLog } from '../log/partition-log.ts'
 /** A batch and its offset range. */
 export interface ModelBatch {
   readonly baseOffset: number
-  /** Exclusive. */
+  /** The offset after the batch's last record. */
   readonly endOffset: number
   readonly epoch: number
   readonly control: boolean
@@ -27,7 +27,7 @@ export class LogModel {
   batches: ModelBatch[] = []
   /** First offset of the log; the first batch may begin below it. */
   startOffset = 0
-  /** Everything below was acknowledged by a flush and not truncated since. */
+  /** All offsets below this one were flushed and have not been truncated since, so they must survive a crash. */
   acknowledgedEnd = 0
   endOffset = 0
 
@@ -44,7 +44,7 @@ export class LogModel {
     }
   }
 
-  /** Nothing at or beyond `endOffset` is guaranteed any more. */
+  /** Records that offsets from `endOffset` on no longer have to survive a crash. */
   unacknowledgeFrom(endOffset: number): void {
     this.acknowledgedEnd = Math.min(this.acknowledgedEnd, endOffset)
   }
@@ -62,14 +62,14 @@ export class LogModel {
     this.endOffset = startOffset
   }
 
-  /** Bytes of the batches that reach beyond `start` and end at or below `end`. */
+  /** Concatenates the batches whose end offset is above `start` and at most `end`. */
   bytesBetween(start: number, end: number): Buffer {
     return Buffer.concat(
       this.batches.filter((batch) => batch.endOffset > start && batch.endOffset <= end).map((batch) => batch.bytes),
     )
   }
 
-  /** Epoch starts of the batches that end at or below `end`. */
+  /** Returns the start offset of each leader epoch, among the batches that end at or below `end`. */
   epochsUpTo(end: number): { epoch: number; startOffset: number }[] {
     const entries: { epoch: number; startOffset: number }[] = []
     for (const batch of this.batches) {
@@ -118,7 +118,7 @@ export async function readAll(log: PartitionLog, maxBytes = 700): Promise<Buffer
   return Buffer.concat(parts)
 }
 
-/** Asserts that the log holds exactly the model's batches up to its own end, with matching epochs and transactions. */
+/** Asserts that the log's batches, epochs and transactions equal the model's, up to the log end offset. */
 export async function assertMatchesModel(log: PartitionLog, model: LogModel): Promise<void> {
   log.checkInvariants()
   const end = log.logEndOffset
@@ -150,7 +150,7 @@ export async function assertMatchesModel(log: PartitionLog, model: LogModel): Pr
   )
 }
 
-/** The last few batches: a stand-in for the producer state, which must survive every restart. */
+/** Remembers the last three batches. It stands in for the producer state, which must survive every restart. */
 export class RecentBatches {
   #recent: [number, number][] = []
 

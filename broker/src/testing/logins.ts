@@ -6,7 +6,7 @@ import type { AuditEvent } from '../security/audit-log.ts'
 import { newCredential } from '../security/new-credential.ts'
 import { LoginApi, type LoginRules } from '../service/security/login-api.ts'
 
-/** Authentication is disabled. */
+/** Rules that disable authentication. */
 export const NO_LOGINS: LoginRules = {
   auth: 'off',
   mechanisms: ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'OAUTHBEARER', 'PLAIN'],
@@ -15,6 +15,7 @@ export const NO_LOGINS: LoginRules = {
   tokens: null,
 }
 
+/** Returns an authentication service that does not require clients to authenticate. */
 export function openLogins(): LoginApi {
   return new TestLogins().api
 }

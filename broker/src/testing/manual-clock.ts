@@ -75,7 +75,7 @@ export async function settled(): Promise<void> {
   for (let turn = 0; turn < 20; turn++) await new Promise<void>((resolve) => setImmediate(resolve))
 }
 
-/** Waits one turn of the event loop, which settles everything if all I/O is fake. */
+/** Waits one turn of the event loop. If all I/O is fake, that lets every promise settle that does not need a timer. */
 export function turn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve))
 }

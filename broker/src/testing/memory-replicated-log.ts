@@ -25,7 +25,7 @@ export class MemoryLogCluster {
   #held: Held[] = []
   readonly #replicas: MemoryReplicatedLog[] = []
 
-  /** Creates a replica on this broker. */
+  /** Creates a replica for the given broker. */
   replica(brokerId: number): MemoryReplicatedLog {
     const replica = new MemoryReplicatedLog(this, brokerId)
     this.#replicas.push(replica)
@@ -37,7 +37,10 @@ export class MemoryLogCluster {
     return last === undefined ? 0 : readBatchHeader(last, 0).lastOffset + 1
   }
 
-  /** Elects another broker in a new term. Uncommitted batches are lost or kept; waiting callers do not learn which. */
+  /**
+   * Elects a leader in a new term. `uncommitted` selects whether uncommitted batches survive. In both cases, their
+   * pending appends fail with NOT_LEADER_OR_FOLLOWER.
+   */
   elect(brokerId: number, uncommitted: 'kept' | 'lost' = 'lost'): void {
     if (uncommitted === 'lost') {
       while (this.endOffset > this.committedEnd) this.batches.pop()
@@ -92,13 +95,13 @@ export class MemoryReplicatedLog implements ReplicatedLog {
   /** An injected read error; null = reads succeed. */
   readFault: StratalogError | null = null
   #isBehind = false
-  /** The end offset that a lagging follower has seen. */
+  /** The committed end offset that the replica reports while it is behind. */
   #seenEnd = 0
   /** The first readable offset. A test raises it to simulate a leader that has deleted older records. */
   logStartOffset = 0
   /** If set, new appends are rejected with this error, as on a full disk. Appends in flight continue. */
   refusal: StratalogError | null = null
-  /** Reads so far. */
+  /** Number of calls to `read`. */
   readCount = 0
 
   constructor(cluster: MemoryLogCluster, brokerId: number) {
@@ -106,7 +109,7 @@ export class MemoryReplicatedLog implements ReplicatedLog {
     this.#brokerId = brokerId
   }
 
-  /** A replica that is behind receives nothing new. */
+  /** While `isBehind` is set, the replica sees no new commits. */
   setBehind(isBehind: boolean): void {
     this.#seenEnd = this.committedEnd
     this.#isBehind = isBehind

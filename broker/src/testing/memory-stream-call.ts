@@ -14,7 +14,7 @@ import {
   type RequestContext,
 } from '../service/request-context.ts'
 
-/** A connection with budgets of the given size. */
+/** Returns a connection whose produce and fetch budgets are `limitBytes` each. */
 export function memoryConnection(
   limitBytes: number,
   parent: ByteBudget | null = null,
@@ -55,7 +55,7 @@ export class MemoryStreamCall<In, Out> implements StreamCall<In, Out> {
   /** Messages that the client has received. */
   readonly received: Out[] = []
   isPaused = false
-  /** `null` while the call is open; the error it failed with, or `ok`. */
+  /** The outcome of the call: null while it is open, then `ok` or the error. */
   ending: StratalogError | 'ok' | null = null
   readonly #messages: Array<(message: In) => void> = []
   readonly #halfCloses: Array<() => void> = []
@@ -111,7 +111,7 @@ export class MemoryStreamCall<In, Out> implements StreamCall<In, Out> {
     for (const listener of this.#messages) listener(message)
   }
 
-  /** The client will send no more. */
+  /** Signals that the client will send no more messages. */
   halfClose(): void {
     for (const listener of this.#halfCloses) listener()
   }

@@ -1,4 +1,4 @@
-/** A replica of a partition of the offsets topic in memory, and members that send heartbeats to it. */
+/** Test fixtures: an in-memory replica of one offsets topic partition, and group members that send it heartbeats. */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import type {
   CommittedOffset,
@@ -65,7 +65,7 @@ export async function openReplica(
   return { log, store, partition, warnings }
 }
 
-/** Returns the active coordinator or, if there is none, a stub that rejects every request with the reason. */
+/** Returns the active coordinator or, if there is none, a stub that fails every request with the partition's error. */
 export function active(partition: GroupCoordinatorPartition): ActiveCoordinator {
   const found = partition.active
   if (!(found instanceof StratalogError)) return found
@@ -92,7 +92,7 @@ export function join(partition: GroupCoordinatorPartition, groupId = 'g', member
   return active(partition).run(groupId, (shard, nowMs) => shard.heartbeat(request, nowMs))
 }
 
-/** A heartbeat, and its result once it has one. */
+/** A heartbeat in flight. `outcome` is null until it completes, and then holds the response or the error code. */
 export class PendingHeartbeat {
   outcome: HeartbeatResponse | string | null = null
   #isGone = false
@@ -170,7 +170,7 @@ export interface WaitingMember {
   readonly waiting: PendingHeartbeat
 }
 
-/** Returns a leader with a member that owns all partitions and has a heartbeat waiting for a change. */
+/** Starts a leader with one group member. The member owns all partitions, and has a delayed heartbeat pending. */
 export async function withWaiting(maxWaitMs?: number): Promise<WaitingMember> {
   const cluster = new MemoryLogCluster()
   const clock = new ManualClock()

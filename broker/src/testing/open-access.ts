@@ -17,7 +17,7 @@ export class TestAcls {
     })
   }
 
-  /** Replaces all ACLs with ones that allow every user this operation on these topics. */
+  /** Replaces all ACLs with ones that allow all users to perform `operation` on `topics`. */
   allow(operation: Acl['operation'], ...topics: string[]): void {
     const acls = topics.map((name, index): [string, Acl] => {
       const id = String(index).padStart(32, '0')

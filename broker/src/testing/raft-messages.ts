@@ -13,7 +13,7 @@ export interface MessageRoute {
   readonly to: number
 }
 
-/** An append of batches that follow one another from `prev` on; its entries carry their bytes. */
+/** Builds an append message from consecutive batches that start at offset `prev`. Its entries hold the batch data. */
 export function appendMessage(
   group: string,
   route: MessageRoute,
@@ -25,12 +25,12 @@ export function appendMessage(
   return { type: 'append', group, ...nodesOf(route), term, prev, prevTerm, commit, entries }
 }
 
-/** A heartbeat of the group of a partition. */
+/** Builds a heartbeat message for a partition's Raft group. */
 export function heartbeat(group: string, route: MessageRoute, term = 1): Message<Buffer> {
   return { type: 'heartbeat', group, ...nodesOf(route), term, commit: 100, readRound: 0 }
 }
 
-/** Names the group of a partition of the topic with this number. */
+/** Returns the Raft group key of a partition. The topic id is derived from the number `topic`. */
 export function groupOf(topic: number, partition: number): string {
   return raftGroupKey(topic.toString(16).padStart(32, '0'), partition)
 }
@@ -45,7 +45,7 @@ const flag = fc.boolean()
 const bytes = fc.uint8Array({ maxLength: 300 }).map((each) => Buffer.from(each))
 const node = fc.record({ brokerId: fc.nat(0xffff), generation: fc.nat(0x7fff) }).map(nodeOfReplica)
 const context = fc.oneof(fc.string(), fc.double({ noNaN: true }))
-/** Decoded messages are plain objects. */
+/** Makes fast-check generate objects with the normal prototype, as decoded messages have. */
 const PLAIN = { noNullPrototype: true } as const
 const stepKind = fc.constantFrom('add-voter', 'add-learner', 'remove', 'update')
 const change: fc.Arbitrary<ConfChange> = fc.record(
@@ -103,7 +103,7 @@ export function anyMessage(route?: MessageRoute): fc.Arbitrary<Message<Buffer>> 
 }
 
 type Arbitraries<T> = { [K in keyof T]: fc.Arbitrary<T[K]> }
-/** Selects the message of a type, even if its shape is shared by two types. */
+/** The member of the message union for type `T`. Unlike `Extract`, it also finds a member that covers several types. */
 type OfType<T, M = Message<Buffer>> = M extends { readonly type: infer U } ? (T extends U ? M : never) : never
 
 function typed<T extends Message<Buffer>['type']>(

@@ -36,7 +36,7 @@ import { quietConfig } from './quiet-config.ts'
 
 /** The topic id of the only partition. */
 export const REPLICA_TOPIC_ID = '0123456789abcdef0123456789abcdef'
-/** Its directory on every host. */
+/** The partition's directory on every host. */
 export const REPLICA_DIRECTORY = '/data/topics/orders-0'
 
 const TICK_MS = 100
@@ -50,15 +50,15 @@ export interface ReplicaSetOptions {
   readonly config?: Partial<PartitionConfig>
   /** The free disk space that every broker sees. Default: ample. */
   readonly room?: ReplicaDiskSpace
-  /** Memory for the newest batches, per broker. */
+  /** Size of each broker's tail cache, which holds the newest batches. */
   readonly tailBytes?: number
   /** Catch-up read rate limit per broker; 0 = unlimited. */
   readonly catchUpBytesPerSecond?: number
-  /** See DormantGroups. Default: no group is ever dormant. */
+  /** Passed to `DormantGroups` as its limit on awake Raft groups. By default, no group becomes dormant. */
   readonly awakeGroupsMax?: number
   /** Chance that a message is lost. */
   readonly lossRate?: number
-  /** Chance that a message is held back for a round, and overtaken. */
+  /** Chance that a message is postponed to the next delivery round, so that later messages overtake it. */
   readonly delayRate?: number
 }
 
@@ -66,11 +66,11 @@ export interface ReplicaHost {
   readonly brokerId: number
   fileSystem: FakeFileSystem
   store: MemoryStore
-  /** Null while it is down. */
+  /** Null while the broker is down. */
   environment: PartitionContext | null
-  /** Null while it is down, or when it could not be opened. */
+  /** Null while the broker is down, or if the partition could not be opened. */
   partition: Partition | null
-  /** Why it could not be opened. */
+  /** The error that prevented the partition from opening, or null. */
   failure: unknown
   generation: number
   readonly lost: LostReplica[]
@@ -80,7 +80,7 @@ export class ReplicaSet {
   readonly clock: ManualClock = new ManualClock()
   readonly random: () => number
   readonly hosts: Map<number, ReplicaHost> = new Map()
-  /** Messages that did not arrive. */
+  /** Number of messages that were dropped. */
   droppedCount = 0
   /** Called for each message that is about to arrive; false drops it. */
   onDeliver: ((message: Message<Buffer>) => boolean) | null = null
@@ -101,7 +101,7 @@ export class ReplicaSet {
     return set
   }
 
-  /** Adds an empty broker and opens its replica, as an initial member or to join. */
+  /** Adds an empty broker and opens its replica. Unless it is in `brokerIds`, the replica starts as a non-member. */
   async add(brokerId: number): Promise<ReplicaHost> {
     const host: ReplicaHost = {
       brokerId,
@@ -118,7 +118,7 @@ export class ReplicaSet {
     return host
   }
 
-  /** Settles everything that needs neither messages nor time. */
+  /** Waits for all pending work that does not depend on a message or a timer. */
   readonly settle: () => Promise<void> = turn
 
   host(brokerId: number): ReplicaHost {
@@ -137,7 +137,7 @@ export class ReplicaSet {
     return [...this.hosts.values()].flatMap(({ partition }) => (partition === null ? [] : [partition]))
   }
 
-  /** The serving broker; the one of the latest term if several believe that they lead. */
+  /** The id of the serving leader, or null. If several brokers claim to lead, the one with the highest term counts. */
   get leaderId(): number | null {
     const serving = [...this.hosts.values()].filter(({ partition }) => partition?.state().kind === 'serving')
     serving.sort((a, b) => b.partition!.bounds().leaderEpoch - a.partition!.bounds().leaderEpoch)
@@ -148,7 +148,7 @@ export class ReplicaSet {
   async open(brokerId: number): Promise<void> {
     const host = this.host(brokerId)
     const environment: PartitionContext = await this.#environment(host, (message) => {
-      // Messages of a crashed broker's remaining code are dropped.
+      // Code of a crashed broker may still be running. Drop the messages that it sends.
       if (host.environment === environment) this.#wire.push(onTheWire(message))
     })
     host.environment = environment
@@ -178,7 +178,10 @@ export class ReplicaSet {
     this.#onHostDown(host)
   }
 
-  /** Cuts a broker's power. @param loss what happens to unsynced data; null: only the process is killed. */
+  /**
+   * Crashes a broker.
+   * @param loss What the power loss does to unsynced data. Null kills only the process.
+   */
   crash(brokerId: number, loss: CrashLoss | null): void {
     const host = this.host(brokerId)
     const { fileSystem } = host
@@ -196,12 +199,12 @@ export class ReplicaSet {
     this.#cuts.set(linkOf(a, b), { brokerIds: [a, b], sinceMs: this.clock.monotonicMs(), isNoticed: false })
   }
 
-  /** Drops all messages of a broker. */
+  /** Drops all messages to and from a broker. */
   isolate(brokerId: number): void {
     for (const other of this.hosts.keys()) if (other !== brokerId) this.cut(brokerId, other)
   }
 
-  /** Ends all cuts. */
+  /** Restores all cut links. */
   heal(): void {
     for (const { brokerIds, isNoticed } of this.#cuts.values()) {
       if (isNoticed) this.#notifyBoth(brokerIds, (groups, other) => groups.peerUp(other))
@@ -215,7 +218,7 @@ export class ReplicaSet {
     for (let round = 0; round < 200 && this.#wire.length > 0; round++) await this.deliverOnce()
   }
 
-  /** Delivers the current messages. */
+  /** Runs one delivery round, for the messages that are queued now. */
   async deliverOnce(): Promise<void> {
     const { delayRate = 0 } = this.#options
     for (const message of this.#wire.splice(0)) {
@@ -243,7 +246,7 @@ export class ReplicaSet {
     }
   }
 
-  /** Waits for a leader that serves, on one of these brokers if any are given. */
+  /** Waits for a serving leader. If `brokerIds` is given, the leader must be one of those brokers. */
   async elected(brokerIds?: readonly number[]): Promise<Partition> {
     const isElected = (): boolean =>
       this.leaderId !== null && (brokerIds === undefined || brokerIds.includes(this.leaderId))
@@ -288,7 +291,7 @@ export class ReplicaSet {
     return Buffer.concat(paths.map((path) => fileSystem.contentOf(path)))
   }
 
-  /** The leader epochs of a broker that was stopped, as they are in its file. */
+  /** Returns the content of a stopped broker's leader epoch checkpoint file. */
   epochFile(brokerId: number): string {
     return this.host(brokerId).fileSystem.contentOf(`${REPLICA_DIRECTORY}/leader-epoch-checkpoint`).toString()
   }
@@ -329,7 +332,10 @@ export class ReplicaSet {
     for (const other of this.hosts.values()) other.environment?.groups.peerLost(host.brokerId)
   }
 
-  /** Reports cuts as the real network does. Quiescent groups send nothing, so they would not detect them. */
+  /**
+   * Reports the peer as lost once a link has been cut for `SILENCE_MS`, as the real network does. An idle Raft group
+   * sends no messages, so it would not detect the cut by itself.
+   */
   #noticeCuts(): void {
     for (const cut of this.#cuts.values()) {
       if (cut.isNoticed || this.clock.monotonicMs() - cut.sinceMs < SILENCE_MS) continue

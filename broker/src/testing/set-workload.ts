@@ -15,13 +15,13 @@ const IN_FLIGHT_MAX = 5
 
 class Writer {
   readonly producerId: number
-  /** Offset of each batch by its sequence; batches have one record. */
+  /** The offset of each acknowledged batch, by sequence number. Each batch has one record. */
   readonly acknowledged = new Map<number, number>()
   /** Violations found so far. */
   readonly failures: string[] = []
   #next = 0
   #inFlight = 0
-  /** Responses to earlier attempts are ignored, because everything is resent. */
+  /** Incremented at each resend. Responses to earlier attempts are ignored, because their batches are sent again. */
   #attempt = 0
   #resend = false
 
@@ -29,7 +29,7 @@ class Writer {
     this.producerId = producerId
   }
 
-  /** Sends as many batches as fit. */
+  /** Sends batches until `IN_FLIGHT_MAX` are in flight or all `batchCount` have been sent. */
   send(partition: Partition, batchCount: number, valueBytes: number): void {
     if (this.#resend) {
       this.#resend = false
@@ -56,7 +56,7 @@ class Writer {
       if (attempt !== this.#attempt) return
       this.#inFlight--
       if (outcome.kind === 'error') {
-        // Responses are ordered, so batches after a rejected one are out of order only because of it.
+        // After one batch is rejected, the batches behind it fail as out of order. That is not a violation.
         const followsRejection = this.#resend
         this.#resend = true
         if (outcome.error.retriable || followsRejection) return
@@ -92,7 +92,7 @@ export class SetWorkload {
     return this.#writers.reduce((sum, { acknowledged }) => sum + acknowledged.size, 0)
   }
 
-  /** Sends to the serving replica. */
+  /** Lets every producer send to the current leader, if there is one. */
   step(): void {
     const { leaderId } = this.#set
     if (leaderId === null) return

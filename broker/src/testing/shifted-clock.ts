@@ -1,4 +1,4 @@
-/** Real time with a date that can be set ahead, for tests of what happens hours later. */
+/** A clock whose date can be moved ahead, to test what happens hours later. Timers are unaffected. */
 import { StratalogError } from '@stratalog/proto'
 import type { Clock } from '../runtime/clock.ts'
 

@@ -1,6 +1,6 @@
 /**
- * Runs a simulation in a thread of its own, away from the test runner's hooks on every promise, which would take most
- * of its time.
+ * Runs a simulation in a worker thread. In the main thread, the test runner's hooks run for every promise, and would
+ * take up most of the simulation's run time.
  */
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'

@@ -1,7 +1,7 @@
 /**
- * A real broker in this process, with its own port and a temporary data directory that is removed with it.
+ * A real broker in this process, with its own port. Its temporary data directory is removed when the broker is closed.
  *
- * Nothing is faked: it runs the same code as `stratalog broker`, without a separate process.
+ * Nothing is faked: the broker runs the same code as `stratalog broker`, without a separate process.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -20,7 +20,7 @@ export interface TestBrokerOptions {
   readonly dependencies?: BrokerDependencies
   /** Topics to create at startup, as names or as names with options. */
   readonly topics?: readonly (string | InitialTopic)[]
-  /** Directory to use, and to leave in place; a temporary one by default. */
+  /** A data directory that is kept when the broker is closed. Default: a temporary directory, which is removed. */
   readonly dataDir?: string
 }
 
@@ -33,14 +33,14 @@ export interface TestBroker extends AsyncDisposable {
   readonly dataDir: string
   /** The current broker instance, which a restart replaces. */
   readonly broker: Broker
-  /** Stops it cleanly; the directory stays until disposal. */
+  /** Stops the broker cleanly. The data directory is kept until disposal. */
   stop(): Promise<void>
   /**
-   * Stops the broker and removes its data directory, as disposal does.
+   * Stops the broker and removes its temporary data directory, as disposal does.
    * @param options `timeoutMs`: how long calls in flight may continue before they are aborted; default 2,000.
    */
   close(options?: { readonly timeoutMs?: number | undefined }): Promise<void>
-  /** Stops it if it runs, and starts it again on the same directory and port. */
+  /** Stops the broker if it is running, and starts it again with the same directory and port. */
   restart(): Promise<void>
   /**
    * Moves the broker's date ahead: delayed jobs and retries become due, jobs expire and records age. New delays, TTLs

@@ -99,7 +99,7 @@ class Links {
   readonly #ids: readonly number[]
   /** The cut links, such as `1-2`. */
   readonly #cut = new Set<string>()
-  /** The network of each broker's latest start. */
+  /** The current peer network of each broker. A restart replaces the entry. */
   readonly #networks = new Map<number, CutPeers>()
 
   constructor(ids: readonly number[]) {

@@ -16,7 +16,7 @@ export interface LogFixture {
   readonly states: LogState['kind'][]
   readonly corruptions: string[]
   nowMs: number
-  /** Runs what the log scheduled. */
+  /** Runs all timers that the log has scheduled, regardless of their delay. */
   runTimers(): void
   open(config?: Partial<LogConfig>, extra?: Partial<PartitionLogOptions>): Promise<PartitionLog>
 }
@@ -61,7 +61,7 @@ export async function logFixture(): Promise<LogFixture> {
   return self
 }
 
-/** Appends `count` one-record batches from the log's end on. */
+/** Appends `count` one-record batches to the log, and returns them. */
 export function appendBatches(log: PartitionLog, count: number, valueBytes = 50, epoch = 1): Buffer[] {
   const batches: Buffer[] = []
   for (let index = 0; index < count; index++) {

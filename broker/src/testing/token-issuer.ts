@@ -14,7 +14,10 @@ export class TokenIssuer {
     this.keys = JSON.stringify({ keys: [{ ...publicKey.export({ format: 'jwk' }), kid: keyId, use: 'sig' }] })
   }
 
-  /** Returns the broker settings. `location` is the https URL or file path that serves {@link keys}. */
+  /**
+   * Returns the settings that make a broker accept this issuer's tokens.
+   * @param location The HTTPS URL or file path from which the broker loads {@link keys}.
+   */
   settings(location: string): Record<string, string> {
     return {
       'sasl.oauthbearer.jwks.endpoint.url': location,

@@ -1,4 +1,4 @@
-/** A fetch stream over partitions in memory. */
+/** A test fixture that runs the real fetch stream handler over in-memory partitions. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { StratalogError, stratalog } from '@stratalog/proto'
 import type { ReadOptions } from '../../log/segment-read.ts'

@@ -24,7 +24,7 @@ export type KafkaCall = <Request, Response>(
   request: Draft<Request>,
 ) => Promise<Response>
 
-/** Returns a function that sends a request. It fails for an unsupported version. */
+/** Returns a function that sends a request to `handlers`. The function rejects if the API version is not supported. */
 export function kafkaCalls(
   handlers: readonly KafkaHandler[],
   clientId = 'test-client',

@@ -59,7 +59,7 @@ export class KafkaWireClient implements Disposable {
     this.socket.write(Buffer.concat(pieces))
   }
 
-  /** The next unclaimed response, without its size prefix. */
+  /** Waits for the next response that no earlier caller is waiting for. Resolves without the size prefix. */
   nextFrame(): Promise<Buffer> {
     return new Promise((take, fail) => {
       if (this.socket.destroyed) fail(new Error('the connection is closed'))

@@ -17,11 +17,11 @@ export interface ReadTarget {
   readonly topic: string
   /** The size of the first record's value. */
   readonly valueBytes: number
-  /** Unique to the reader, for the protocols that need a group. */
+  /** A group id for the protocols that need one. Each reader must have its own. */
   readonly group: string
 }
 
-/** Resolves when the record has arrived, and rejects if the connection is lost before. */
+/** Resolves when the record has arrived, and rejects if the connection is lost first. */
 export type ProtocolReader = (target: ReadTarget) => Promise<void>
 
 const GROUP_RESOURCE = 32

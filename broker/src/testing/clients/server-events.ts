@@ -1,10 +1,10 @@
 /** Server-sent events as a browser's EventSource reads them. */
 
 export interface ServerEvent {
-  /** The id of the last event that had one. */
+  /** The event's id. An event without an `id` field inherits the previous id. */
   readonly id: string
   readonly event: string
-  /** Null when there is none: browsers then keep the id, and show nothing. */
+  /** Null if the event has no `data` field. A browser records the id of such an event, but does not dispatch it. */
   readonly data: string | null
 }
 

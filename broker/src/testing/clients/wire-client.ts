@@ -25,7 +25,7 @@ export async function waitFor(condition: () => boolean | Promise<boolean>, what:
   }
 }
 
-/** Extracts the broker's error from a grpc-js error. Returns the original if it has none. */
+/** Extracts the broker's error from a grpc-js error. If there is no broker error, returns `error` unchanged. */
 export function wireError(error: unknown): unknown {
   const [packed] = (error as ServiceError).metadata?.get(STATUS_DETAILS_KEY) ?? []
   return (Buffer.isBuffer(packed) ? decodeStatusDetails(packed) : null) ?? error
@@ -70,7 +70,7 @@ export class WireStream<In, Out> {
     this.#stream.cancel()
   }
 
-  /** Waits for the first message that `find` matches, including earlier ones, and returns the result of `find`. */
+  /** Waits until a message matches `find`, and returns the result of `find`. Messages received earlier also count. */
   async next<Found>(find: (message: Out) => Found | undefined | false | null, what: string): Promise<Found> {
     let found: Found | undefined | false | null
     await waitFor(() => {

@@ -12,11 +12,11 @@ import { FileBytes } from './file-bytes.ts'
 export type CrashLoss =
   | { readonly keep: 'all' }
   | { readonly keep: 'none' }
-  /** Each write is kept or lost at random, and so is a suffix of the directory journal. */
+  /** Each write is kept or lost at random. A suffix of the directory journal, of random length, is lost. */
   | { readonly keep: 'random'; readonly seed: number }
-  /** Everything is kept, but the last unsynced write is cut to `bytes` (a fraction of its length if below 1). */
+  /** Only the last unsynced write is damaged: it is cut to `bytes`. A value below 1 is a fraction of its length. */
   | { readonly keep: 'torn'; readonly bytes: number }
-  /** Everything is kept, but the last unsynced write (of each file, with `each`) keeps only some 512-byte sectors. */
+  /** Only the last unsynced write is damaged: it loses random 512-byte sectors. `each` applies this to every file. */
   | { readonly keep: 'sectors'; readonly seed: number; readonly each?: boolean }
 
 const SECTOR_BYTES = 512
@@ -25,7 +25,7 @@ type Change =
   | { readonly kind: 'write'; readonly position: number; readonly bytes: Buffer; readonly serial: number }
   | { readonly kind: 'truncate'; readonly length: number; readonly serial: number }
 
-/** A file's content, apart from its name. */
+/** A file's content. File names are kept separately, in {@link FakeNames}. */
 export class FakeInode {
   readonly #content: FileBytes
   readonly #durable: FileBytes
@@ -188,7 +188,7 @@ interface JournalEntry {
   readonly change: NameChange
 }
 
-/** Names of files and directories (inode null), and the journal of those that are not synced. */
+/** The directory entries of files and directories, with a journal of unsynced changes. A directory's inode is null. */
 export class FakeNames {
   /** The entries that a reader sees. */
   readonly current: Map<string, FakeInode | null> = new Map()
@@ -200,7 +200,7 @@ export class FakeNames {
   #durable = new Map<string, FakeInode | null>()
   #journal: JournalEntry[] = []
 
-  /** Whether a crash that keeps nothing unsynced keeps this name. */
+  /** Whether this directory entry survives a crash that loses all unsynced changes. */
   isDurable(path: string): boolean {
     return this.#durable.has(path)
   }
@@ -243,7 +243,7 @@ export class FakeNames {
     return this.#journal.at(-1) ?? null
   }
 
-  /** Makes the journal durable up to this change, if it is not already. */
+  /** Makes the journal durable up to and including `newest`. Does nothing if that change is already durable. */
   syncUpTo(newest: JournalEntry | null): void {
     const last = newest === null ? -1 : this.#journal.indexOf(newest)
     for (const { change } of this.#journal.splice(0, last + 1)) applyName(this.#durable, change)

@@ -2,10 +2,12 @@
  * An in-memory file system with fault injection. It can lose unsynced data, tear the last write, fail a sync, fill up,
  * flip a bit, and crash at any operation. Deterministic: no clock, no timers, and seeded randomness.
  *
- * It passes the same conformance suite as the real one. Every mutating operation is counted, and `stopAtOperation(n)`
- * makes the n-th and all later ones throw {@link CrashError} without effect. `crash(loss)` returns the file system as
- * it is after a host crash, and `kill()` as it is after a process crash. A simulation sets the duration of each
- * operation (`pace`) and which of them fail (`fails`).
+ * It passes the same conformance suite as the real file system. Every mutating operation is counted, and
+ * `stopAtOperation(n)` makes the n-th and all later ones throw {@link CrashError} without effect. `crash(loss)` returns
+ * the file system as it is after a host crash, and `kill()` as it is after a process crash. A simulation uses `pace` to
+ * delay operations and `fails` to make them fail.
+ *
+ * A *shared sync* is a `syncfs` call, which syncs all files at once.
  */
 import {
   type DiskSpace,
@@ -49,9 +51,12 @@ export class FakeFileSystem implements FileSystem {
   }
   /** Called before each mutating operation with its number and description, for traces. */
   onMutation: ((number: number, operation: string) => void) | null = null
-  /** Simulates the latency of an operation on that many bytes; null = none. Never resolves for a dead process. */
+  /**
+   * Simulates latency. An operation waits for the returned promise; null means no delay. For a dead process, the
+   * promise never resolves.
+   */
   pace: ((operation: DiskOperation, bytes: number) => Promise<void> | null) | null = null
-  /** Called for every file operation. True fails it with EIO, and a code fails it with that code. */
+  /** Injects failures into file operations. Return true for EIO, `'ENOSPC'` for that error, or false for no failure. */
   fails: ((operation: DiskOperation, path: string) => boolean | 'ENOSPC') | null = null
   /** The boot id, which changes with each {@link crash}. */
   boot = '1'
@@ -64,10 +69,10 @@ export class FakeFileSystem implements FileSystem {
   #heldSyncs: Promise<void> | null = null
   #openCount = 0
   #syncs: SyncQueue | null = null
-  /** A write-back has failed since the last shared sync. The next one reports it. */
+  /** Whether a write-back has failed since the last shared sync. The next shared sync reports the error. */
   #hasUnreportedError = false
 
-  /** Syncs files as a broker's real file system does: a few at a time, or many together. */
+  /** Routes syncs through a `SyncQueue`, as in a real broker. The queue can combine many into one shared sync. */
   shareSyncs(options: Omit<SyncQueueOptions, 'syncAll'>): void {
     this.#syncs = new SyncQueue({ ...options, syncAll: () => this.#syncAll() })
   }
@@ -85,23 +90,23 @@ export class FakeFileSystem implements FileSystem {
     return this.counters.mutations >= this.#stopAt
   }
 
-  /** The mutating operation with that number (the first is 1) and all later ones throw CrashError. */
+  /** Makes the mutating operation with this number, counted from 1, and all later operations throw CrashError. */
   stopAtOperation(number: number): void {
     this.#stopAt = number
   }
 
   /**
-   * Fails the next datasync; the data that it should have persisted may be lost.
-   * @param code ENOSPC for a file system that allocates space only on sync.
+   * Fails the next datasync. The data that it should have persisted may be lost.
+   * @param code The error code. Use ENOSPC to simulate a file system that allocates space only on sync.
    */
   failNextDatasync(code: 'EIO' | 'ENOSPC' | 'ENOMEM' = 'EIO'): void {
     this.#failingDatasyncs.push(code)
   }
 
   /**
-   * Simulates a failed background write-back: the chosen files lose their unsynced changes, which remain readable. As
-   * on Linux, each of these files reports the error once, and so does one shared sync. If no file was chosen, the
-   * shared sync still fails, as it would for another program's error.
+   * Simulates a failed background write-back. The affected files never persist their unsynced changes, although those
+   * remain readable. As on Linux, the next sync of each affected file fails, and so does the next shared sync. The
+   * shared sync fails even if no file is affected, as it does when the error is in another program's file.
    */
   failWriteBack(isAffected: (path: string) => boolean): void {
     this.#hasUnreportedError = true
@@ -110,7 +115,7 @@ export class FakeFileSystem implements FileSystem {
     }
   }
 
-  /** Allows only `bytes` more to be written; `Infinity` removes the limit. Deleting files does not raise it. */
+  /** Allows only `bytes` more to be written; `Infinity` removes the limit. Deleting files frees no space. */
   diskFullAfterBytes(bytes: number): void {
     this.#freeBytes = bytes
   }
@@ -157,7 +162,7 @@ export class FakeFileSystem implements FileSystem {
     return this.#names.changeCountIn(directory)
   }
 
-  /** Whether a crash now would leave a file of that name. */
+  /** Whether this path would still exist after a crash that loses all unsynced changes. */
   isNameDurable(path: string): boolean {
     return this.#names.isDurable(path)
   }
@@ -343,7 +348,7 @@ export class FakeFileSystem implements FileSystem {
     return true
   }
 
-  /** Operations settle asynchronously, and never after a stop. */
+  /** Makes an operation asynchronous and applies `pace`. Throws CrashError if the host has stopped. */
   async #turn(operation: DiskOperation | null = null, bytes = 0): Promise<void> {
     await (operation === null ? null : (this.pace?.(operation, bytes) ?? null))
     if (this.stopped) throw new CrashError('the host has stopped')

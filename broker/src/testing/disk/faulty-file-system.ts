@@ -1,8 +1,8 @@
 /**
- * A file system wrapper that injects disk faults under a running broker: full, slow, hanging, or failing syncs, writes
- * or reads.
+ * A file system wrapper that injects disk faults under a running broker. The disk can be full, be slow or hang, and its
+ * syncs, writes and reads can fail.
  *
- * Without faults it is transparent. Passes file-system-conformance.ts.
+ * With no fault active, all calls pass through unchanged. The wrapper passes the suite in file-system-conformance.ts.
  */
 import { setTimeout } from 'node:timers/promises'
 import type { DiskSpace, FileHandle, FileSystem, OpenOptions } from '../../storage/file-system.ts'
@@ -13,7 +13,7 @@ import { HangingDisk } from './hanging-disk.ts'
 export interface DiskFaults {
   /** Limits the faults to files whose path contains this string. Default: all files. */
   readonly only?: string
-  /** Nothing can be created or grow: ENOSPC. */
+  /** Creating or growing a file fails with ENOSPC. */
   readonly isFull?: boolean
   /** No file can be opened: EMFILE. */
   readonly hasNoHandles?: boolean
@@ -26,8 +26,8 @@ export interface DiskFaults {
   /** Extra latency of each sync, ms. */
   readonly syncDelayMs?: number
   /**
-   * Syncs of all files hang. When this fault ends, unsynced bytes are lost and the error is reported once: {@link
-   * HangingDisk}.
+   * Syncs of all files hang. When this fault ends, unsynced bytes are lost and the error is reported once. See
+   * {@link HangingDisk}.
    */
   readonly hangs?: boolean
   /** Writes fail with EIO. */
@@ -49,7 +49,7 @@ export class FaultyFileSystem implements FileSystem {
     this.#hanging = new HangingDisk(logger)
   }
 
-  /** `{}` repairs the disk. */
+  /** Replaces the active faults. Pass `{}` to clear them all. */
   setFaults(faults: DiskFaults): void {
     this.#faults = faults
     if (faults.hangs === true) this.#hanging.hang()
@@ -121,7 +121,7 @@ export class FaultyFileSystem implements FileSystem {
     return space === null || this.#faults.isFull !== true ? space : { ...space, freeBytes: 0 }
   }
 
-  /** For handles: throws EIO while syncs fail, and waits while they are slow. */
+  /** Applies the `syncDelayMs` and `syncFails` faults to a sync: waits, and then throws EIO if syncs fail. */
   async beforeSync(path: string): Promise<void> {
     if (!this.#affects(path)) return
     const { syncDelayMs = 0 } = this.#faults
@@ -129,27 +129,27 @@ export class FaultyFileSystem implements FileSystem {
     if (this.#faults.syncFails === true) throw fileError('EIO', 'fdatasync', path)
   }
 
-  /** For handles: whether a sync must succeed without effect. */
+  /** Whether a sync of this path must report success without syncing anything. */
   syncLies(path: string): boolean {
     return this.#affects(path) && this.#faults.syncLies === true
   }
 
-  /** For handles: throws ENOSPC while the disk is full. */
+  /** Throws ENOSPC while the disk is full. */
   refuseGrowth(path: string): void {
     if (this.#affects(path) && this.#faults.isFull === true) throw fileError('ENOSPC', 'write', path)
   }
 
-  /** Throws EMFILE while there are no handles. */
+  /** Throws EMFILE while the `hasNoHandles` fault is active. */
   refuseHandle(path: string): void {
     if (this.#affects(path) && this.#faults.hasNoHandles === true) throw fileError('EMFILE', 'open', path)
   }
 
-  /** For handles: throws EIO while writes fail. */
+  /** Throws EIO while writes fail. */
   refuseWrite(path: string): void {
     if (this.#affects(path) && this.#faults.writeFails === true) throw fileError('EIO', 'write', path)
   }
 
-  /** For handles: throws EIO while reads fail. */
+  /** Throws EIO while reads fail. */
   refuseRead(path: string): void {
     if (this.#affects(path) && this.#faults.readFails === true) throw fileError('EIO', 'read', path)
   }
@@ -159,7 +159,7 @@ export class FaultyFileSystem implements FileSystem {
   }
 }
 
-/** A handle on a file of a disk that may fail. Every write counts as growth: logs are only appended to. */
+/** A file handle that applies the active faults. Logs are append-only, so every write counts as growing the file. */
 class FaultyHandle implements FileHandle {
   readonly #fileSystem: FaultyFileSystem
   readonly #file: FileHandle

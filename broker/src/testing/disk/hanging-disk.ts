@@ -1,9 +1,10 @@
 /**
- * The fault "hangs, then fails, and reports the error once" for real files, as part of `FaultyFileSystem`.
+ * Simulates, on real files, a disk that hangs and then loses its unsynced data. Used by `FaultyFileSystem`.
  *
- * While the disk hangs, no sync completes. Then write-back fails: the unsynced bytes that were appended to each open
- * file turn into zeros. As on Linux, the next sync of each such file reports the error, and so does the next shared
- * sync; later ones succeed. From the first hang on, syncs go through the broker's real `SyncQueue`.
+ * While the disk hangs, no sync completes. When the hang ends, write-back fails: the unsynced bytes that were appended
+ * to each open file turn into zeros. As on Linux, the next sync of each such file reports the error, and so does the
+ * next shared sync (`syncfs`). Later syncs succeed. After the first hang begins, all syncs go through the broker's real
+ * `SyncQueue`.
  */
 
 import { type Resolvers, withResolvers } from '@stratalog/proto'
@@ -11,13 +12,13 @@ import { SYSTEM_CLOCK } from '../../runtime/clock.ts'
 import type { FileHandle } from '../../storage/file-system.ts'
 import { type Sync, SyncQueue, type SyncQueueOptions } from '../../storage/sync-queue.ts'
 
-/** Low enough that the few partitions of a failure run share syncs. */
+/** These limits are low so that shared syncs occur even with the few partitions of a failure test. */
 const QUEUE_LIMITS = { separateCountMax: 2, sharedCountMin: 2 }
 
 export class HangingDisk {
   readonly #queue: SyncQueue
   readonly #files = new Set<HangingFile>()
-  /** Null while the disk responds. */
+  /** Resolves when the current hang ends. Null if the disk is not hanging. */
   #hang: Resolvers<void> | null = null
   #hasHung = false
   #hasUnreportedError = false
@@ -40,12 +41,12 @@ export class HangingDisk {
     this.#hang = null
   }
 
-  /** Resolves once the disk does not hang. */
+  /** Resolves as soon as the disk is not hanging. */
   async responsive(): Promise<void> {
     await this.#hang?.promise
   }
 
-  /** Puts an open file on this disk. */
+  /** Wraps an open file so that hangs and failed write-backs affect it. */
   async adopt(handle: FileHandle): Promise<FileHandle> {
     const syncSeparately: Sync = async () => {
       await this.responsive()
@@ -75,7 +76,7 @@ class HangingFile implements FileHandle {
   readonly #sync: Sync
   readonly #onClose: () => void
   #sizeBytes: number
-  /** Length of the prefix that has been handed to the real disk, which a failure does not affect. */
+  /** The number of leading bytes that have been written back to the real disk. A failure does not affect them. */
   #writtenBackBytes: number
   #syncCount = 0
   #hasUnreportedLoss = false

@@ -6,9 +6,10 @@
  *  create, rename, remove ─> applied immediately, with an undo journal ──syncDirectory──> journal dropped
  *  powerLoss ─> a prefix of each file's changes is written and the next one is torn; a suffix of the journal is undone
  * ```
- * Invariant: the real files hold nothing that was never synced. A killed process therefore also loses unsynced writes,
- * but no directory entries. Invariant: no operation settles after `powerLoss` has begun, so nothing is acknowledged
- * after it.
+ * Invariant: the real files contain only synced data. A killed process therefore loses its unsynced writes, as in a
+ * power loss, but it loses no directory entries.
+ *
+ * Invariant: no operation settles after `powerLoss` has begun, so no write is acknowledged after the power loss.
  *
  * Directory entries follow strict POSIX: they become durable by syncing the directory, not the file. The journal
  * commits in order, as in real file systems. Passes the suite in file-system-conformance.ts.
@@ -21,7 +22,7 @@ import { LossyFile } from './lossy-file.ts'
 
 /** The data lost in a power loss. */
 export interface PowerLossReport {
-  /** Unsynced changes of files that were lost. */
+  /** Number of unsynced writes and truncations that were lost. */
   readonly lostChangeCount: number
   readonly lostBytes: number
   /** Files whose first lost write was partially applied. */
@@ -31,7 +32,7 @@ export interface PowerLossReport {
 }
 
 interface NameChange {
-  /** Directories whose sync commits it. */
+  /** Syncing any of these directories makes the change durable. */
   readonly directories: readonly string[]
   undo(): Promise<void>
   /** Called when the change is durable, to delete what was kept for undoing it. */
@@ -112,7 +113,7 @@ export class LossyFileSystem implements FileSystem {
     if (await this.#disk.exists(path)) return this.#disk.makeDirectory(path)
     await this.makeDirectory(dirname(path))
     await this.#disk.makeDirectory(path)
-    // Undoing this also removes synced files inside, because they would be unreachable.
+    // Undoing the creation also removes any synced files in the directory, because no path would lead to them.
     this.#addToJournal([dirname(path)], () => rm(path, { recursive: true, force: true }))
   }
 
@@ -235,7 +236,7 @@ export class LossyFileSystem implements FileSystem {
     for (const change of this.#journal.splice(0, last + 1)) await change.commit()
   }
 
-  /** Detaches the path from its file. Open handles keep the file. */
+  /** Removes the mapping from a path to its file. Open handles can still use the file. */
   #detach(path: string): void {
     this.#files.get(path)?.abandon()
     this.#files.delete(path)

@@ -1,8 +1,8 @@
 /**
  * One file of {@link LossyFileSystem}: the real file, plus unsynced changes in memory.
  *
- * Invariant: reads see the real file with all changes applied in order; a sync applies those made before it began.
- * Syncs of one file run one after another.
+ * Invariant: reads see the real file with all changes applied in order. A sync writes the changes that were made before
+ * it began. Syncs of one file run one after another.
  */
 import type { FileHandle } from '../../storage/file-system.ts'
 
@@ -19,7 +19,7 @@ export interface FileLoss {
 }
 
 export class LossyFile {
-  /** Changes when the file is renamed. */
+  /** The file's current path, which a rename updates. */
   path: string
   readonly #handle: FileHandle
   readonly #onClosed: () => void
@@ -42,7 +42,7 @@ export class LossyFile {
     return this.#size
   }
 
-  /** Whether another handle may share it. */
+  /** Whether the real file is still open, so that new handles can share this instance. */
   get isOpen(): boolean {
     return this.#isOpen
   }

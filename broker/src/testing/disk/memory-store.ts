@@ -2,10 +2,10 @@
  * An in-memory key-value store with LevelDB's failure modes. Unsynced writes may be lost in a crash, and writes can be
  * made to fail or stall.
  *
- * It keeps the state that readers see, the durable state, and a journal of the batches in between. A crash keeps a
- * prefix of the journal, as with a write-ahead log. A failed append leaves a torn record in that log: later writes are
- * acknowledged and readable, but are lost when the store is next opened. After a failed sync, all later ones are
- * rejected. {@link MemoryStore.reopen} clears both conditions. Deterministic: no clock, no randomness.
+ * It keeps the state that readers see, the durable state, and a journal of the batches that are not yet durable. A
+ * crash keeps a prefix of the journal, as with a write-ahead log. A failed append leaves a torn record in the journal:
+ * later writes are acknowledged and readable, but are lost when the store is next opened. After a failed sync, all
+ * later writes are rejected. {@link MemoryStore.reopen} clears both conditions. Deterministic: no clock, no randomness.
  */
 import { type KeyRange, type KeyValueStore, StoreError, type StoreOperation } from '../../storage/key-value-store.ts'
 
@@ -23,15 +23,18 @@ export class MemoryStore implements KeyValueStore {
   /** A sync has failed, so all further batches are rejected. */
   #isRejecting = false
   #closed = false
-  /** Whether a step fails now. */
+  /** Called at each step. Return true to make the step fail. */
   fails: (step: StoreStep) => boolean = () => false
   /** The fraction of unsynced batches that survives a failed sync, 0 to 1. */
   keptAfterFailedSync: () => number = () => 1
-  /** Simulates the latency of a batch; null = none. Never resolves for a dead process. */
+  /**
+   * Simulates latency. A batch waits for the returned promise; null means no delay. For a dead process, the promise
+   * never resolves.
+   */
   pace: ((sync: boolean) => Promise<void> | null) | null = null
-  /** Synced batches so far. */
+  /** Number of batches that were written with a successful sync. */
   syncCount = 0
-  /** Batches so far, synced or not. */
+  /** Number of batches written, with or without a sync. */
   batchCount = 0
 
   constructor(durable: ReadonlyMap<string, Buffer> = new Map()) {
@@ -39,7 +42,7 @@ export class MemoryStore implements KeyValueStore {
     this.#visible = new Map(durable)
   }
 
-  /** From now on every write fails, as on a broken disk, also after it was reopened. */
+  /** Makes all further appends, syncs and reopens fail, as on a broken disk. Reads still succeed. */
   failWrites(): void {
     this.fails = (step) => step !== 'read'
   }
@@ -59,7 +62,7 @@ export class MemoryStore implements KeyValueStore {
     return next
   }
 
-  /** Returns the store as it is after a process crash: the whole log survives, still unsynced. */
+  /** Returns the store as it is after a process crash: the whole journal survives, still unsynced. */
   kill(): MemoryStore {
     this.#closed = true
     const next = this.copy()
@@ -68,12 +71,12 @@ export class MemoryStore implements KeyValueStore {
     return next
   }
 
-  /** A store that holds what a crash now would keep. */
+  /** Returns a new store that holds only the durable state. */
   copy(): MemoryStore {
     return new MemoryStore(this.#durable)
   }
 
-  /** The value that a crash now would keep. */
+  /** Returns the durable value of a key, ignoring unsynced writes. */
   durableValue(key: string): Buffer | null {
     return this.#durable.get(key) ?? null
   }
@@ -136,7 +139,7 @@ export class MemoryStore implements KeyValueStore {
     this.#makeDurable(Number.POSITIVE_INFINITY)
   }
 
-  /** Makes the batches below that serial durable. */
+  /** Makes the batches with serial numbers below `serial` durable. */
   #makeDurable(serial: number): void {
     const synced = this.#journal.splice(0, Math.max(0, serial - this.#journalStart))
     this.#journalStart += synced.length

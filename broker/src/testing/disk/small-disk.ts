@@ -10,7 +10,7 @@ import { promisify } from 'node:util'
 const run = promisify(execFile)
 const OWN_MOUNTS = ['--user', '--map-root-user', '--mount']
 
-/** Why processes cannot mount disks of their own on this machine, in a few words; null when they can. */
+/** Returns a short reason if processes cannot mount private disks on this machine, or null if they can. */
 export function whyNoSmallDisks(): string | null {
   const mount = ['mount', '-t', 'tmpfs', '-o', 'size=64k', 'tmpfs', tmpdir()]
   const { status, stderr, error } = spawnSync('unshare', [...OWN_MOUNTS, ...mount], { encoding: 'utf8' })
@@ -40,7 +40,7 @@ export function spawnOnSmallDisk(
   return spawn('unshare', [...OWN_MOUNTS, ...command], options)
 }
 
-/** The root directory as a process sees it. */
+/** Returns a path through which other processes can access this process's root directory, including its mounts. */
 export function rootSeenBy({ pid }: ChildProcess): string {
   return `/proc/${pid}/root`
 }

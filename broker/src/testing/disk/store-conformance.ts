@@ -3,13 +3,13 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { type KeyValueStore, keysWithPrefix, StoreError } from '../../storage/key-value-store.ts'
 
-/** A store under test; `reopen` closes it and opens what is left. */
+/** A store under test. `reopen` closes the store and opens a new instance on the same data. */
 export interface StoreUnderTest {
   readonly store: KeyValueStore
   reopen(): Promise<KeyValueStore>
   /**
-   * Makes writes fail, as on a full disk, or succeed again. Returns false if that is not possible here. Omitted for a
-   * store whose writes block instead of failing.
+   * Turns write failures, as on a full disk, on or off. Returns false if this machine cannot inject them. Omit this
+   * method for a store whose writes block instead of failing.
    */
   failWrites?(failing: boolean): Promise<boolean>
   dispose(): Promise<void>

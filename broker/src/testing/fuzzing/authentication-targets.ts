@@ -15,7 +15,7 @@ const salted = pbkdf2Sync('secret', SALT.salt, SALT.iterations, 32, 'sha256')
 const verifier = scramVerifierOf(MECHANISM, salted, SALT)
 const FIRST = 'n=alice,r=client'
 const LAST = 'c=biws,r=clientserver'
-/** Separates the two messages of an input. */
+/** Separates the client's first and final SCRAM messages within a fuzz input. */
 const SEPARATOR = '\n'
 
 function sampleScramExchange(): Buffer {

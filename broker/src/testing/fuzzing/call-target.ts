@@ -1,8 +1,8 @@
 /**
  * A fuzz target for unary calls to an in-process broker. Every request must get a response or a typed error.
  *
- * The first byte selects the method, and the rest is its request. Methods that would change the broker itself, such as
- * decommissioning, are excluded, and legitimately slow requests are cut short.
+ * The first byte of an input selects the method, and the remaining bytes are the request. Methods that would change the
+ * broker itself, such as decommissioning, are excluded. Wait times and partition counts are capped to keep calls fast.
  */
 import {
   AdminService,
@@ -66,7 +66,7 @@ async function start(): Promise<WireClient> {
   return running.client
 }
 
-/** A request with a value of the right type in every field that methods share. */
+/** Builds a sample input for a method, with valid values in the fields that many methods have in common. */
 function sampleOf(method: AnyMethod, index: number): Buffer {
   const builder = new RecordBatchBuilder()
   builder.append({ value: 'v' })

@@ -1,7 +1,7 @@
 /**
  * A fuzz target for a partition directory: opens a log with one file changed, and reads it to the end.
  *
- * An input is one byte with the file's index in {@link files}, followed by the file's content.
+ * The first byte of an input is an index into {@link files}. The remaining bytes replace that file's content.
  */
 
 import type { FuzzTarget } from '@stratalog/proto/fuzzing'

@@ -68,7 +68,7 @@ const peerFrames: FuzzTarget = {
     return reader.push(input)
   },
   isRefusal: () => false,
-  // Fixes the length prefixes, and the CRC of what looks like a batch at the end.
+  // Correct the length prefixes. If the payload looks like a record batch, correct its CRC too.
   repair: (input) => {
     if (input.length < FRAME_PREFIX_BYTES) return input
     input.writeUInt32BE(input.length - 4, 0)
@@ -114,7 +114,7 @@ const METHODS = [ProduceService, FetchService, MetadataService, AdminService, Gr
   (service) => Object.values(service) as unknown as AnyMethod[],
 )
 
-/** The first byte chooses the method. */
+/** Fuzzes the decoding of gRPC requests. The first byte of an input selects the method. */
 const requests: FuzzTarget = {
   name: 'network/grpc-request',
   samples: () => {

@@ -69,7 +69,7 @@ export class CutPeers implements PeerNetwork {
     this.#inner.begin(filtered, advertised)
   }
 
-  /** Must be called after links were cut or restored. */
+  /** Tells the listener which peers have gone up or down. Must be called after links were cut or restored. */
   update(): void {
     for (const [brokerId, identity] of this.#identities) {
       const isUp = this.isUp(brokerId)

@@ -6,6 +6,7 @@ import { SlowLine, type SlowLineOptions } from './slow-link.ts'
 export interface DistantBroker extends AsyncDisposable {
   /** The broker's address through the slow link. */
   readonly bootstrap: string
+  /** The broker itself. Connections to its own address bypass the slow link. */
   readonly near: TestBroker
   readonly line: SlowLine
 }

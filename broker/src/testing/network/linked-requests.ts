@@ -1,9 +1,9 @@
-/** Requests between brokers in one process, for tests: bodies are encoded and decoded as between real ones. */
+/** Carries requests between brokers in one test process. Bodies are encoded and decoded as on a real network. */
 import { StratalogError } from '@stratalog/proto'
 import type { PeerIdentity } from '../../peer/peer-network.ts'
 import { PeerRequests } from '../../peer/peer-requests.ts'
 
-/** Forwards a request, or throws the error that the sender should see. */
+/** Intercepts each request. It calls `send` to deliver the request, or throws the error that the sender should see. */
 export type RequestGate = (from: number, to: number, kind: string, send: () => Promise<Buffer>) => Promise<Buffer>
 
 export class LinkedRequests {
@@ -14,7 +14,7 @@ export class LinkedRequests {
     this.#gate = gate
   }
 
-  /** Adds a broker, or replaces it with its next incarnation. */
+  /** Adds a broker, or replaces the broker with the same id after a restart. */
   add(identity: PeerIdentity): PeerRequests {
     const requests = new PeerRequests(() => identity, {
       request: (to, kind, body) =>

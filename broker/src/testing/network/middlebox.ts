@@ -1,6 +1,8 @@
 /**
- * A middlebox between clients and a broker that recognizes data connections. It passes them, refuses them, or cuts each
- * after 2 MiB or at the broker's first byte.
+ * A TCP proxy between clients and a broker that interferes with data connections, as a firewall might.
+ *
+ * It recognizes a data connection by its first bytes, and applies a {@link DataTreatment}: `pass` forwards it, `refuse`
+ * closes it, `cut` closes it after 2 MiB, and `cut at once` closes it when the broker sends its first byte.
  */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'

@@ -111,7 +111,7 @@ async function rejectsWith(promise: Promise<unknown>, code: string, message: Reg
 const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
   'large batches are freed when they are sent, and those that arrive when they are released': async (cluster) => {
     const [one, two] = await cluster.pair()
-    // More than a socket accepts in one write.
+    // The batch is larger than a socket accepts in one write.
     const original = dataBatch({ baseOffset: 3, valueBytes: 12_000_000 })
     const batch = inOwnMemory([original])
     adoptMemory(batch, batch.length)
@@ -293,7 +293,7 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
     const [one, two] = [await cluster.add(1, { foundingId: 'a' }), await cluster.add(2, { foundingId: 'b' })]
     const pending = one.peers.requestAt(two.peers.address, 'echo', body(''), 5_000)
     await rejectsWith(cluster.subject.runUntilSettled(pending), 'INCONSISTENT_CLUSTER_ID', /founded twice/)
-    // As from a broker with an empty data directory, or of a release before 0.3.0.
+    // A broker without a founding id is accepted. It has an empty data directory, or runs a release before 0.3.0.
     await cluster.connect(await cluster.add(3), two)
   },
 
@@ -370,7 +370,7 @@ const CASES: Record<string, (cluster: Cluster) => Promise<void>> = {
   },
 }
 
-/** Frames that carry Raft messages. */
+/** Returns the number of frames with Raft messages that the member has sent. */
 function frames({ peers }: Member): number {
   return peers.stats.raftFramesSent
 }

@@ -26,7 +26,7 @@ export function rawIdentity(brokerId: number, parts: Partial<PeerIdentity> = {})
   }
 }
 
-/** A hello of a raw peer. */
+/** Builds the hello frame that opens a peer connection. */
 export function rawHello(
   identity: PeerIdentity,
   channel: 'control' | 'bulk' | 'request' | null,
@@ -75,13 +75,13 @@ export class RawPeer {
     return find()!
   }
 
-  /** Resolves when the other side has closed it. */
+  /** Resolves when the connection has closed. */
   closed(): Promise<void> {
     return waitFor(() => this.isClosed, 'the end of the connection')
   }
 }
 
-/** Listens as a broker would, and leaves all frames to the test. */
+/** Accepts peer connections as a broker would. The test itself reads and sends all frames. */
 export class RawListener {
   readonly peers: RawPeer[] = []
   readonly #server: Server

@@ -9,9 +9,9 @@ export type RequestHandler = (body: Buffer, from: PeerIdentity) => Promise<Buffe
 export class RecordingPeerListener implements PeerListener {
   readonly messages: Message<Buffer>[] = []
   readonly unsent: Message<Buffer>[] = []
-  /** Kind, body and sender. */
+  /** The announcements received, as `[kind, body, senderId]`. */
   readonly announcements: [string, string, number][] = []
-  /** `up 2`, `down 2`, in order. */
+  /** Peer status changes in order, such as `up 2` and `down 2`. */
   readonly events: string[] = []
   readonly handlers: Map<string, RequestHandler> = new Map([['echo', async (body) => body]])
   /** Set to false to make `mayReplicate` reject every peer. */
@@ -22,7 +22,7 @@ export class RecordingPeerListener implements PeerListener {
   afterMessage: ((message: Message<Buffer>) => void) | null = null
   #checkedPeers: PeerIdentity[] = []
 
-  /** The peers that requested permission to replicate. */
+  /** The peers for which `mayReplicate` was called, in order. */
   get checkedPeers(): readonly PeerIdentity[] {
     return this.#checkedPeers
   }

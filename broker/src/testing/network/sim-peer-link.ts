@@ -1,8 +1,9 @@
 /**
- * The link from one simulated broker to a peer: connects, notices a lost connection, reconnects.
+ * The link from one simulated broker to a peer. It connects, detects a lost connection, and reconnects.
  *
- * Everything sent in one turn is one frame on each of two channels, as on the real network. Frames of a channel arrive
- * in order; single messages may be lost, duplicated or delayed. Announcements are not, as long as the connection lasts.
+ * As on the real network, a link has a control channel and a bulk channel. The Raft messages sent in one event loop
+ * turn form one frame per channel. A channel's frames arrive in order, but individual Raft messages may be lost,
+ * duplicated or delayed. Announcements are delivered reliably and in order for as long as the connection lasts.
  */
 import type { Message } from 'raft-ts'
 import type { PeerFrame } from '../../peer/frame-codec.ts'
@@ -16,7 +17,7 @@ import { overTheWire } from './sim-wire.ts'
 
 const RECONNECT_MIN_MS = 50
 const RECONNECT_MAX_MS = 2_000
-/** The maximum extra delay of a reordered message. */
+/** The maximum extra delay of a reordered message, as a multiple of the normal delay. */
 const REORDER_DELAYS_MAX = 10
 
 /** A frame in flight and its receiver. */
@@ -30,7 +31,7 @@ class Channel {
   readonly messages: Message<Buffer>[] = []
   readonly inFlight: Delivery[] = []
   lastArrivalMs = 0
-  /** The time at which the last queued byte leaves, on a rate-limited link. */
+  /** The time at which the last queued byte will have been sent, given the link's bandwidth. */
   sentMs = 0
 }
 
@@ -41,7 +42,7 @@ export class SimLink {
   readonly #requests: PendingRequests
   #control = new Channel()
   #bulk = new Channel()
-  /** Announcements that are held up by a cut. */
+  /** Announcements that wait for delivery until the cut link is restored. */
   #announcements: Delivery[] = []
   /** The peer's addresses, which are tried in turn. */
   #addresses: readonly PeerAddress[]
@@ -74,7 +75,7 @@ export class SimLink {
     return this.#other === other
   }
 
-  /** The link must be up. */
+  /** Queues a message for the next flush. The link must be up. */
   send(message: Message<Buffer>): void {
     const channel = isBulk(message) ? this.#bulk : this.#control
     channel.messages.push(message)
@@ -97,7 +98,7 @@ export class SimLink {
     this.#other.onPeerConnected(this.#own.brokerId)
   }
 
-  /** @returns the messages that could not be sent because the connection ended in this turn. */
+  /** Sends the queued messages. If the connection was lost after they were queued, returns them unsent instead. */
   flush(): Message<Buffer>[] {
     const channels = [this.#control, this.#bulk]
     if (this.#other === null) return channels.flatMap(({ messages }) => messages.splice(0))
@@ -105,7 +106,7 @@ export class SimLink {
     return []
   }
 
-  /** Reconnects immediately, because the peer was seen. */
+  /** Reconnects without waiting for the backoff, because the peer is likely to be reachable now. */
   retryNow(): void {
     if (this.#other !== null || this.#isClosed) return
     this.#cancelConnect()
@@ -116,7 +117,7 @@ export class SimLink {
   tick(): void {
     if (this.#other === null) return
     this.#announce()
-    // A cut may have hidden the peer's exit. Its host resets the connection at the next ping.
+    // If the peer exited while the link was cut, no reset arrived. Its host sends one in response to the next ping.
     if (this.#other.listener === null && !this.#own.isCutOff(this.#other)) {
       this.lose('the other side closed it')
       return
@@ -165,7 +166,7 @@ export class SimLink {
     this.#requests.abandonAll()
   }
 
-  /** On a slow link, queued frames are lost with the connection. */
+  /** Discards the queued frames. On a link with limited bandwidth, they are lost with the connection. */
   #dropUnsent(): void {
     for (const channel of [this.#control, this.#bulk]) channel.inFlight.length = 0
     this.#control = new Channel()

@@ -1,5 +1,5 @@
 /**
- * The network between simulated brokers: delays, losses, duplicates, reordering and cuts, by seed.
+ * The network between simulated brokers. It delays, loses, duplicates and reorders messages, and its links can be cut.
  *
  * A cluster has one instance. Deterministic: time comes from the Clock, randomness from `random`, and simultaneous
  * events happen in the order in which they were sent.
@@ -24,9 +24,9 @@ export const GOOD_NETWORK: SimNetworkFaults = {
 
 export interface SimNetworkOptions {
   readonly clock: Clock
-  /** In [0, 1). */
+  /** Returns a random number in [0, 1). */
   readonly random: () => number
-  /** Silence after which a peer is down. Default 1,000. */
+  /** How long a peer may be silent before it is considered down. Default 1,000. */
   readonly peerTimeoutMs?: number
   /** Default 200. */
   readonly pingIntervalMs?: number
@@ -40,7 +40,7 @@ export class SimPeerNetwork implements SimMedium {
   readonly random: () => number
   readonly peerTimeoutMs: number
   readonly pingIntervalMs: number
-  /** May be changed at any time. */
+  /** The active faults. They may be changed at any time. */
   faults: SimNetworkFaults = GOOD_NETWORK
   readonly #brokers = new Map<number, SimPeers>()
   readonly #cuts = new Set<string>()
@@ -55,7 +55,7 @@ export class SimPeerNetwork implements SimMedium {
 
   /**
    * Creates a broker's endpoint.
-   * @param port a fixed address at which it can restart; default: a free one.
+   * @param port A fixed port, so that the broker can restart at the same address. Default: a free port.
    */
   create(identity: () => PeerIdentity, port: number = this.#freePort()): SimPeers {
     invariant(!this.#brokers.has(port), () => `port ${port} is in use`)
@@ -87,7 +87,7 @@ export class SimPeerNetwork implements SimMedium {
     this.#cuts.clear()
   }
 
-  /** Whether nothing gets from one broker to another. */
+  /** Whether traffic from `from` to `to` is being dropped. */
   isCut(from: number, to: number): boolean {
     return this.#cuts.has(`${from}>${to}`)
   }

@@ -14,9 +14,9 @@ export interface SimNetworkFaults {
   readonly lossRate: number
   /** The rate of duplicated Raft messages. */
   readonly duplicationRate: number
-  /** The rate of reordered Raft messages, which take up to ten times as long. */
+  /** The rate of reordered Raft messages, which get up to ten times the normal delay in addition. */
   readonly reorderRate: number
-  /** The rate of Raft messages that are refused for lack of capacity, which is reported to the sender. */
+  /** The rate of Raft messages that are rejected as if the send queue were full. The sender is notified. */
   readonly refusalRate: number
   /** The rate of lost requests and responses, which make the sender time out. */
   readonly requestLossRate: number
@@ -31,9 +31,9 @@ export interface SimPeerEnd {
   readonly stats: PeerStats
   /** Null before the endpoint is started and after it is closed. */
   readonly listener: PeerListener | null
-  /** The host of `gone` reports that its process has ended. */
+  /** Called when the process of `gone` has exited and its host resets the connection. */
   onReset(gone: SimPeerEnd): void
-  /** Another broker has connected with this one. */
+  /** Called when another broker has connected to this broker. */
   onPeerConnected(brokerId: number): void
   handshake(other: SimPeerEnd | null, brokerId: number | null): Rejection | null
   isCutOff(other: SimPeerEnd): boolean

@@ -2,7 +2,7 @@
  * A broker's side of the simulated peer network, in place of TcpPeers.
  *
  * Everything passes through the real network's codec, so nothing is shared by reference. As with TCP, a peer is up
- * while both directions work. A cut is detected by a timeout, and a process exit immediately.
+ * while both directions work. A cut link is detected after a timeout, whereas a process exit is detected immediately.
  */
 import { invariant, StratalogError } from '@stratalog/proto'
 import type { Message } from 'raft-ts'
@@ -141,7 +141,7 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
     return Promise.resolve()
   }
 
-  /** As kill -9: nothing more happens here, pending requests never settle, and the other brokers are notified. */
+  /** Simulates `kill -9`. The endpoint stops, its pending requests never settle, and the other brokers are notified. */
   crash(): void {
     if (this.#isClosed) return
     this.#isClosed = true
@@ -151,12 +151,12 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
     this.#network.leave(this)
   }
 
-  /** The host of `gone` reports that its process has ended. */
+  /** Called when the process of `gone` has exited and its host resets the connection. */
   onReset(gone: SimPeerEnd): void {
     for (const link of this.#links.values()) if (link.isWith(gone)) link.lose('the other side closed it')
   }
 
-  /** Another broker has connected with this one. */
+  /** Called when another broker has connected to this broker. */
   onPeerConnected(brokerId: number): void {
     this.#links.get(brokerId)?.retryNow()
   }
@@ -187,7 +187,7 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
     return rejection === null ? null : asLocalRejection(rejection)
   }
 
-  /** Whether TCP would fail: it needs both directions. */
+  /** Whether the link is cut in either direction. A TCP connection needs both directions. */
   isCutOff(other: SimPeerEnd): boolean {
     return this.#network.isCut(this.brokerId, other.brokerId) || this.#network.isCut(other.brokerId, this.brokerId)
   }
@@ -234,7 +234,7 @@ export class SimPeers implements PeerNetwork, SimPeerEnd {
     return this.isCutOff(other) || this.#network.happens(this.#network.faults.requestLossRate)
   }
 
-  /** Applies a new route, and drops the connection if another process is now registered under that id. */
+  /** Applies a new route, and drops the connection if another process is now registered under the peer's id. */
   #update(link: SimLink, route: PeerRoute): void {
     if (this.#links.get(link.brokerId) !== link) return
     link.reroute(route)

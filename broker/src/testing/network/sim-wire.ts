@@ -2,13 +2,13 @@
 import { invariant } from '@stratalog/proto'
 import { adoptAppends, decodeFrame, encodeFrame, FRAME_PREFIX_BYTES, type PeerFrame } from '../../peer/frame-codec.ts'
 
-/** The frame as the other side gets it. */
+/** Encodes and decodes a frame, and returns the copy that the receiver would get. */
 export function overTheWire(frame: PeerFrame): PeerFrame {
   const { head, payload } = encodeFrame(frame)
   const bytes = frame.kind === 'raft' && payload.length > 0 ? inOwnMemory(payload) : null
   const decoded = decodeFrame(Buffer.from(head.subarray(FRAME_PREFIX_BYTES)), bytes ?? Buffer.concat(payload))
   invariant(decoded.kind === 'frame', () => `a frame does not survive the wire: ${JSON.stringify(decoded)}`)
-  // Adopt even small buffers, so that a use after free shows in every run.
+  // Use reference counting even for small buffers, so that every run can expose a use after free.
   if (bytes !== null) adoptAppends(decoded.frame, bytes)
   return decoded.frame
 }

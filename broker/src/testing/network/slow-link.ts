@@ -2,7 +2,7 @@
  * A simulated wide-area link for tests and benchmarks: a TCP relay with a bandwidth and a delay in each direction.
  *
  * As on a real link, all connections share one queue per direction, so one connection's traffic delays the others.
- * Buffering is small: a connection with queued bytes is not read, so its sender sees backpressure.
+ * Buffers are small: the relay stops reading a connection that has too many bytes queued, which applies backpressure.
  * ```
  *   read -> shared queue (at `bytesPerSecond`) -> in flight for `delayMs` -> written
  * ```
@@ -19,7 +19,10 @@ export interface SlowLineOptions {
   readonly delayMs: number
 }
 
-/** A connection may queue this many bytes, or a fixed time's worth of the bandwidth. Beyond that it is not read. */
+/**
+ * A connection may queue `WAITING_BYTES_MIN` bytes or the amount that the link sends in `WAITING_MS`, whichever is
+ * larger. Above that limit, the relay stops reading from the connection.
+ */
 const WAITING_BYTES_MIN = 64 * 1024
 const WAITING_MS = 50
 /** Bytes sent for one connection at a time, so that another connection's small message waits only briefly. */
@@ -97,7 +100,7 @@ interface Packet {
   readonly flow: Flow
   /** Null marks the end of the connection, which is delivered after its bytes. */
   readonly bytes: Buffer | null
-  /** When its last byte has left the queue. */
+  /** The time at which the packet's last byte leaves the queue. */
   readonly leavesMs: number
 }
 

@@ -26,7 +26,7 @@ import { GROUP, type GrpcTarget, type KafkaTarget, NEW_TOPIC, type RightName, TO
 
 const ADMIN: Principal = { kind: 'User', name: 'admin' }
 const ALICE: Principal = { kind: 'User', name: 'alice' }
-/** A queue, so that the list of queues is not empty. */
+/** A queue that always exists, so that an unfiltered list of queues is never empty. */
 const QUEUE = 'jobs'
 const BYTES = 2 ** 30
 
@@ -66,7 +66,7 @@ export class AclCluster implements KafkaTarget, GrpcTarget {
     return new AclCluster(await BrokerCore.start({ ...parts, clients: { rights } }))
   }
 
-  /** Paths of all methods that are bound. */
+  /** Paths of all gRPC methods that have a handler. */
   get grpcPaths(): readonly string[] {
     return [...this.#grpc.keys()]
   }
@@ -79,7 +79,7 @@ export class AclCluster implements KafkaTarget, GrpcTarget {
     const call = this.#grpc.get(method.path)
     if (call === undefined) throw new Error(`${method.path} is not bound`)
     try {
-      // Some encoders return chunks that only support being copied.
+      // Some encoders return a list of chunks instead of a buffer, so copy the result into one.
       const message = method.requestSerialize(request)
       const bytes = Buffer.alloc(message.length)
       message.copy(bytes)
@@ -127,7 +127,7 @@ export class AclCluster implements KafkaTarget, GrpcTarget {
     return this.core.stop()
   }
 
-  /** A fake server that records the handlers. */
+  /** Returns a fake gRPC server that stores each registered handler in `#grpc`. */
   #recordingServer() {
     type Outbound = OutboundStream<unknown>
     return {

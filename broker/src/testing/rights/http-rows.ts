@@ -1,9 +1,9 @@
 /**
- * The permissions that each HTTP operation requires. They come from `x-rights` in the OpenAPI description if it names a
- * single permission, and are listed here otherwise.
+ * The permissions that each HTTP operation requires. If an operation's `x-rights` in the OpenAPI description names a
+ * single permission, that permission is used. Otherwise the permissions are listed here.
  *
  * A new operation with required fields or parameters needs an entry in {@link REQUESTS} that makes its request valid.
- * Changes use `dryRun` if the operation supports it.
+ * Requests that change state are sent with `dryRun` if the operation supports it.
  */
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -37,7 +37,7 @@ type Json = Readonly<Record<string, unknown>>
 
 interface Request {
   readonly remark?: string
-  /** Replaces {@link GROUP}, which other requests still need. */
+  /** A group to use instead of {@link GROUP}, for requests that would delete state that other requests need. */
   readonly group?: string
   readonly query?: string
   readonly body?: unknown
@@ -90,7 +90,7 @@ const SEES_GROUP = [need('left out', 'describe group', 'describe cluster')]
 const WORKERS = 'group=workers'
 const WORKER_NEEDS = [need(29, 'read topic'), need(30, 'read group')]
 
-/** By operation id. Operations that are not listed need only their path. */
+/** The test requests, by operation id. An operation that is not listed needs only its path parameters. */
 const REQUESTS: Readonly<Record<string, Request | readonly Request[]>> = {
   describeSession: { needs: [] },
   logIn: { needs: [], body: { user: 'nobody', password: 'x' } },
@@ -145,7 +145,7 @@ const REQUESTS: Readonly<Record<string, Request | readonly Request[]>> = {
   deleteRecords: { query: 'before=0' },
 }
 
-/** Throws if an operation is missing from {@link REQUESTS}, or if its `x-rights` cannot be parsed. */
+/** Builds the table. Throws if an operation lacks a required {@link REQUESTS} entry, or has unparsable `x-rights`. */
 export function httpRows(): HttpRow[] {
   const path = fileURLToPath(import.meta.resolve('@stratalog/proto/schema/openapi.json'))
   const { paths, components } = JSON.parse(readFileSync(path, 'utf8')) as {

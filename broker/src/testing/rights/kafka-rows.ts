@@ -104,7 +104,7 @@ const TIMEOUT_MS = 10_000
 const CRC_POSITION = 17
 const TRANSACTIONAL_BIT = 0x10
 const NAMED = [{ name: TOPIC, partitionIndexes: [0] }]
-/** The numbers are Kafka's ConfigResource types. */
+/** Each entry is: label, Kafka ConfigResource type, resource name, ACL resource type, authorization error code. */
 const RESOURCES = [
   ['topic', 2, TOPIC, 'topic', 29],
   ['group', 32, GROUP, 'group', 30],
@@ -269,7 +269,7 @@ const REPLICAS: readonly KafkaRow[] = [
 ]
 
 const ACL = { resourceType: 2, resourceName: NEW_TOPIC, resourcePatternType: 3, principal: 'User:bob', host: '*' }
-/** Both 1 and null match any value. */
+/** A filter that matches all ACLs of the user bob. In Kafka's filters, both 1 and null match any value. */
 const ACLS_OF_BOB = {
   resourceTypeFilter: 1,
   resourceNameFilter: null,
@@ -376,7 +376,7 @@ const SHARES: readonly KafkaRow[] = [
   ]),
 ]
 
-/** Handled by the connection before the client is authenticated, so no permission applies. */
+/** The connection handles SASL requests before the client is authenticated, so they require no permission. */
 const SASL_ROWS = [SaslHandshake, SaslAuthenticate].map(({ name }): KafkaRow => {
   return { request: name, remark: '', needs: [], send: async () => null, isComplete: () => true }
 })

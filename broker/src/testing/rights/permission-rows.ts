@@ -14,7 +14,7 @@ export const NEW_TOPIC = 'payments'
 /** Sends requests as the user whose permissions are being tested. */
 export interface KafkaTarget {
   readonly kafka: KafkaCall
-  /** The current id of {@link TOPIC}, which earlier requests may have caused to be re-created. */
+  /** The current id of {@link TOPIC}. It changes when a request deletes the topic and the test creates it again. */
   readonly topicId: string
 }
 
@@ -26,7 +26,10 @@ export interface GrpcTarget {
 /** A permission on every resource of a type. */
 export type RightName = `${Operation} ${ResourceType}`
 
-/** The result for an unauthorized caller: an error code, or a filtered response. */
+/**
+ * The result for an unauthorized caller. A number is Kafka's authorization error code for a topic (29), group (30),
+ * cluster (31) or transactional id (53). `left out` means that the unauthorized data is omitted from the response.
+ */
 export type Denial = 29 | 30 | 31 | 53 | 'left out'
 
 export interface Requirement {
@@ -40,7 +43,7 @@ export interface PermissionRow<Target = KafkaTarget & GrpcTarget> {
   readonly request: string
   /** Distinguishes several rows for the same request. */
   readonly remark: string
-  /** The first permission that the caller lacks determines the error. */
+  /** The requirements, all of which must be met. The first one that the caller does not meet determines the denial. */
   readonly needs: readonly Requirement[]
   readonly send: (target: Target) => Promise<unknown>
   /** Whether the response is unfiltered. */

@@ -85,7 +85,7 @@ export function rightsPage(): string {
   ].join('\n')
 }
 
-/** Requests that need the same permissions share a row. */
+/** Renders a Markdown table. Requests that need the same permissions share a row. */
 function tableOf(
   rows: readonly Pick<PermissionRow, 'request' | 'remark' | 'needs'>[],
   nameOf: (request: string) => string,
@@ -103,7 +103,7 @@ function tableOf(
   return ['| Requests | Permissions |', '|---|---|', ...lines, ''].join('\n')
 }
 
-/** Names the result of a denial only if the resource type does not imply it. */
+/** Describes a requirement. The error is named only if it is not the usual one for the resource type. */
 function needText({ anyOf, refusal }: Requirement): string {
   const text = anyOf.map(inWords).join(' or ') || 'always denied'
   const isImplied = anyOf.length > 0 && anyOf.every((right) => TYPE_ERRORS[right.split(' ')[1]!] === refusal)

@@ -11,11 +11,11 @@ export interface ClientPartition {
   readonly partition: number
   /** The partition's number in the history, unique across topics. */
   readonly number: number
-  /** Whether it is part of the history. Temporary and compacted topics are not. */
+  /** Whether its events are recorded in the history. False for temporary and compacted topics. */
   readonly recorded: boolean
-  /** Whether it is written and read only now and then. */
+  /** Whether the partition is written and read only occasionally. */
   readonly isIdle: boolean
-  /** Whether only the last record of each key stays. */
+  /** Whether the partition belongs to a compacted topic. */
   readonly isCompacted: boolean
 }
 

@@ -1,14 +1,14 @@
 /**
  * The simulated network between clients and brokers. Requests and responses may be delayed or lost.
  *
- * A call completes with null: soon if its broker is down or dies, and after its timeout if it is lost. Calls on one
- * connection arrive and complete in order.
+ * A call that gets no response completes with null. That happens quickly if the broker is down or dies, and after the
+ * call's timeout if a message is lost. Requests and responses on one connection arrive in order.
  */
 import type { Random } from 'raft-ts/testing'
 import type { BrokerCore } from './sim-broker.ts'
 import type { SimCluster } from './sim-cluster.ts'
 
-/** Calls of one connection stay in order. */
+/** The arrival times of a connection's latest request and response. Later messages never arrive before these. */
 export interface Connection {
   requestArrivalMs: number
   responseArrivalMs: number

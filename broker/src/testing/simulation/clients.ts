@@ -1,7 +1,8 @@
 /**
- * The clients of a simulated cluster: producers that write to every partition, and for each partition a consumer.
+ * The clients of a simulated cluster: producers that write to every partition, and one consumer for each partition.
  *
- * Their operations and results go into the history, and the observer checks them against the disks immediately.
+ * Their operations and results are recorded in the history. The observer immediately checks each acknowledgement and
+ * read against the brokers' disks.
  */
 import type { Random } from 'raft-ts/testing'
 import type { ClientHost, ClientPartition } from './client-host.ts'
@@ -18,7 +19,7 @@ const CLIENT_DELAY_MAX_MS = 4
 /** Mean time between writes to idle partitions, and between reads of each, ms. */
 const IDLE_WRITE_EVERY_MS = 8000
 const IDLE_READ_EVERY_MS = 5000
-/** Clients that write transactions, if there are any. */
+/** Number of transactional clients, if transactions are enabled. */
 const TRANSACTION_CLIENTS = 3
 
 /** A topic as its clients use it. */
@@ -36,7 +37,7 @@ export class Clients implements ClientHost {
   readonly observer: Observer
   readonly link: ClientLink
   readonly consumers: SimConsumer[] = []
-  /** By producer. */
+  /** For each producer, one {@link ProducerLane} per partition. */
   readonly lanes: ProducerLane[][] = []
   readonly #transactions: SimTransactions[] = []
   readonly #cluster: SimCluster
@@ -46,7 +47,7 @@ export class Clients implements ClientHost {
   readonly #history: ClientHistory | null
   readonly #errors = new Map<string, number>()
   readonly #partitions: ClientPartition[] = []
-  /** Producers whose ids are known. */
+  /** The ids of the producers that have been allocated one so far. */
   readonly #producerIds: number[] = []
   #producing = false
   acknowledgedCount = 0
@@ -67,17 +68,17 @@ export class Clients implements ClientHost {
     return this.#errors
   }
 
-  /** Batches that are not acknowledged. */
+  /** Number of batches that are not acknowledged yet. */
   get pendingCount(): number {
     return this.lanes.flat().reduce((sum, lane) => sum + lane.pendingCount, 0)
   }
 
-  /** Transactions that are not ended in all their partitions. */
+  /** Number of transactions that the clients have begun and not yet finished. */
   get openTransactionCount(): number {
     return this.#transactions.reduce((sum, { openCount }) => sum + openCount, 0)
   }
 
-  /** The partitions that are part of the history. */
+  /** The partitions of all topics that were added. Only those marked `recorded` are part of the history. */
   get partitions(): readonly ClientPartition[] {
     return this.#partitions
   }
@@ -112,7 +113,7 @@ export class Clients implements ClientHost {
     }
   }
 
-  /** Writes one batch to each partition, which must be accepted. */
+  /** Writes one batch to each partition, to test that all partitions accept writes. */
   probe(): void {
     for (const lane of this.lanes[0] ?? []) lane.produce(1, this.#cluster.options.valueBytesMax)
   }
@@ -134,7 +135,7 @@ export class Clients implements ClientHost {
     return this.#random.between(1, this.#cluster.options.brokerCount)
   }
 
-  /** The leader according to any broker. */
+  /** Returns the partition's leader according to a random broker; null if that broker is down or knows no leader. */
   leaderOf({ topicId, partition }: ClientPartition): number | null {
     const broker = this.#cluster.brokers.get(this.anyBroker())!
     return broker.core?.status.leaderOf(topicId.toString('hex'), partition).leaderId ?? null
@@ -184,7 +185,11 @@ export class Clients implements ClientHost {
     next()
   }
 
-  /** @param isCompacted writes to compacted partitions instead of recorded ones, whose history must have no gaps */
+  /**
+   * Starts a transactional client.
+   * @param isCompacted Whether it writes to compacted partitions instead of recorded ones. No client writes to both,
+   *   because a client's recorded history must have no gaps.
+   */
   #runTransactions(producer: number, random: Random, isCompacted: boolean): void {
     const transactions = new SimTransactions(this, {
       producer,

@@ -1,10 +1,9 @@
 /**
- * The reference content of a compacted partition: everything that was committed, as it was before any replica compacted
- * it.
+ * The reference content of a compacted partition: every committed record, captured before any replica compacted it.
  *
- * A replica is checked by its files alone: the last value of each key that is committed according to their markers, and
- * the leader epoch of every offset. A replica that does not have the whole log may lack values that a later record has
- * replaced.
+ * A replica is checked using only its files. They must hold the last committed value of each key, where the transaction
+ * markers in those files determine what is committed. They must also hold the right leader epoch for every offset. A
+ * replica that is behind may lack a value that a later record has replaced.
  */
 import { join } from 'node:path'
 import {
@@ -21,7 +20,7 @@ import type { FakeFileSystem } from '../disk/fake-file-system.ts'
 export const COMPACTED_TOPIC = 'compacted'
 const KEY_COUNT = 6
 
-/** The key of a client's record; null where records have none. */
+/** Returns the key for a client's record. Only records of compacted partitions have one; the others get null. */
 export function keyFor({ isCompacted }: { readonly isCompacted: boolean }, sequence: number): string | null {
   return isCompacted ? `key ${sequence % KEY_COUNT}` : null
 }
@@ -36,7 +35,7 @@ interface Written {
 export class CompactedLedger {
   /** The exclusive end of the offsets that the ledger has recorded. */
   end = 0
-  /** By offset. */
+  /** The committed records, by offset. */
   readonly #records = new Map<number, Written>()
   readonly #epochs: { readonly epoch: number; readonly start: number }[] = []
 
@@ -61,7 +60,10 @@ export class CompactedLedger {
     }
   }
 
-  /** Describes the defect of a replica whose transactions below `decidedEnd` are all decided; null if it has none. */
+  /**
+   * Checks a replica's files below `decidedEnd`, where all transactions are decided. Returns a description of the first
+   * defect, or null.
+   */
   defectOf(fileSystem: FakeFileSystem, directory: string, decidedEnd: number): string | null {
     const bytes = batchesFrom(fileSystem, directory, 0)
     const aborted: AbortedTransaction[] = []
@@ -93,7 +95,8 @@ export class CompactedLedger {
   #missingIn(last: ReadonlyMap<string, string>, decidedEnd: number): string | null {
     const wanted = new Map<string, string | null>()
     for (const [offset, { key, value, isAborted }] of this.#records) {
-      // A later record may have replaced it elsewhere, before this replica got it.
+      // Skip keys that were written again at or after `decidedEnd`. The leader may have compacted the older value
+      // away before this replica fetched it.
       if (!isAborted) wanted.set(key, offset < decidedEnd ? value : null)
     }
     for (const [key, value] of wanted) {
@@ -110,7 +113,7 @@ export class CompactedLedger {
   }
 }
 
-/** Whole batches in the segments of a directory, from the segment with `offset` on. */
+/** Returns the complete batches in a directory's segments, starting with the segment that contains `offset`. */
 function batchesFrom(fileSystem: FakeFileSystem, directory: string, offset: number): Buffer {
   const names = fileSystem.namesIn(directory).filter((name) => name.endsWith('.log'))
   const first = names.findLastIndex((name) => Number.parseInt(name, 10) <= offset)

@@ -1,8 +1,10 @@
 /**
- * Everything known to be committed in one partition, from all replicas and readers: once known, it never changes.
+ * The batches known to be committed in one partition, collected from all replicas and clients. A batch must never
+ * change once it is known to be committed.
  *
- * Replicas add batches in order. Readers and acknowledgements may be ahead of them, as a leader may serve what other
- * replicas have on disk before itself; they are compared when the replicas get there.
+ * Replicas add batches in order. A read or an acknowledgement may report a batch before any replica has added it,
+ * because a leader can serve a batch that is on its followers' disks but not yet on its own. Such a report is kept as
+ * a *claim*, and is verified when a replica adds the batch.
  */
 import type { BatchInfo } from './log-image.ts'
 import { assertInvariant } from './violation.ts'
@@ -16,15 +18,15 @@ interface Claim {
 
 export class GroupLedger {
   readonly name: string
-  /** Ascending and contiguous. */
+  /** The committed batches, in offset order and without gaps. */
   readonly batches: BatchInfo[] = []
-  /** Claims beyond the batches, by base offset. */
+  /** Claims for batches that no replica has added yet, by base offset. */
   readonly #claims = new Map<number, Claim>()
   readonly #indexByBase = new Map<number, number>()
   /** Next sequence of each producer and epoch. */
   readonly #sequences = new Map<string, number>()
   acknowledgedCount = 0
-  /** The highest end that any leader has exposed to read-committed consumers, and the latest term of such a leader. */
+  /** The highest end offset exposed to read-committed consumers, and the highest term in which a leader served. */
   #readable = { term: 0, end: 0 }
 
   constructor(name: string) {

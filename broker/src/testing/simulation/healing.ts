@@ -2,8 +2,9 @@
  * The second phase of a run: all faults end, and the cluster must recover. It must then keep working without one of its
  * brokers.
  *
- * Within a time limit every partition has a serving leader, everything produced is acknowledged, moves and drains are
- * complete, all replicas are equal, consumers have read to the end, and all brokers have the same metadata.
+ * The cluster has recovered when every partition has a serving leader, everything produced is acknowledged, moves and
+ * drains are complete, all replicas are equal, consumers have read to the end, and all brokers have the same metadata.
+ * Recovery has a time limit.
  */
 import type { Clients } from './clients.ts'
 import { groupOf, type Observer } from './observer.ts'
@@ -12,7 +13,10 @@ import type { SimBroker } from './sim-broker.ts'
 import type { SimCluster } from './sim-cluster.ts'
 import { assertInvariant, type InvariantName } from './violation.ts'
 
-/** Time limit for recovery, virtual ms. Each idle partition adds RECOVERY_MS_EACH, because few are moved at a time. */
+/**
+ * Time limit for recovery, in virtual ms. Each idle partition adds RECOVERY_MS_EACH, because only a few partitions are
+ * moved at a time.
+ */
 const RECOVERY_MS = 120_000
 const RECOVERY_MS_EACH = 1000
 /** Time limit for all partitions to accept writes again after a broker is lost, virtual ms. */
@@ -47,7 +51,7 @@ export class Healing {
     const fromMs = world.now
     this.#endFaults()
     this.#operator.endDrainsAndPauses()
-    // If a corrupt replica is found later, the loss of another would leave no majority.
+    // Wait for corrupt replicas to be repaired first. A corrupt replica plus a lost broker would leave no majority.
     await this.#await(() => this.#operator.problem() ?? this.#corruptionProblem() ?? this.#undecided())
     if (world.violation === null) await this.#loseOneBroker()
     await this.#await(() => this.#operator.problem() ?? this.#clientProblem() ?? this.#corruptionProblem())
@@ -56,7 +60,10 @@ export class Healing {
     return tookMs
   }
 
-  /** Checks that after losing the broker that leads most partitions, each soon has a leader and accepts a batch. */
+  /**
+   * Crashes the broker that leads the most partitions. Every partition must then have a leader and accept a batch
+   * within `LOSS_MS`.
+   */
   async #loseOneBroker(): Promise<void> {
     const { world, brokers } = this.#cluster
     const [lost] = [...brokers.values()].sort((a, b) => b.leadCount() - a.leadCount())
@@ -109,7 +116,7 @@ export class Healing {
     return pendingCount > 0 ? `${pendingCount} batches are not acknowledged` : null
   }
 
-  /** Checks that every decided transaction has ended everywhere, and that nothing in the log awaits a decision. */
+  /** Describes a transaction that is still open in a client or undecided in a log; null if there is none. */
   #undecided(): string | null {
     const { openTransactionCount, partitions } = this.#clients
     if (openTransactionCount > 0) return `${openTransactionCount} transactions are not ended`
@@ -175,7 +182,7 @@ export class Healing {
     }
   }
 
-  /** Deliberately corrupted replicas that neither reads nor the scrubber have detected yet. */
+  /** Describes a deliberately corrupted replica that has not been repaired yet; null if there is none. */
   #corruptionProblem(): string | null {
     const open = this.#openGroups()
     for (const [broker, groups] of open) {
@@ -204,7 +211,7 @@ export class Healing {
   }
 }
 
-/** The groups of which each broker has a replica. */
+/** For each broker, the Raft groups in which it has an open replica. */
 type OpenGroups = ReadonlyMap<SimBroker, ReadonlySet<string>>
 
 /** Compares the replicas' bytes regardless of segment boundaries. Describes a difference, or returns null. */
@@ -217,7 +224,7 @@ function differingIn(group: string, open: OpenGroups): string | null {
     const files = fileSystem.namesIn(directory).filter((name) => name.endsWith('.log'))
     const bytes = Buffer.concat(files.map((name) => fileSystem.contentOf(`${directory}/${name}`)))
     first ??= { id: broker.id, bytes }
-    // A replica may have received the log from a later offset on.
+    // A replica's log may start at a later offset, so logs of different lengths are compared by their common suffix.
     const same = first.bytes.length === bytes.length ? first.bytes.equals(bytes) : haveSameSuffix(first.bytes, bytes)
     if (!same) return `brokers ${first.id} and ${broker.id} hold different bytes`
   }

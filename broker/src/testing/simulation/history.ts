@@ -2,7 +2,8 @@
  * Records the operations and observations of simulated clients, in the format of the benchmark package's history
  * checker.
  *
- * A value is (producer, partition, sequence); partitions are numbered over all topics. `at` is virtual ms.
+ * Each record value is identified by its producer, partition and sequence. Partition numbers are unique across topics.
+ * The field `at` is the virtual time in ms.
  */
 
 interface Values {
@@ -77,12 +78,12 @@ export interface ValueName {
   readonly sequence: number
 }
 
-/** The bytes of a value: its name, padded. */
+/** Encodes the identity as `producer/partition/sequence`, padded with spaces to `sizeBytes`. */
 export function encodeValueName({ producer, partition, sequence }: ValueName, sizeBytes: number): Buffer {
   return Buffer.from(`${producer}/${partition}/${sequence}`.padEnd(sizeBytes))
 }
 
-/** The name in a value's bytes; null when there is none. */
+/** Parses the identity from a record value. Returns null if the value does not have that format. */
 export function decodeValueName(bytes: Uint8Array | null): ValueName | null {
   const match = bytes === null ? null : VALUE_PATTERN.exec(Buffer.from(bytes).toString())
   if (match === null) return null

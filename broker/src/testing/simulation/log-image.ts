@@ -1,8 +1,8 @@
 /**
  * The batches in a partition directory, read directly from its segment files.
  *
- * It follows growing files, and starts again if bytes were truncated or changed. The `durable` layer is the data that
- * is sure to survive a power loss; the `content` layer is the data that a reader sees.
+ * The image is updated incrementally as files grow, and is rebuilt if bytes were truncated or changed. It reads one of
+ * two layers: `durable` is the data that is sure to survive a power loss, and `content` is the data that a reader sees.
  */
 import { join } from 'node:path'
 import { invariant } from '@stratalog/proto'
@@ -23,7 +23,7 @@ import type { FakeFileSystem } from '../disk/fake-file-system.ts'
 /** The batch fields that the checks need. */
 export interface BatchInfo {
   readonly base: number
-  /** Exclusive. */
+  /** The offset after the batch's last record. */
   readonly end: number
   readonly epoch: number
   /** Checksum that the batch carries; it covers everything that a producer sent. */
@@ -61,7 +61,7 @@ interface SegmentFile {
 }
 
 export class LogImage {
-  /** Ascending; contiguous as long as the log is sound. */
+  /** The batches in offset order. There are no gaps unless the log is corrupt. */
   readonly batches: BatchInfo[] = []
   readonly directory: string
   readonly #fileSystem: FakeFileSystem
@@ -85,7 +85,7 @@ export class LogImage {
     return this.#fileSystem === fileSystem
   }
 
-  /** Reads new batches. Returns false if bytes were truncated or changed, so that it had to start again. */
+  /** Reads new batches. Returns false if the image had to be rebuilt because bytes were truncated or changed. */
   refresh(): boolean {
     const grown = this.#isGrown()
     if (!grown) {
@@ -139,7 +139,7 @@ export class LogImage {
       const path = join(this.directory, name)
       if (!name.endsWith('.log') || known.has(path)) continue
       if (this.#layer === 'durable' && !this.#fileSystem.isNameDurable(path)) {
-        // It may become durable without another change of names.
+        // A sync can make this name durable without changing the count, so scan the directory again next time.
         this.#nameChangeCount = -1
         continue
       }

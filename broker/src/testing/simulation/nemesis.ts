@@ -1,8 +1,9 @@
 /**
  * Injects faults one after another, of the kinds that the seed allows, each for a limited time.
  *
- * Invariant: the cluster must survive every fault. Disks lose only unsynced data, except on one chosen broker, which
- * holds a minority of every partition's replicas. Its disk is not corrupted again until its replicas are replaced.
+ * Invariant: the cluster must survive every fault. Disks lose only unsynced data, except on one chosen broker, whose
+ * synced data may be corrupted too. That broker holds a minority of every partition's replicas, and its disk is not
+ * corrupted again until the corrupt replicas have been replaced.
  */
 import { lastOffsetOf, sizeOf } from '@stratalog/proto/records'
 import { bridge, halves, isolate, oneWay, type Random, ring } from 'raft-ts/testing'
@@ -33,10 +34,10 @@ export class Nemesis {
   readonly counts: Map<BrokerFaultKind, number> = new Map()
   /** The broker whose disk may destroy synced bytes. */
   readonly #corruptibleBroker: SimBroker
-  /** A backup of that disk, and the registration under which it was made. */
+  /** A backup of that disk, and the broker's run ids (one per process start) that were registered at the time. */
   #copy: { readonly copy: DiskCopy; readonly runs: readonly string[] } | null = null
   #running = true
-  /** Number of the current network partition, so that the end of an earlier one does not repair it. */
+  /** Identifies the current network partition, so that the timer of an earlier partition does not heal this one. */
   #partition = 0
 
   constructor(cluster: SimCluster, operator: Operator) {
@@ -59,7 +60,7 @@ export class Nemesis {
     })
   }
 
-  /** Running faults end with the recovery phase. */
+  /** Stops injecting faults. The recovery phase ends the faults that are still active. */
   stop(): void {
     this.#running = false
     this.#partition++
@@ -109,7 +110,7 @@ export class Nemesis {
     }
   }
 
-  /** Any running broker, with a preference for leaders. */
+  /** Picks a random broker that is running and not paused, with a preference for leaders. */
   #victim(): SimBroker | null {
     const brokers = this.#cluster.running().filter(({ process }) => process?.isStalled === false)
     if (brokers.length === 0) return null
@@ -156,10 +157,11 @@ export class Nemesis {
         })
         return true
       case 'hanging-disk':
-        // Shorter than the timeout of a shared sync, longer, and longer than the pause that follows it.
+        // The range covers hangs that end before a shared sync times out, soon after it, and after the subsequent
+        // pause in shared syncs.
         return broker.disk.hangThenFail(random.between(500, 10_000))
       case 'full-disk':
-        // Either the free space is unknown, or the broker sees it shrink and keeps a reserve.
+        // Either writes start failing without warning, or the broker sees the free space shrink and keeps a reserve.
         if (random.chance(0.5)) broker.disk.fill(random.pick([0, 1, 500, 20_000]))
         else broker.disk.fillUpTo(random.pick([0.01, 0.1, 0.2, 0.35]))
         world.after(random.between(500, 5000), () => broker.disk.freeSpace())
@@ -241,8 +243,8 @@ export class Nemesis {
   }
 
   /**
-   * Whether the broker holds a replica of a partition with too few replicas to lose one. That happens to the
-   * coordinators' topics, which start on the brokers that are up.
+   * Whether the broker holds a replica of a partition with fewer than three replicas, which cannot afford to lose one.
+   * The coordinators' internal topics can be that small, because they are created on the brokers that are up.
    */
   #isNeeded({ id }: SimBroker): boolean {
     return this.#cluster.running().some((other) => {
@@ -252,22 +254,22 @@ export class Nemesis {
   }
 
   /**
-   * Whether all other brokers know a later registration than the backup's. Otherwise the restored broker could form a
-   * majority in a state that the cluster once had, which would be undetectable.
+   * Whether every broker is running and has seen the corruptible broker register again since the backup. Otherwise the
+   * restored broker could form a majority with an earlier state of the cluster, and no broker could detect that.
    */
   #isKnownToBeOld({ runs }: { readonly runs: readonly string[] }): boolean {
     const known = this.#registeredRuns(this.#corruptibleBroker)
     return known.length === this.#cluster.options.brokerCount && known.every((run) => !runs.includes(run))
   }
 
-  /** The broker's registered run, according to each running broker. */
+  /** Returns the run id that each running broker's metadata holds for this broker. */
   #registeredRuns({ id }: SimBroker): string[] {
     return this.#cluster.running().flatMap((other) => other.image()?.brokers.get(id)?.run ?? [])
   }
 
   /**
-   * Picks a log file of the broker, and the number of its bytes that may be corrupted: those known to be flushed.
-   * Corruption after them would look like a torn write.
+   * Picks a log file of the broker. `length` is the number of leading bytes that are known to be flushed. Only those
+   * may be corrupted, because corruption in later bytes would look like a torn write.
    */
   #anyLogFile(broker: SimBroker): { readonly path: string; readonly group: string; readonly length: number } | null {
     const files = [...broker.directories()].flatMap(([group, directory]) =>

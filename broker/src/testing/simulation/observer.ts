@@ -1,9 +1,9 @@
 /**
  * Checks every broker from outside: the data that it serves, its promises to other brokers, and its disk contents.
  *
- * Partitions report changes and are checked after each event, so idle partitions cost nothing. The set of open replicas
- * is refreshed when a broker reports a change, or an unknown replica sends a message. A deliberately corrupted replica
- * is skipped until it is replaced.
+ * After each event, only the partitions that reported a change are checked, so idle partitions cost nothing. The set of
+ * open replicas is refreshed when a broker reports a change, or when an unknown replica sends a message. A deliberately
+ * corrupted replica is skipped until it is replaced. In this file, *group* means a partition's Raft group.
  */
 
 import { isStratalogError } from '@stratalog/proto'
@@ -39,16 +39,16 @@ export interface ObservedBroker {
   knowsChange(group: string, end: number): boolean
 }
 
-/** One replica during one life of its process. */
+/** A replica that the observer watches. A restart of its broker creates a new entry. */
 interface Watched {
   readonly broker: ObservedBroker
   readonly partition: Partition
   readonly group: string
   readonly ledger: GroupLedger
   highWatermark: number
-  /** The members at the last check: later commits may have changed them. */
+  /** The Raft membership at the last check. Later commits may have changed it. */
   members: ConfState
-  /** The members before the last change, which committed everything below `end`; null before the first change. */
+  /** The membership before the last change, which committed the offsets below `end`. Null if there was no change. */
   previous: { readonly members: ConfState; readonly end: number } | null
   /** Index of the next batch of the content image to compare. */
   compared: number
@@ -84,11 +84,11 @@ export class Observer {
   readonly #leaders = new Map<string, string>()
   /** The log images, by broker and directory. */
   readonly #replicaImages = new Map<string, ReplicaImages>()
-  /** The metadata that each broker showed last. */
+  /** The last metadata image that was checked for each broker. */
   readonly #images = new Map<ObservedBroker, unknown>()
   /** End offsets of the membership changes that each leader has sent, by group and term. */
   readonly #changes = new Map<string, Set<number>>()
-  /** Metadata as text, by offset. */
+  /** The serialized metadata image at each metadata offset, as the first broker to reach that offset had it. */
   readonly #metadata = new Map<number, string>()
   electionCount = 0
   /** The ids of deleted topics, for which no guarantees are checked. */
@@ -104,7 +104,7 @@ export class Observer {
     this.#groups.set(broker, new Set())
   }
 
-  /** The broker has opened or closed replicas, or its process is gone. */
+  /** Called when a broker has opened or closed replicas, or its process has exited. */
   replicasChanged(broker: ObservedBroker): void {
     this.#changed.add(broker)
   }
@@ -122,7 +122,7 @@ export class Observer {
     this.#assertDurable(partition, baseOffset, crc, 'acknowledged-durable')
   }
 
-  /** A broker hands these batches to a consumer. */
+  /** Called when a broker sends batches to a consumer. */
   read(brokerId: number, partition: Partition, bytes: Buffer): void {
     const group = groupOf(partition)
     if (this.#compacted.has(group)) return
@@ -135,7 +135,7 @@ export class Observer {
     this.#world.hash.add(bytes.length)
   }
 
-  /** Checks that the state that a message promises is on the sender's disk. */
+  /** Called when a broker sends a Raft message. An accepted append or a granted vote must already be on its disk. */
   sent(broker: ObservedBroker, message: Message<Buffer>): void {
     const group = String(message.group)
     if (!this.#groups.get(broker)!.has(group)) this.#followReplicas(broker)
@@ -171,7 +171,7 @@ export class Observer {
     }
   }
 
-  /** A node with a membership change in its log must know the change after any restart. */
+  /** Checks that the broker has durably stored every membership change in the part of the log that it acknowledges. */
   #assertChangesKnown(broker: ObservedBroker, message: Message<Buffer> & { readonly type: 'append-accepted' }): void {
     const group = String(message.group)
     for (const end of this.#changes.get(`${group}@${message.term}`) ?? []) {
@@ -194,14 +194,14 @@ export class Observer {
     )
   }
 
-  /** A broker's replica according to its disk; null if there is none. */
+  /** Returns the batches in the files of a broker's replica; null if it has no replica. */
   contentOf(broker: ObservedBroker, group: string): LogImage | null {
     const images = this.#imagesOf(broker, group)
     images?.content.refresh()
     return images?.content ?? null
   }
 
-  /** Checks at the end of the run that every claim was confirmed, except for deleted topics. */
+  /** Checks after the run that replicas hold every batch that was acknowledged or read. Skips deleted topics. */
   finish(isDeleted: (group: string) => boolean): void {
     for (const watched of this.#watched.values()) this.#compare(watched)
     for (const [group, ledger] of this.ledgers) if (!isDeleted(group)) ledger.finish()
@@ -250,7 +250,7 @@ export class Observer {
     const { current } = this.#world
     if (current !== null) {
       const broker = this.#brokers.get(current.brokerId)!
-      // The metadata replica, whose replacement the broker does not report.
+      // The first partition is the metadata replica. The broker does not report replacing it, so detect that here.
       const [first] = broker.partitions()
       if (first !== undefined && !this.#watched.has(first)) this.#changed.add(broker)
       this.#followMetadata(broker)
@@ -367,7 +367,8 @@ export class Observer {
   }
 
   /**
-   * Describes the defect of a compacted partition's replica; null if it has none, or the expected content is unknown.
+   * Checks a replica of a compacted partition. Returns a description of its defect, or null if it has none or the
+   * expected content is unknown.
    */
   compactionDefect(broker: ObservedBroker, group: string, decidedEnd: number): string | null {
     const ledger = this.#compacted.get(group)
@@ -391,7 +392,7 @@ export class Observer {
     crc: number,
     invariant: 'acknowledged-durable' | 'read-committed',
   ): void {
-    // During a joint change, the new voters need not have what the former ones have committed.
+    // During a joint configuration, the new voters may lack batches that the previous voters committed.
     const previous = this.#watched.get(partition)?.previous ?? null
     const committers =
       previous !== null && base < previous.end && partition.members().votersOutgoing.length > 0
@@ -410,7 +411,7 @@ export class Observer {
     committers: ConfState | null = null,
   ): { readonly enough: boolean; readonly text: string } {
     const group = groupOf(partition)
-    // Other brokers may delete the directory before this one learns that the topic is deleted.
+    // Other brokers may delete their replicas before the leader learns that the topic is deleted.
     if (this.deletedTopicIds.has(partition.topicId.toString('hex'))) return { enough: true, text: '' }
     const now = partition.members()
     const before = this.#watched.get(partition)?.members ?? now
@@ -418,7 +419,7 @@ export class Observer {
       const { brokerId, generation } = replicaOfNode(node)
       const broker = this.#brokers.get(brokerId)
       if (broker === undefined) return false
-      // The replica had the data before it was corrupted or replaced, or it would not have been counted.
+      // A deliberately corrupted replica can no longer be checked, so assume that it had the data.
       if (broker.wasCorrupted(group, generation)) return true
       const images = this.#imagesOf(broker, group)
       if (images === null) return false
@@ -463,7 +464,7 @@ function show(value: unknown): string {
   return JSON.stringify(value)
 }
 
-/** Maps as lists ordered by key: replayed and loaded maps may differ in their order. */
+/** A JSON replacer that writes maps as lists sorted by key. Equal maps on two brokers may differ in insertion order. */
 function sortedMaps(_key: string, value: unknown): unknown {
   return value instanceof Map ? [...value].sort(([a], [b]) => (a < b ? -1 : 1)) : value
 }

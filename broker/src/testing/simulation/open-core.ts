@@ -46,9 +46,9 @@ export interface CoreHost extends NetworkHost {
   log(level: string, fields: object, message: string): void
 }
 
-/** Clients of a simulation call brokers directly. */
+/** The base of the advertised client ports. Nothing listens on them: simulated clients call brokers directly. */
 const CLIENT_PORT = 9400
-/** Short enough for a partition to exceed it. */
+/** The age at which a broker's metadata counts as stale. It is short enough for a network partition to outlast it. */
 const METADATA_AGE_MS_MAX = 5000
 
 /** Resolves when the broker has joined its cluster. `created` is called before the core starts any work. */
@@ -64,7 +64,7 @@ export async function openCore(
   const randomBytes = (count: number) => Buffer.from(Array.from({ length: count }, () => random.below(256)))
   const runs = await newIncarnation(store, randomBytes)
   let registeredAt: number | null = null
-  // Not kept on the simulated disk, so that every start recovers it from the metadata log.
+  // The founding id is not stored on the simulated disk, so that every start recovers it from the metadata log.
   let foundingId: string | null = null
   const identity = (): PeerIdentity => ({
     clusterId: disk.clusterId,
@@ -104,7 +104,7 @@ export async function openCore(
     },
     onFatal: (error) => process.fail(error as Error),
     process: () => ({ pid: startCount, version: 'simulated', startedAtMs: 0, isStopping: false }),
-    // Every second start makes all groups dormant when possible, as with thousands of partitions.
+    // On every second start, Raft groups become dormant whenever they can, as they do with thousands of partitions.
     limits: (sim.seed + startCount) % 2 === 0 ? LIMITS : { ...LIMITS, awakeGroupsMax: 0 },
     metadataAgeMsMax: sim.tracksMetadataAge ? () => METADATA_AGE_MS_MAX : null,
     balance: sim.balance,

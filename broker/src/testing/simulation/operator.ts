@@ -1,8 +1,9 @@
 /**
- * Operators and scripts of a cluster: they create and delete topics, move partitions, drain brokers, and wait for the
- * result.
+ * The simulated administrator of a cluster. It creates and deletes topics, moves partitions, drains brokers, and waits
+ * for the results.
  *
- * Every command goes to any broker, which forwards it. A failed command is dropped, as the next check shows the state.
+ * Each command is sent to a random broker, which forwards it. Errors are ignored, because the operator determines the
+ * outcome by checking the cluster's state.
  */
 import type { Random } from 'raft-ts/testing'
 import type { MetadataImage, TopicImage } from '../../metadata/metadata-image.ts'
@@ -24,9 +25,9 @@ const COMPACTED: readonly (readonly [string, string])[] = [
   ['min.cleanable.dirty.ratio', '0'],
   ['delete.retention.ms', '2000'],
 ]
-/** Topics that share the idle partitions. */
+/** Number of topics over which the idle partitions are spread. */
 const IDLE_TOPIC_COUNT = 4
-/** A temporary topic has this divisor's share of the idle partition count. */
+/** A temporary topic has `idlePartitionCount` divided by this many partitions, and at least one. */
 const TEMPORARY_DIVISOR = 8
 
 /** The fraction by which a broker may deviate from its share of replicas. See balance-goals.ts. */
@@ -67,7 +68,7 @@ export class Operator {
     return this.#createdCount === this.#permanentTopics().length
   }
 
-  /** Creates the topics of the run, as soon as there is a cluster. */
+  /** Creates the permanent topics, retrying until the cluster has formed. */
   createTopics(): void {
     for (const topic of this.#permanentTopics()) this.#create(topic)
   }
@@ -85,7 +86,7 @@ export class Operator {
     return true
   }
 
-  /** Moves a partition to other brokers, or puts its brokers into another order. */
+  /** Moves a random partition to random brokers. The result may only reorder its current replicas. */
   move(): boolean {
     const topic = this.#anyTopic()
     if (topic === null) return false
@@ -121,7 +122,7 @@ export class Operator {
     )
   }
 
-  /** Ends drains and pauses, which would otherwise last indefinitely. */
+  /** Undrains all brokers and resumes balancing, because neither a drain nor a pause ends by itself. */
   endDrainsAndPauses(): void {
     const end = (): void => {
       const drained = [...this.#cores()].flatMap((core) =>
@@ -159,7 +160,7 @@ export class Operator {
     return this.#metadataProblem(cores) ?? this.#balanceProblem(cores[0]!.image)
   }
 
-  /** A partition without a leader, according to a running broker; null if all have one. */
+  /** Describes a partition that has no leader; null if all have one. The partitions come from one broker's metadata. */
   leaderless(): string | null {
     const [core] = this.#cores()
     for (const topic of core?.controller.image.topicsById.values() ?? []) {
@@ -171,23 +172,24 @@ export class Operator {
     return null
   }
 
-  /** A partition's end offset for consumers, according to its leader; null without a leader. */
+  /** Returns a partition's offsets according to its leader; null if it has no leader. */
   boundsOf({ topic, topicId, partition }: ClientPartition): PartitionBounds | null {
     return this.#leaderOf(topic, topicId.toString('hex'), partition)?.partition.bounds() ?? null
   }
 
-  /** Whether a group's topic was deleted. */
+  /** Whether the topic of this Raft group was deleted. */
   isDeleted(group: string): boolean {
     return this.#cluster.deletedTopicIds.has(group.slice('raft/'.length).split('-')[0]!)
   }
 
   /**
-   * Checks that any round in progress ends, and that after a final one, no broker has two replicas more than another (a
-   * tenth more, with many replicas).
+   * Describes why the cluster is not balanced; null if it is. Waits for any balancing round in progress, and then
+   * requests a final round. After that, the brokers' replica counts may differ by at most one, or by a tenth of the
+   * average if that is more.
    */
   #balanceProblem({ balance, topicsById, brokers }: MetadataImage): string | null {
     if (balance.isPaused || balance.isUnderWay) return 'the cluster is not balanced yet'
-    // A creation or deletion that was in flight may complete after that round, and starts none by itself.
+    // A topic may still be created or deleted after the final round. That triggers no balancing, so request it again.
     const topics = [...topicsById.keys()].sort().join()
     if (topics !== this.#lastRoundTopics) this.#lastRoundAfter = null
     this.#lastRoundTopics = topics
@@ -314,7 +316,7 @@ export class Operator {
     if (topic === undefined) return false
     const { topicId } = topic
     this.#temporary.delete(name)
-    // From here on its records may be gone, whether or not the deletion succeeds.
+    // From here on the topic's records may be gone, whether or not the deletion succeeds.
     this.#cluster.deletedTopicIds.add(topicId)
     const again = (): void => {
       const isThere = [...this.#cores()].some((core) => core.controller.image.topicsById.has(topicId))

@@ -1,7 +1,8 @@
 /**
  * The options of one seed: cluster size, load, links, disks and faults.
  *
- * Swarm testing, as in raft-ts: each seed has its own mix of faults, so that some go deeper than a mix of everything.
+ * This is swarm testing, as in raft-ts: each seed enables only a subset of the faults. A subset can reach states that
+ * are unlikely when all faults are mixed.
  */
 import { Random } from 'raft-ts/testing'
 import type { BalanceLimits } from '../../cluster/balance/cluster-balancer.ts'
@@ -44,23 +45,24 @@ export const BROKER_FAULT_KINDS = [
 /** One of {@link BROKER_FAULT_KINDS}. */
 export type BrokerFaultKind = (typeof BROKER_FAULT_KINDS)[number]
 
-/** Messages between brokers in the absence of faults. */
+/** The conditions on the links between brokers while no fault is active. */
 export interface PeerLink {
   /** Probability that a message is lost. */
   readonly loss: number
-  /** Probability that it arrives twice. */
+  /** Probability that a message arrives twice. */
   readonly duplication: number
   /** Longest usual delay, ms; the shortest is 1. */
   readonly delayMaxMs: number
   /** Messages may overtake each other. */
   readonly reorders: boolean
   /**
-   * The bandwidth of each link; excess appends wait. Not restored during healing, because a slow link is not a fault.
+   * The bandwidth of each link. Appends that exceed it are queued. This limit stays in place during healing, because it
+   * is not a fault.
    */
   readonly bytesPerSecond: number
 }
 
-/** One run. Everything in it follows from `seed`. */
+/** The options of one run. All randomness in the run derives from `seed`. */
 export interface BrokerSimOptions {
   readonly seed: number
   readonly brokerCount: number
@@ -69,7 +71,7 @@ export interface BrokerSimOptions {
   readonly partitionsPerTopic: number
   /** Additional partitions in their own topics. Random subsets are written occasionally, and all go idle in between. */
   readonly idlePartitionCount: number
-  /** Whether brokers confirm their metadata with the controllers, as they do with access control. */
+  /** Whether brokers check with the controllers that their metadata is current, as they do when ACLs are enabled. */
   readonly tracksMetadataAge: boolean
   readonly replicationFactor: number
   /** The age at which the topics' segments are rolled. */
@@ -90,7 +92,7 @@ export interface BrokerSimOptions {
   readonly balance: BalanceLimits
   readonly disk: DiskSpeed
   readonly link: PeerLink
-  /** Kinds of faults that occur, each as often as it is listed. */
+  /** The kinds of faults to inject. A kind that is listed several times is proportionally more likely. */
   readonly faults: readonly BrokerFaultKind[]
   /** Mean time between faults, ms. */
   readonly faultEveryMs: number

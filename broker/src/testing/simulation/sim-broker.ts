@@ -23,7 +23,7 @@ export type { BrokerCore } from '../../broker-core.ts'
 
 /** Delay until a process that exited by itself is restarted, ms. */
 const RESTART_MS = 1000
-/** Low enough that simulated brokers share syncs. */
+/** These limits are low so that simulated brokers use shared syncs (`syncfs`) despite having few files. */
 const SHARED_SYNCS = { separateCountMax: 1, sharedCountMin: 2 }
 
 export class SimBroker implements CoreHost {
@@ -32,17 +32,17 @@ export class SimBroker implements CoreHost {
   readonly disk: SimDisk
   readonly clock: HostClock
   readonly observer: Observer
-  /** Null while it is down. */
+  /** Null while the broker is down. */
   process: SimProcess | null = null
-  /** Null while it is down, or starting. */
+  /** Null while the broker is down or starting. */
   core: BrokerCore | null = null
   /** The core, available as soon as its startup begins. */
   #startingCore: BrokerCore | null = null
-  /** Whether the host has lost power, so that peers are not notified that the process is gone. */
+  /** Whether the host has lost power. In that case, peers are not notified that the process is gone. */
   isPoweredOff = false
   /** Number of times that the broker was started. */
   startCount = 0
-  /** Shared syncs that reported an error, over all its processes. */
+  /** Number of shared syncs that reported an error, across all restarts. */
   failedSharedSyncCount = 0
   /** Whether it has registered since the last start. */
   isRegistered = false
@@ -51,7 +51,7 @@ export class SimBroker implements CoreHost {
   /** Replica directories, by group. */
   readonly #directories = new Map<string, string>()
   readonly #generations = new Map<string, number>()
-  /** The latest generation of each group whose replica was deliberately corrupted. */
+  /** For each Raft group, the latest generation of this broker's replica that was deliberately corrupted. */
   readonly #corruptGenerations = new Map<string, number>()
   #stopping = false
 
@@ -74,7 +74,7 @@ export class SimBroker implements CoreHost {
     this.isPoweredOff = false
     this.isRegistered = false
     this.#stopping = false
-    // Every other broker shares syncs.
+    // Only brokers with odd ids use shared syncs.
     this.disk.attach(process, this.id % 2 === 0 ? null : this.#sharedSyncOptions(process))
     world.note(this.id, () => 'starts')
     process.enter(() => {
@@ -151,7 +151,7 @@ export class SimBroker implements CoreHost {
     return this.#startingCore?.image ?? null
   }
 
-  /** Partitions that it serves as their leader. */
+  /** Returns the number of partitions that this broker serves as leader. */
   leadCount(): number {
     return [...this.partitions()].filter((partition) => partition.state().kind === 'serving').length
   }
@@ -176,7 +176,7 @@ export class SimBroker implements CoreHost {
     this.#generations.set(group, generation)
   }
 
-  /** Bytes of the replica were destroyed on purpose, and it was not replaced since. */
+  /** Whether the replica was deliberately corrupted and has not been replaced since. */
   isCorrupt(group: string): boolean {
     return this.#corrupt.has(group)
   }
@@ -186,7 +186,7 @@ export class SimBroker implements CoreHost {
     return this.#corrupt
   }
 
-  /** Call it before destroying bytes of the replica. */
+  /** Marks a replica as corrupt. Must be called before its bytes are destroyed. */
   markCorrupt(group: string): void {
     this.#corrupt.add(group)
     this.#corruptGenerations.set(group, this.#generations.get(group) ?? 0)
@@ -196,7 +196,7 @@ export class SimBroker implements CoreHost {
     for (const group of this.#directories.keys()) this.markCorrupt(group)
   }
 
-  /** Bytes of this generation were destroyed on purpose, whether or not it was replaced since. */
+  /** Whether this generation of the replica, or a later one, was deliberately corrupted, even if since replaced. */
   wasCorrupted(group: string, generation: number): boolean {
     return generation <= (this.#corruptGenerations.get(group) ?? -1)
   }
@@ -214,20 +214,20 @@ export class SimBroker implements CoreHost {
     return 0
   }
 
-  /** Term and vote as a power loss now would leave them; null when there are none. */
+  /** Returns the term and vote that would survive a power loss; null if none are stored. */
   durableVote(group: string): { readonly term: number; readonly vote: number | null } | null {
     const row = this.disk.store.durableValue(group)
     return row === null ? null : (JSON.parse(row.toString()) as GroupStateRow).hardState
   }
 
-  /** Whether it would still know the membership change that ends at `end` after a power loss. */
+  /** Whether the membership change that ends at offset `end` is stored so that it would survive a power loss. */
   knowsChange(group: string, end: number): boolean {
     const row = this.disk.store.durableValue(group)
     const conf = row === null ? null : (JSON.parse(row.toString()) as GroupStateRow).conf
     return conf !== null && (conf.confPosition >= end || conf.pending.some((change) => change.end === end))
   }
 
-  /** Flushed end of the replica's log after a power loss. */
+  /** Returns the replica's flushed end offset as it is durably recorded in the store. */
   durableFlushedEnd(group: string): number {
     const row = this.disk.store.durableValue(group)
     return row === null ? 0 : (JSON.parse(row.toString()) as GroupStateRow).flushedEnd

@@ -11,7 +11,7 @@ export class HostClock {
   readonly #world: World
   #rate = 1
   #offsetMs = 0
-  /** The amount by which the clock was set forward. */
+  /** The total by which `shift` has moved the date. Negative if the date was moved back. */
   #setMs = 0
   #sinceMs = 0
 

@@ -1,4 +1,4 @@
-/** All brokers of a simulation, the network between them, and what is known of topics. */
+/** A simulated cluster: its brokers, the network between them, and the ids of its deleted topics. */
 import type { Random } from 'raft-ts/testing'
 import type { Observer } from './observer.ts'
 import type { BrokerSimOptions } from './options.ts'
@@ -25,7 +25,7 @@ export class SimCluster {
     this.brokers = new Map(ids.map((id) => [id, new SimBroker(this, observer, id)]))
   }
 
-  /** Brokers whose processes run. */
+  /** Returns the brokers that have a running process, including those that are still starting. */
   running(): SimBroker[] {
     return [...this.brokers.values()].filter((broker) => broker.process !== null)
   }

@@ -13,12 +13,12 @@ interface ReadResponse {
 
 const READ_BYTES_MAX = 64 * 1024
 const TIMEOUT_MS = 3000
-/** A read of this many offsets is followed by another without a pause. */
+/** After a read of at least this many offsets, the consumer is probably behind, so it reads again without a pause. */
 const BEHIND_OFFSETS = 10
 
 export class SimConsumer {
   readonly partition: ClientPartition
-  /** Offset that it reads next. */
+  /** The next offset to read. */
   position = 0
   readonly #clients: ClientHost
   readonly #id: number

@@ -1,6 +1,6 @@
 /** The data directories of every simulated broker. */
 
-/** `topics` directory. */
+/** The directory of the partition logs. */
 export const TOPICS_DIRECTORY = '/data/topics'
 
 /** The directory of the metadata log replica. */

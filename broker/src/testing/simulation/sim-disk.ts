@@ -1,8 +1,8 @@
 /**
  * The disk of a simulated broker: files and key-value store on one device, its speed, and its faults.
  *
- * Invariant: a power loss keeps everything synced, and any part of the rest. After synced bytes are destroyed, the
- * replicas on the disk count as corrupt, and their bytes are not checked until they are replaced.
+ * Invariant: a power loss keeps all synced data, and an arbitrary part of the unsynced data. If a fault destroys synced
+ * bytes, the affected replicas count as corrupt, and are not checked until they are replaced.
  */
 import type { Random } from 'raft-ts/testing'
 import type { SyncQueueOptions } from '../../storage/sync-queue.ts'
@@ -35,9 +35,9 @@ export class SimDisk {
   /** The id in the directory's meta.properties. */
   directoryId: string
   clusterId: string | null = null
-  /** Operations that fail with EIO until the process is started again. */
+  /** The kind of operation that fails with EIO until the process restarts; null = none. */
   failing: DiskOperation | null = null
-  /** The fraction of those operations that fail, so a retry may succeed. */
+  /** The fraction of those operations that fail. Below 1, a retry may succeed. */
   failingRate = 1
   slowUntilMs = 0
   /** No sync completes before this time. */
@@ -73,7 +73,7 @@ export class SimDisk {
     this.store.keptAfterFailedSync = () => this.#storeRandom.pick([0, 0.5, 1])
   }
 
-  /** Leaves `freeBytes` for files. The store's small writes then succeed only occasionally, or never. */
+  /** Leaves only `freeBytes` of space for files. Writes to the store then fail either half of the time or always. */
   fill(freeBytes: number): void {
     this.fileSystem.diskFullAfterBytes(freeBytes)
     this.#storeFullRate = this.#storeRandom.pick([0.5, 1])
@@ -86,8 +86,9 @@ export class SimDisk {
   }
 
   /**
-   * Makes syncs hang for `forMs`. Then write-back fails once, for all files with unsynced changes, for some, or only
-   * for another program, and the disk works again. Returns false if the disk already hangs.
+   * Makes syncs hang for `forMs`. Then write-back fails once, and the disk works again. The failure affects all, some
+   * or none of the files with unsynced changes; "none" simulates an error in another program's file. Returns false if
+   * the disk is already hanging.
    */
   hangThenFail(forMs: number): boolean {
     if (this.#hangsUntilMs > this.#world.now) return false
@@ -99,7 +100,7 @@ export class SimDisk {
     return true
   }
 
-  /** The store's next write fails, and all others for `forMs`. */
+  /** Makes the store's appends or its syncs fail for `forMs`. The first one after that time fails too. */
   failStore(forMs: number): void {
     const step = this.#storeRandom.pick<StoreStep>(['append', 'append', 'sync'])
     this.#storeFault = { step, untilMs: this.#world.now + forMs }
@@ -114,7 +115,7 @@ export class SimDisk {
     this.freeSpace()
   }
 
-  /** Shrinks the disk until only `freeShare` of it is free. */
+  /** Shrinks the disk until only the fraction `freeShare` of it is free. */
   fillUpTo(freeShare: number): void {
     const { fileSystem } = this
     let usedBytes = 0

@@ -30,7 +30,7 @@ export function peerAddressOf(brokerId: number): PeerAddress {
 /** A host as the network sees it. */
 export interface NetworkHost extends ObservedBroker {
   readonly observer: Observer
-  /** Whether the host has lost power, so that peers are not notified that its process is gone. */
+  /** Whether the host has lost power. In that case, peers are not notified that its process is gone. */
   readonly isPoweredOff: boolean
 }
 
@@ -40,7 +40,7 @@ export class SimNetwork {
   readonly #brokerIds: readonly number[]
   readonly #peers: SimPeerNetwork
   readonly #cuts = new Set<string>()
-  /** The endpoints of the last process, by powered-off host. */
+  /** For each powered-off host, the endpoint of its last process. */
   readonly #poweredOff = new Map<number, SimPeers>()
 
   constructor(world: World, link: PeerLink, brokerIds: readonly number[]) {

@@ -1,7 +1,7 @@
 /**
- * One lifetime of a broker process. Everything that it does is one of its events, and no event runs after it dies.
+ * One lifetime of a broker process. All of its code runs in simulation events that it owns.
  *
- * A paused process runs no events either, and catches up when it resumes.
+ * Events of a dead process never run. Events of a paused process are queued, and run when it resumes.
  */
 import type { World } from './world.ts'
 

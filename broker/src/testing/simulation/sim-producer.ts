@@ -2,8 +2,8 @@
  * An idempotent producer. For each partition it sends batches in order to the leader, up to five at a time, and retries
  * unacknowledged batches indefinitely with the same sequences.
  *
- * Like the real producer, it sends only one batch after startup or a failure. A broker accepts any sequence from an
- * unknown producer, so a second batch could overtake the first.
+ * Like the real producer, it keeps only one batch in flight after startup or a failure, until a batch is acknowledged.
+ * A broker accepts any sequence from an unknown producer, so a second batch could otherwise overtake the first.
  */
 import { StratalogError } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
@@ -20,7 +20,7 @@ interface Pending {
   readonly baseSequence: number
   readonly recordCount: number
   readonly bytes: Buffer
-  /** The lane's attempt number when the batch was last sent. */
+  /** The value of `#attempt` when the batch was last sent; -1 if it has not been sent yet. */
   attempt: number
 }
 
@@ -30,7 +30,7 @@ const IN_FLIGHT_MAX = 5
 const PENDING_MAX = 20
 const TIMEOUT_MS = 3000
 
-/** One producer's batches for one partition. */
+/** Sends and retries the batches of one producer for one partition. */
 export class ProducerLane {
   readonly partition: ClientPartition
   readonly #clients: ClientHost
@@ -53,12 +53,12 @@ export class ProducerLane {
     this.#leader = clients.anyBroker()
   }
 
-  /** Batches that are not acknowledged. */
+  /** Number of batches that are not acknowledged yet. */
   get pendingCount(): number {
     return this.#pending.length
   }
 
-  /** Sends a batch, unless too many are in flight. */
+  /** Queues a new batch for sending. Does nothing if `PENDING_MAX` batches are already unacknowledged. */
   produce(recordCount: number, valueBytes: number): void {
     if (this.#closed || this.#pending.length >= PENDING_MAX) return
     const baseSequence = this.#sequence

@@ -1,8 +1,9 @@
 /**
- * A client that writes transactions over several partitions, one after another, and has their coordinator end them.
+ * A client that runs transactions one after another. Each writes to several partitions and is ended by a request to
+ * the coordinator.
  *
- * Sometimes it disappears before ending a transaction, or without waiting for the response. To simulate delayed
- * requests, it also resends batches and markers after their transaction has ended.
+ * Sometimes the client disappears, either before it ends a transaction or before the response arrives. To simulate
+ * delayed requests, it also resends batches and markers after their transaction has ended.
  */
 import { isStratalogError, StratalogError } from '@stratalog/proto'
 import { RecordBatchBuilder } from '@stratalog/proto/records'
@@ -21,7 +22,7 @@ import type { BrokerCore } from './sim-broker.ts'
 import { START_MS } from './sim-clock.ts'
 
 export interface TransactionLoad {
-  /** The client's number in the history, because its producer ids change. */
+  /** The number that identifies the client in the history. Its producer id cannot be used, because that changes. */
   readonly producer: number
   /** Mean time between two transactions, ms. */
   readonly everyMs: number
@@ -47,7 +48,7 @@ const COMMIT_CHANCE = 0.75
 /** The probability that a client aborts while its batches are in flight. */
 const GIVE_UP_CHANCE = 0.15
 const GIVE_UP_MS_MAX = 300
-/** The probability that a client vanishes; half of those do so just as they commit. */
+/** The probability that a client disappears. If it was about to commit, it sends that request first. */
 const VANISH_CHANCE = 0.1
 /** Transaction timeouts in ms; 0 = the default. */
 const OPEN_MS_MAX = [0, 1000, 4000]
@@ -90,7 +91,8 @@ export class SimTransactions {
   async #transact(): Promise<void> {
     const { random, producer, partitions } = this.#load
     this.#openCount++
-    // A new producer id may write to a partition that has not received the previous producer's markers yet.
+    // A new producer id may write to a partition before the previous id's markers arrive there. Forget those markers,
+    // because resending one is only valid if the partition already has it.
     if (this.#next === null) this.#markers.clear()
     const id = this.#next ?? (await this.#init())
     this.#next = null
@@ -135,7 +137,7 @@ export class SimTransactions {
     }
   }
 
-  /** Retries until it gets a response. */
+  /** Obtains a producer id and epoch for the next transaction. Retries until it succeeds. */
   async #init(): Promise<TransactionId> {
     const timeoutMs = this.#load.random.pick(OPEN_MS_MAX)
     for (;;) {
@@ -148,7 +150,7 @@ export class SimTransactions {
     }
   }
 
-  /** Retries until it gets a response. */
+  /** Commits or aborts a transaction. Retries until the request succeeds or fails permanently. */
   async #end(id: TransactionId, outcome: Outcome, parts: readonly Part[]): Promise<EndResponse> {
     for (;;) {
       const response = await this.#requestEnd(id, outcome, parts)
@@ -219,7 +221,7 @@ export class SimTransactions {
           this.#repeatMarker(partition)
           break
         }
-        // The cluster has aborted it.
+        // A permanent error means that the cluster has aborted the transaction.
         if (outcome !== null && !outcome.error.retriable) return false
         await this.#onError(partition, outcome?.error ?? null)
       }
@@ -233,7 +235,10 @@ export class SimTransactions {
     await this.#produce(partition, random.pick(batches))
   }
 
-  /** May resend the previous transaction's marker, which the partition must have, because it accepted a new batch. */
+  /**
+   * Sometimes resends the previous transaction's marker. The partition has just accepted a batch of the next
+   * transaction, so it must already have that marker.
+   */
   #repeatMarker(partition: ClientPartition): void {
     const { random } = this.#load
     const marker = this.#markers.get(partition.number)
@@ -272,7 +277,7 @@ export class SimTransactions {
     })
   }
 
-  /** Resolves with null if there is no response. */
+  /** Calls the partition's presumed leader. Resolves with null if there is no response. */
   #call<T>(
     { number, topic, topicId, partition }: ClientPartition,
     handle: (replica: Partition | StratalogError, respond: (response: T) => void) => void,

@@ -1,5 +1,5 @@
 /**
- * One seed, from empty disks to a healed cluster.
+ * Runs the simulation for one seed, from empty disks to a recovered cluster.
  *
  * First the cluster bootstraps and its topics are created. Then faults are injected under load. Finally all faults end
  * and the cluster must recover. The invariants are checked after every event.
@@ -24,14 +24,14 @@ export interface BrokerSimReport {
   readonly messages: number
   readonly simulatedMs: number
   readonly faults: ReadonlyMap<BrokerFaultKind, number>
-  /** Records that were acknowledged as durable. */
+  /** Number of records that were acknowledged as durable. */
   readonly acknowledged: number
-  /** Records that consumers got. */
+  /** Number of records that consumers received. */
   readonly read: number
   readonly elections: number
-  /** Shared syncs that reported an error. */
+  /** Number of shared syncs (`syncfs`) that reported an error. */
   readonly failedSharedSyncs: number
-  /** Errors that clients met, by code. */
+  /** Number of errors that clients received, by code. */
   readonly errors: ReadonlyMap<string, number>
   /** The time that the healed cluster took to recover. */
   readonly recoveryMs: number | null

@@ -3,8 +3,10 @@
  *
  * Each event is one turn of the real event loop (setImmediate), so all microtasks that it triggers run before the next
  * event. The simulated brokers wait only for events and microtasks. The language fixes the order of microtasks, and
- * events are ordered by time and then by scheduling order, so a seed determines the run. An uncaught exception or
- * rejection kills the process that owns the event, or is a violation.
+ * events are ordered by time and then by scheduling order, so a seed determines the run.
+ *
+ * An uncaught exception or rejection kills the process that owns the event. It counts as an invariant violation instead
+ * if it is a programming error, or if no process owns the event.
  */
 import { InvariantError } from '@stratalog/proto'
 import { RaftInvariantError } from 'raft-ts'
@@ -59,7 +61,7 @@ export class World {
     this.timeline.after(delayMs, run)
   }
 
-  /** An invariant is violated: the run ends. Only the first violation counts. */
+  /** Records an invariant violation, which ends the run. Only the first violation is kept. */
   violate(invariant: InvariantName, detail: string, cause?: unknown): void {
     this.#end(new InvariantViolation(invariant, detail, cause === undefined ? {} : { cause }))
   }
