@@ -83,7 +83,7 @@ test('a certificate that is about to expire is a problem', async (t) => {
 
 test('a certificate without the advertised hosts is a problem', async (t) => {
   const { files } = await open(t, {}, ['localhost', '127.0.0.1', 'a.example', '10.0.0.1'])
-  const hosts = files.problems().map((problem) => / is not for (\S+), which is advertised/.exec(problem)?.[1])
+  const hosts = files.problems().map((problem) => / is not valid for the advertised host (\S+),/.exec(problem)?.[1])
   assert.deepEqual(hosts, ['a.example', '10.0.0.1'])
 })
 

@@ -127,7 +127,7 @@ export class CertificateFiles {
         : []),
       ...hosts
         .filter((host) => !isFor(this.#current.own, host))
-        .map((host) => `its ${name} is not for ${host}, which is advertised to clients: they reject it`),
+        .map((host) => `its ${name} is not valid for the advertised host ${host}, so clients will reject it`),
     ]
   }
 

@@ -105,7 +105,7 @@ describe('stratalog replay', () => {
     const plan = folder.join('plan.json')
     const table = await ok(['replay', 'orders', '--dry-run', '--splits', '9', '--save-plan', plan])
     assert.match(table, /^TOPIC +PARTITION +START +END/)
-    assert.match(table, /plan [0-9a-f]{32}: 3,000 offsets, about .*, in \d+ splits; from earliest to latest/)
+    assert.match(table, /plan [0-9a-f]{32}: 3,000 offsets, about .*, in \d+ splits?; from earliest to latest/)
     const manifest = JSON.parse(await ok(['replay', '--plan', plan, '--dry-run', '--output', 'json']))
     assert.deepEqual(manifest, JSON.parse(readFileSync(plan, 'utf8')))
     const splits = await ok(['replay', '--plan', plan, '--dry-run', '--output', 'jsonl'])

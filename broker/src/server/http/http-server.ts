@@ -89,7 +89,7 @@ export class HttpServer {
   /** @param upgradeHead bytes received after the headers of a WebSocket handshake; null for any other request. */
   #dispatch(call: HttpCall, upgradeHead: Buffer | null): void {
     this.#openCalls.add(call)
-    call.response.once('close', () => {
+    call.signal.addEventListener('abort', () => {
       this.#openCalls.delete(call)
       if (this.#openCalls.size === 0) this.#onIdle?.()
     })

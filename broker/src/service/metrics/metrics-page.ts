@@ -19,8 +19,8 @@ The published package includes these files in \`node_modules/stratalog/deploy/mo
 [secured cluster](security.md), create a user for Prometheus and store its password in a file for \`basic_auth\`:
 
 \`\`\`sh
-stratalog user add prometheus < password.txt
-stratalog acl add --allow prometheus --cluster --operation describe
+npx stratalog user add prometheus < password.txt
+npx stratalog acl add --allow prometheus --cluster --operation describe
 \`\`\`
 
 A client certificate also works. With \`metrics.open=true\`, any client can read the metrics. If Prometheus reaches a broker by a different host

@@ -31,7 +31,7 @@ export function withHeader<Job extends JobRecord>(job: Job, name: string, text: 
 export function assertStorable(topic: string, job: JobRecord & Pick<DelayedJob, 'cron'>): void {
   const bytes = storedBytes(job) + Buffer.byteLength(job.cron)
   if (bytes <= STORED_BYTES_MAX) return
-  const text = `the job has ${bytes} bytes; one with a delay, a schedule or an id has at most ${STORED_BYTES_MAX}`
+  const text = `the job is ${bytes} bytes; the limit for a job with a delay, schedule or id is ${STORED_BYTES_MAX} bytes`
   throw new StratalogError('MESSAGE_TOO_LARGE', text, { topic })
 }
 

@@ -51,15 +51,15 @@ export function openRemoveUser(user: string): void {
 }
 
 const ROLES = {
-  'write to the topic': { option: '--producer', type: 'topic', operations: ['write', 'create', 'describe'] },
-  'read the topic': { option: '--consumer', type: 'topic', operations: ['read', 'describe'] },
-  'read as the group': { option: '--consumer', type: 'group', operations: ['read'] },
-  'do everything with the topic': { option: '--operation all', type: 'topic', operations: ['all'] },
-  'change the cluster': { option: '--operation alter', type: 'cluster', operations: ['alter', 'describe'] },
+  'write to the topic': { type: 'topic', operations: ['write', 'create', 'describe'] },
+  'read the topic': { type: 'topic', operations: ['read', 'describe'] },
+  'read as the group': { type: 'group', operations: ['read'] },
+  'do everything with the topic': { type: 'topic', operations: ['all'] },
+  'change the cluster': { type: 'cluster', operations: ['alter', 'describe'] },
 } as const satisfies Readonly<
   Record<
     string,
-    { readonly option: string; readonly type: Acl['resourceType']; readonly operations: readonly Acl['operation'][] }
+    { readonly type: Acl['resourceType']; readonly operations: readonly Acl['operation'][] }
   >
 >
 type Role = keyof typeof ROLES
@@ -73,7 +73,7 @@ function AddAcl() {
   const [permission, setPermission] = useState<Acl['permission']>('allow')
   const [role, setRole] = useState<Role>('write to the topic')
   const [name, setName] = useState('')
-  const { option, type, operations } = ROLES[role]
+  const { type, operations } = ROLES[role]
   const isPrefix = name.endsWith('*') && name !== '*'
   const resourceName = type === 'cluster' ? 'kafka-cluster' : isPrefix ? name.slice(0, -1) : name
   const acls = operations.map(
@@ -100,7 +100,7 @@ function AddAcl() {
     <Action
       state={JSON.stringify(acls)}
       preview={preview}
-      words={['acl', 'add', `--${permission}`, user || 'USER', ...option.split(' '), ...target]}
+      words={['acl', 'add', `--${permission}`, user || 'USER', ...operations.flatMap((each) => ['--operation', each]), ...target]}
       button={permission === 'allow' ? 'Allow' : 'Deny'}
       act={() => callApi('createAcls', {}, { acls })}
     >
@@ -140,7 +140,7 @@ export function openRemoveAcl(acl: Acl): void {
     <Action
       state=""
       preview={preview}
-      words={['acl', 'remove', `--${permission}`, user, '--operation', operation, ...target]}
+      words={['acl', 'remove', '--user', user, '--operation', operation, ...target]}
       button="Remove"
       act={() => callApi('deleteAcls', {}, { acls: [acl] })}
     />

@@ -100,7 +100,7 @@ function Tab({
     case '': {
       const place = item === null ? null : parseRecordPosition(item)
       if (item !== null && place === null) {
-        return <p class="empty">A record is named PARTITION@OFFSET, such as 7@48211907, and not {item}.</p>
+        return <p class="empty">Invalid record position {item}. Expected PARTITION@OFFSET, such as 7@48211907.</p>
       }
       return <Records topic={name} place={place} partitionCount={topic?.partitionCount ?? null} />
     }

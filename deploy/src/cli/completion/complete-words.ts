@@ -99,11 +99,11 @@ function kindOfOption({ long, flags }: Option): Named | 'files' | null {
 function kindOfArgument(command: Command, argument: Argument): Named | 'files' | null {
   const name = argument.name()
   if (name === 'topic' || name === 'topics') return 'topics'
+  if (name === 'group') return 'groups'
   if (/^(file|path|dir|folder)s?$/.test(name)) return 'files'
   if (name !== 'name' || command.name() === 'create' || command.name() === 'add') return null
   const kinds: Readonly<Record<string, Named>> = {
     topic: 'topics',
-    group: 'groups',
     queue: 'queues',
     profile: 'profiles',
   }

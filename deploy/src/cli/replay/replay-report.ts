@@ -1,7 +1,7 @@
 /** The plan and the summary of a replay as tables and sentences. */
 
 import type { ReplayManifest, ReplayProgress, ReplaySummary } from '@stratalog/consumer'
-import { formatCount } from '@stratalog/proto'
+import { counted, formatCount } from '@stratalog/proto'
 import { formatBytes, formatDuration, formatRate } from '../output/quantity.ts'
 import { type Column, left, renderTable, right } from '../output/table.ts'
 import type { Warning } from '../output/warning.ts'
@@ -50,7 +50,7 @@ export function renderPlan(manifest: ReplayManifest): string {
   ]
   const offsetCount = manifest.splits.reduce((sum, split) => sum + split.endOffset - split.startOffset, 0)
   const bytes = manifest.splits.reduce((sum, split) => sum + split.bytes, 0)
-  const sum = `${formatCount(offsetCount)} offsets, about ${formatBytes(bytes)}, in ${manifest.splits.length} splits`
+  const sum = `${formatCount(offsetCount)} offsets, about ${formatBytes(bytes)}, in ${counted(manifest.splits.length, 'split')}`
   return `${renderTable(columns, rows)}plan ${manifest.id}: ${sum}; from ${manifest.from} to ${manifest.to}\n`
 }
 
@@ -117,7 +117,7 @@ function sentences(summary: ReplaySummary): string[] {
   const lines = [
     `replayed ${formatCount(recordCount)} records, ${formatBytes(readBytes)} in ${formatDuration(durationMs)}${rate}${resumed}`,
   ]
-  if (files.length > 0) lines.push(`wrote ${formatCount(files.length)} files, ${formatBytes(fileBytes)}`)
+  if (files.length > 0) lines.push(`wrote ${counted(files.length, 'file')}, ${formatBytes(fileBytes)}`)
   lines.push(...renamedColumns(summary), ...misfitLines(summary))
   if (rejectedCount > 0) {
     const where = rejects[0]?.path.split('/')[0] ?? ''

@@ -27,7 +27,7 @@ export async function addAcls(options: ClusterOptions & NewAclOptions): Promise<
     printWarning({ code: 'ACL_WITHOUT_EFFECT', message, hint: 'see `stratalog acl add --help`' }, options.output)
   }
   const users = [...new Set(acls.map(({ principal }) => principal.replace(/^User:/, '')))].join(', ')
-  printDone(`${counted(acls.length, 'ACL')} for ${users}`, { acls }, options.output)
+  printDone(`added ${counted(acls.length, 'ACL')} for ${users}`, { acls }, options.output)
 }
 
 export async function listAcls(options: ClusterOptions & FilterOptions): Promise<void> {

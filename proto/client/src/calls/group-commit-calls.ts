@@ -217,7 +217,7 @@ export class GroupCommitCalls {
     }
     for (const [index, each] of commits.entries()) {
       each.onAbandoned = null
-      each.settle(outcomes[index] ?? new StratalogError('UNKNOWN_SERVER_ERROR', 'the coordinator left out a group'))
+      each.settle(outcomes[index] ?? new StratalogError('UNKNOWN_SERVER_ERROR', "the response has no result for this group"))
     }
   }
 

@@ -42,7 +42,7 @@ export async function compareReplicas(
   while (offset < highWatermark) {
     const batch = await next(first.batches)
     if (typeof batch === 'string' || batch.baseOffset !== offset) {
-      problems.push(`${first.directory} has no batch at offset ${offset} of ${highWatermark}: ${describe(batch)}`)
+      problems.push(`${first.directory} has no batch at offset ${offset} (high watermark ${highWatermark}): ${describe(batch)}`)
       break
     }
     for (const { brokerId, directory, batches } of others) {
@@ -51,7 +51,7 @@ export async function compareReplicas(
       if (typeof other !== 'string' && other.bytes.equals(batch.bytes)) continue
       differing.add(brokerId)
       problems.push(
-        `${directory} differs from ${first.directory} at offset ${offset} of ${highWatermark}: ${describe(other)}`,
+        `${directory} differs from ${first.directory} at offset ${offset} (high watermark ${highWatermark}): ${describe(other)}`,
       )
     }
     comparedBatches++
@@ -76,7 +76,7 @@ async function segmentProblems(directory: string): Promise<string[]> {
 
 function describe(batch: Batch | string): string {
   if (typeof batch === 'string') return batch
-  return `there is [${batch.baseOffset}, ${batch.nextOffset}) of ${batch.bytes.length} bytes`
+  return `found a batch with offsets [${batch.baseOffset}, ${batch.nextOffset}) and ${batch.bytes.length} bytes`
 }
 
 async function next(batches: AsyncGenerator<Batch, string>): Promise<Batch | string> {

@@ -18,6 +18,8 @@ import { transactionCases } from './transaction-cases.ts'
 /** The page that has a row for each deliberate difference. */
 const PAGE = fileURLToPath(new URL('../../../../../docs/kafka.md', import.meta.url))
 
+const FAILURE_PREFIX = 'failed: '
+
 const CASES: Readonly<Record<string, readonly RequestCase[]>> = {
   connect: connectCases,
   produce: produceCases,
@@ -42,7 +44,9 @@ export async function compareRequests(
       const name = `${family}: ${each.name}`
       if (!isChosen(name)) continue
       const [expected, found] = await Promise.all(addresses.map((address) => outcomeOf(each, address)))
-      if (isDeepStrictEqual(expected, found)) {
+      if (typeof expected === 'string' && expected.startsWith(FAILURE_PREFIX) && expected === found) {
+        report.failed(name, `nothing was compared, because both brokers ${expected}`)
+      } else if (isDeepStrictEqual(expected, found)) {
         report.passed(name, each.difference === undefined ? '' : 'the same, although a difference is listed')
       } else if (each.difference !== undefined && page.includes(each.difference)) {
         report.passed(name, `differs: ${each.difference}`)
@@ -57,7 +61,7 @@ async function outcomeOf(each: RequestCase, address: string): Promise<unknown> {
     using connection = await RawConnection.open(address)
     return await each.run({ address, connection })
   } catch (error) {
-    return `failed: ${(error as Error).message}`
+    return `${FAILURE_PREFIX}${(error as Error).message}`
   }
 }
 
